@@ -46,6 +46,14 @@ export function translateError(file: string, error: unknown): unknown {
   return error
 }
 
+/**
+ * SQLite compiles a statement anew at each use when its planner has looked at a parameter, as in joins, ranges and limits. That
+ * takes three times as long as to find a row. A plus hides the value from the planner, and changes nothing else.
+ */
+function plannedOnce(sql: string): string {
+  return sql.replaceAll(/'[^']*'|\?/g, (found) => (found === '?' ? '+?' : found))
+}
+
 /** `isFlushed`: false when other files or nodes have what it writes. A power cut may then take it back. */
 export type Durability = { readonly isFlushed?: boolean }
 
@@ -216,7 +224,7 @@ export class Connection {
     const known = this.#statements.get(sql)
     if (known !== undefined) return known
     assert(this.#statements.size < statementsMax, 'statement texts come from closed sets')
-    const statement = this.#database.prepare<unknown[], unknown>(sql)
+    const statement = this.#database.prepare<unknown[], unknown>(plannedOnce(sql))
     this.#statements.set(sql, statement)
     return statement
   }

@@ -57,7 +57,7 @@ export class CartService {
   constructor(context: CartContext, homes: Homes) {
     this.#context = context
     this.#homes = homes
-    this.#shelf = new CartShelf(context, homes.commit)
+    this.#shelf = new CartShelf(context, homes.commit, (user) => homes.isHome(user))
     this.#merged = new MergedNotices(context.clock)
     this.#views = new CartViews(context, homes)
     this.#copies = new CartCopies(context, homes, this.#shelf, {

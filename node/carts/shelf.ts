@@ -2,14 +2,18 @@ import { CartDocument, editedHash, isIntact, newLineage, writerId } from '../../
 import type { UserId } from '../kit/ids.ts'
 import type { CartContent, CartHead, CartRow } from './carts-table.ts'
 import { StoredCart } from './stored-cart.ts'
+import type { CartSources } from './stored-cart.ts'
 import type { CartContext } from './context.ts'
 import { Fault } from '../kit/faults.ts'
+import { KeyedQueue } from '../kit/keyed-queue.ts'
 import { LruMap } from '../kit/lru.ts'
 import { Signal } from '../kit/signal.ts'
 import type { GroupCommit } from '../sqlite/group-commit.ts'
 
-/** Carts kept in memory, about 50 kB each at worst when the document is open. */
-const cartsInMemoryMax = 2_000
+/** About 1 kB each, without their documents. Most are copies for other homes. */
+const cartsInMemoryMax = 10_000
+/** About 50 kB each at worst. */
+const openDocumentsMax = 2_000
 /** Content hash of a cart that never had an entry. */
 const emptyHash = CartDocument.create({ clientId: 0, lineage: newLineage(new Uint8Array(12)) }).contentHash()
 /** Milliseconds of an hour, in which request keys age. */
@@ -30,36 +34,18 @@ type UpdateOptions = {
   isRepeatable?: boolean
 }
 
-/** Runs tasks of one key after each other, those of different keys side by side. */
-class KeyedQueue<Key> {
-  readonly #tails = new Map<Key, Promise<void>>()
-
-  has(key: Key): boolean {
-    return this.#tails.has(key)
-  }
-
-  async run<T>(key: Key, task: () => Promise<T>): Promise<T> {
-    const before = this.#tails.get(key)
-    const result = before === undefined ? task() : before.then(task)
-    const tail = result.then(
-      () => undefined,
-      () => undefined,
-    )
-    this.#tails.set(key, tail)
-    try {
-      return await result
-    } finally {
-      if (this.#tails.get(key) === tail) this.#tails.delete(key)
-    }
-  }
-}
-
-/** The carts on this node's disk. The ones used last stay in memory. */
+/** The carts on this node's disk. The ones used last stay in memory, at their home with the document. */
 export class CartShelf {
   readonly #context: CartContext
   readonly #commit: GroupCommit
+  readonly #isHome: (user: UserId) => boolean
   readonly #queue = new KeyedQueue<UserId>()
   readonly #carts = new LruMap<UserId, StoredCart>(cartsInMemoryMax, (user) => this.#queue.has(user))
+  readonly #sources: CartSources = {
+    documents: new LruMap(openDocumentsMax, ({ user }) => this.#queue.has(user)),
+    read: (cart) => this.#open(cart),
+    writer: (user) => writerId(user, this.#context.life, this.#commit.failures + this.#forgotten),
+  }
   /** Acknowledgements that are not on disk yet. When they are lost, members are asked once more what they have. */
   readonly #unwritten = new Map<UserId, CartHead['delivered']>()
   /** Carts that are written a moment later. Until then these are what to read, not those on disk. */
@@ -73,9 +59,10 @@ export class CartShelf {
    */
   #forgotten = 0
 
-  constructor(context: CartContext, commit: GroupCommit) {
+  constructor(context: CartContext, commit: GroupCommit, isHome: (user: UserId) => boolean) {
     this.#context = context
     this.#commit = commit
+    this.#isHome = isHome
   }
 
   /** The cart as it is held here; null when it is not. */
@@ -95,21 +82,24 @@ export class CartShelf {
     return later === undefined ? this.#context.stores.local.carts.content(user) : { ...later, edits: [] }
   }
 
-  #remember(head: CartHead, document: CartDocument | null = null): StoredCart {
-    const cart: StoredCart = new StoredCart(head, document, {
-      read: () => this.#open(cart),
-      writer: () => writerId(head.user, this.#context.life, this.#commit.failures + this.#forgotten),
-    })
+  #remember(head: CartHead): StoredCart {
+    const cart = new StoredCart(head, this.#sources)
     this.#carts.set(head.user, cart)
     return cart
+  }
+
+  #drop(user: UserId): void {
+    this.#carts.peek(user)?.close()
+    this.#carts.delete(user)
   }
 
   /** Whoever waited for a cart while its account was being erased must not make it anew. */
   #create(user: UserId): StoredCart {
     if (this.#context.stores.local.endedSessions.isErased(user))
       throw new Fault('unauthorized', 'this account does not exist any more')
-    const head = { user, hash: '', editsSizeBytes: 0, delivered: {}, isUnfinished: false }
-    return this.#remember(head, this.#emptyDocument())
+    const cart = this.#remember({ user, hash: '', editsSizeBytes: 0, delivered: {}, isUnfinished: false })
+    cart.document = this.#emptyDocument()
+    return cart
   }
 
   #emptyDocument(): CartDocument {
@@ -219,10 +209,11 @@ export class CartShelf {
       return { value, changed, change }
     } catch (error) {
       // The document may hold changes that are not on disk, so the next operation reads it again.
-      this.#carts.delete(user)
+      this.#drop(user)
       throw error
     } finally {
-      if (cart.hash === '') this.#carts.delete(user)
+      if (cart.hash === '') this.#drop(user)
+      else if (!cart.isUnfinished && !this.#isHome(user)) cart.close()
     }
   }
 
@@ -293,7 +284,7 @@ export class CartShelf {
         const { carts } = this.#context.stores.local
         await this.#commit.write(() => carts.append(user, delta, after, cart.isUnfinished))
       } catch (error) {
-        this.#carts.delete(user)
+        this.#drop(user)
         throw error
       }
       cart.editsSizeBytes += delta.byteLength
@@ -378,7 +369,7 @@ export class CartShelf {
         if (cart !== null) cart.hash = ''
       })
     } finally {
-      this.#carts.delete(user)
+      this.#drop(user)
     }
   }
 }

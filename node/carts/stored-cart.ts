@@ -1,11 +1,20 @@
 import type { CartDocument } from '../../crdt/cart.ts'
 import type { UserId } from '../kit/ids.ts'
+import type { LruMap } from '../kit/lru.ts'
 import type { CartHead } from './carts-table.ts'
 
 /** A member that is at most so many changes behind can take a rebased document as it is. */
 const earlierMax = 8
 
-/** A cart on this disk. Its document is read when somebody first looks into it. */
+/** The same for all carts of a node. */
+export type CartSources = {
+  /** The documents that are open. */
+  readonly documents: LruMap<StoredCart, CartDocument>
+  readonly read: (cart: StoredCart) => CartDocument
+  readonly writer: (user: UserId) => string
+}
+
+/** A cart on this disk. Its document is read when somebody looks into it, unless it is still open. */
 export class StoredCart {
   readonly user: UserId
   /** Content hash on disk; empty for a cart that is not stored. */
@@ -15,47 +24,43 @@ export class StoredCart {
   editsSizeBytes: number
   /** Content hashes that it had lately, the newest first. Other members may still be at one of them. */
   earlier: readonly string[]
-  #document: CartDocument | null
   #writer: string | null = null
-  readonly #sources: { readonly read: () => CartDocument; readonly writer: () => string }
+  readonly #sources: CartSources
 
-  constructor(
-    head: CartHead,
-    document: CartDocument | null,
-    sources: { readonly read: () => CartDocument; readonly writer: () => string },
-  ) {
+  constructor(head: CartHead, sources: CartSources) {
     this.user = head.user
     this.hash = head.hash
     this.delivered = { ...head.delivered }
     this.isUnfinished = head.isUnfinished
     this.editsSizeBytes = head.editsSizeBytes
     this.earlier = head.hash === '' ? [] : [head.hash]
-    this.#document = document
     this.#sources = sources
   }
 
   get document(): CartDocument {
-    this.#document ??= this.#sources.read()
-    return this.#document
+    const open = this.#sources.documents.get(this)
+    if (open !== undefined) return open
+    const read = this.#sources.read(this)
+    this.document = read
+    return read
   }
 
   set document(document: CartDocument) {
-    this.#document = document
+    this.#sources.documents.set(this, document)
   }
 
   /** Names this node's additions. Kept as long as the cart is, because a document remembers every writer. */
   get writer(): string {
-    this.#writer ??= this.#sources.writer()
+    this.#writer ??= this.#sources.writer(this.user)
     return this.#writer
   }
 
   get isOpen(): boolean {
-    return this.#document !== null
+    return this.#sources.documents.peek(this) !== undefined
   }
 
-  /** An edit was stored without the document. */
   close(): void {
-    this.#document = null
+    this.#sources.documents.delete(this)
   }
 
   /** Only content `hash` is left of it. The writer's lost entries have names that it must not give to others. */

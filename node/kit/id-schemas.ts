@@ -41,6 +41,13 @@ export function idSchema<T>(parse: (raw: unknown) => T) {
   })
 }
 
+const compiledSchemas = new WeakMap<z.ZodType, z.ZodType>()
+
+/** The same schema as generated code, for what comes all the time. It is made at its first use, so a start takes no longer. */
+export function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
+  return compiledSchemas.getOrInsertComputed(schema, () => z.compile(schema)) as Schema
+}
+
 /** A parsed value may hold `undefined`; our own types know only absence. */
 export function withoutAbsent<T extends object>(
   parsed: T,

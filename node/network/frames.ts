@@ -1,7 +1,7 @@
 /** Frames on a stream between two nodes: a length (4 bytes, big-endian), and that many bytes of JSON. */
 import { Fault, faultCodes, isFault } from '../kit/faults.ts'
 import { z } from 'zod'
-import { text } from '../kit/id-schemas.ts'
+import { compiled, text } from '../kit/id-schemas.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import { helloSchema, proofSchema } from './hello.ts'
 import type { Hello, Proof } from './hello.ts'
@@ -117,7 +117,10 @@ function parseKind(raw: RawFrame): ParsedFrame {
     case 'refused':
       return content(kind, peerFaultSchema.safeParse(raw.fault), (fault) => ({ kind, fault }))
     case 'raft':
-      return content(kind, raftMessageSchema.safeParse(raw.message), (message) => ({ kind, message }))
+      return content(kind, compiled(raftMessageSchema).safeParse(raw.message), (message) => ({
+        kind,
+        message,
+      }))
     case 'gossip':
       if (typeof raw.topic !== 'string') return refused('gossip without a topic', null)
       return { ok: true, frame: { kind, topic: raw.topic, message: raw.message } }

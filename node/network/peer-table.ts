@@ -1,5 +1,6 @@
 /** All peers of this node, their connections, and the two lanes of each. The simulated network runs this code too. */
 import { Fault, assert } from '../kit/faults.ts'
+import { compiled } from '../kit/id-schemas.ts'
 import type { FaultCode } from '../kit/faults.ts'
 import type { MemberId } from '../kit/ids.ts'
 import type { z } from 'zod'
@@ -336,7 +337,7 @@ export class PeerTable implements LinkHost {
     if (schemas === undefined) throw this.#malformed(from, 'a request of a kind that this node does not know')
     if (!isOfCluster && schemas.isForOutsiders !== true)
       throw new Fault('forbidden', 'a node that is in no cluster may only ask to join or to begin one')
-    const body = schemas.asked.safeParse(request)
+    const body = compiled(schemas.asked).safeParse(request)
     if (!body.success) throw this.#malformed(from, `${kind}: ${reasonOf(body.error)}`)
     return await handlers.request(from, { kind, ...body.data } as never)
   }

@@ -1,5 +1,6 @@
 /** Requests on one link that have no answer yet. */
 import { Fault, isFault } from '../kit/faults.ts'
+import { compiled } from '../kit/id-schemas.ts'
 import type { z } from 'zod'
 import { faultFromWire, reasonOf } from './frames.ts'
 import type { PeerFault, RawRequest } from './frames.ts'
@@ -69,7 +70,7 @@ export class PendingRequests {
   answered(id: number, value: unknown): void {
     const pending = this.#take(id)
     if (pending === null) return
-    const parsed = pending.answer.safeParse(value)
+    const parsed = compiled(pending.answer).safeParse(value)
     if (parsed.success) {
       pending.resolve(parsed.data as never)
       return

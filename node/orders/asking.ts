@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../crdt/cart.ts'
 import { isFault } from '../kit/faults.ts'
-import { tagSchema } from '../kit/id-schemas.ts'
+import { compiled, tagSchema } from '../kit/id-schemas.ts'
 import type { CommandId, Tag } from '../kit/ids.ts'
 import type { OrderContext } from './context.ts'
 import { orderRecordSchema } from './order.ts'
@@ -24,7 +24,7 @@ export async function askLog(
   if (own !== null) return { order: own, tags: shop.orders.tagsOf(own.id) }
   const body = { kind: 'order.place', intent } as const
   const value = await log.run(`order:${intent.id}` as CommandId, body, { timeoutMs })
-  const { tags, ...order } = placingSchema.parse(value)
+  const { tags, ...order } = compiled(placingSchema).parse(value)
   return { order: order as OrderRecord, tags }
 }
 

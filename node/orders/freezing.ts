@@ -8,6 +8,7 @@ import type { OrderRecord, OrderRequest, PersonalData } from './order.ts'
 import { instantText } from '../log/outcome.ts'
 import { atShownPrices, cartHash, cartTotal, readShownCart } from '../carts/rules.ts'
 import { Fault, assert } from '../kit/faults.ts'
+import { compiled } from '../kit/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../kit/ids.ts'
 
 /** 128 bits: keys of all shoppers never meet. */
@@ -109,7 +110,7 @@ export function freeze(document: CartDocument, input: FreezeInput): Freezing {
   const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
   if (verdict === 'agreed' && cartTotal(lines) === Number.MAX_SAFE_INTEGER)
     throw new Fault('too-large', 'the total of this cart is more than can be counted exactly')
-  const intent = orderIntentSchema.safeParse({
+  const intent = compiled(orderIntentSchema).safeParse({
     id,
     user,
     bodyHash: requestHash(request),
@@ -130,7 +131,7 @@ export function freeze(document: CartDocument, input: FreezeInput): Freezing {
 
 /** An intent found in a cart, checked before it may go to the log; null when no log entry may hold it. */
 export function checkedIntent(intent: OrderIntent): OrderIntent | null {
-  const parsed = orderIntentSchema.safeParse(intent)
+  const parsed = compiled(orderIntentSchema).safeParse(intent)
   return parsed.success ? (parsed.data as OrderIntent) : null
 }
 

@@ -5,6 +5,7 @@ import { catalogCommands } from '../catalog/commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
 import { feedCommands } from '../feed/commands.ts'
 import { Fault } from '../kit/faults.ts'
+import { compiled } from '../kit/id-schemas.ts'
 import { isDrawnCommand } from '../kit/ids.ts'
 import { envelopeSchema, lowestLevel } from '../log/commands.ts'
 import type {
@@ -49,13 +50,13 @@ function reasonOf({ issues: [issue] }: z.ZodError, prefix: string): string {
 }
 
 export function parseCommand(raw: unknown): Parsed {
-  const envelope = envelopeSchema.safeParse(raw)
+  const envelope = compiled(envelopeSchema).safeParse(raw)
   if (!envelope.success) return { reason: reasonOf(envelope.error, '') }
   const { body } = raw as { body?: { kind?: unknown } }
   const kind = body?.kind
   if (typeof kind !== 'string' || !isKnownKind(kind))
     return { reason: 'not a valid command: body.kind: unknown' }
-  const parsed = rules[kind].body.safeParse(body)
+  const parsed = compiled(rules[kind].body).safeParse(body)
   if (!parsed.success) return { reason: reasonOf(parsed.error, 'body') }
   return { command: { ...envelope.data, body: { kind, ...parsed.data } as CommandBody } }
 }

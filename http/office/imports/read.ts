@@ -4,6 +4,7 @@ import type { z } from 'zod'
 import type { Product } from '../../../node/catalog/product.ts'
 import { productChangeSchema } from '../../../node/catalog/product.ts'
 import { Fault, isFault } from '../../../node/kit/faults.ts'
+import { compiled } from '../../../node/kit/id-schemas.ts'
 import type { ImportJob } from '../../kit/documents.ts'
 import { parseJson } from '../../kit/input.ts'
 import { importProductsMax } from '../../kit/limits.ts'
@@ -66,7 +67,7 @@ async function* jsonLines(lines: AsyncIterable<string>, reject: Reject): AsyncGe
 /** The change, or what is wrong with the line. */
 function jsonChange(text: string): LineChange['change'] | string {
   try {
-    const parsed = productLine.safeParse(parseJson(text, 'the line'))
+    const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
     if (!parsed.success) return issueText(parsed.error)
     const { handle, ...patch } = parsed.data
     return { op: 'merge', handle, fields: mergeOf(patch) }
@@ -92,7 +93,7 @@ export async function spoolChanges(
   const reject: Reject = (rejected) => tally.reject(rejected)
   let count = 0
   for await (const { line, change } of changesOf(shop, source, reject)) {
-    const checked = productChangeSchema.safeParse(change)
+    const checked = compiled(productChangeSchema).safeParse(change)
     const text = checked.success ? JSON.stringify([line, checked.data]) : ''
     if (!checked.success) reject({ line, reason: issueText(checked.error) })
     else if (Buffer.byteLength(text) > changeSizeBytesMax)

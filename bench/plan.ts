@@ -11,6 +11,7 @@ import { fullLoad } from './load.ts'
 import { log } from './log.ts'
 import { orders } from './orders.ts'
 import { overload } from './overload.ts'
+import { rest } from './rest.ts'
 import { scaling } from './scaling.ts'
 import { search } from './catalog/search.ts'
 import { snapshot } from './snapshot.ts'
@@ -36,6 +37,7 @@ export const plan: { readonly [name: string]: Benchmark } = {
   import: importing,
   snapshot,
   overload,
+  rest,
   scaling,
   load: fullLoad,
   soak,

@@ -178,6 +178,8 @@ const headlines: readonly (readonly [bench: string, starts: readonly string[]])[
   ],
   ['carts', ['on 2 disks', 'their 99th percentile', 'more for one that is passed on, on 2']],
   ['orders', ['orders,', 'their 99th percentile']],
+  ['search', ['home page']],
+  ['feed', ['events of orders']],
   ['log', ['committed, 1 in flight, p50', 'committed, 128 in flight']],
   ['broadcast', ['one change on all of 3 nodes', 'one change on all of 10 nodes']],
   ['import', ['products a second']],
@@ -187,7 +189,8 @@ const headlines: readonly (readonly [bench: string, starts: readonly string[]])[
   ['snapshot', ['a fourth node: ready after']],
   ['cart-memory', ['from the start of a process', 'growth']],
   ['overload', ['best work', 'work done meanwhile', 'wait for what is done']],
-  ['scaling', ['3 nodes: processor', '3 nodes: resident', '25 nodes: processor', '25 nodes: from nothing']],
+  ['rest', ['new: processor', 'new: resident', 'after use: resident']],
+  ['scaling', ['25 nodes: processor', '25 nodes: from nothing']],
   ['load', ['elections']],
   ['soak', ['resident memory: growth in this time', 'order, each minute']],
 ]

@@ -218,10 +218,15 @@ export class OrderService {
 
   /** The decision stands whether or not it is in the cart yet. If not, a sold notice brings it. */
   async #settle(cart: HeldCart, intent: OrderIntent, { order, tags }: Decision): Promise<void> {
+    const outcome = outcomeOf(order, tags)
     try {
+      if (outcome.status !== 'refused') return await cart.settle(order.id, outcome)
       // The cart keeps what was refused, and so shows which prices have changed since.
-      if (order.status === 'refused') await cart.edit((document) => document.freeze(intent))
-      await cart.settle(order.id, outcomeOf(order, tags))
+      await cart.edit((document) => {
+        document.freeze(intent)
+        // In the same edit: a copy with the intent alone would hide its entries.
+        document.decide(order.id, outcome)
+      })
     } catch (error) {
       const { logger } = this.#context
       logger.warn({ order: order.id, reason: String(error) }, 'a cart could not take in its order yet')

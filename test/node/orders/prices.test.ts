@@ -86,6 +86,24 @@ describe('a price that moved', () => {
     expect(again.order).toMatchObject({ status: 'placed', total: 2_450 })
   })
 
+  test('hides nothing at the next home, when the home dies right after the refusal', async () => {
+    const customer = await newCustomer(2)
+    const { cluster, user, home, homes } = customer
+    await customer.add('LAMP', 2)
+    const hash = await customer.hash()
+    await customer.setPrice('LAMP', 1_100)
+    const serving = await cluster.homeOf(user, home)
+    const next = homes.find((other) => other !== serving) as Host
+    // As if the notice had come before the cart knew of this order.
+    next.parts.carts.settle = async () => undefined
+    expect((await customer.place('key-1', { hash }, serving)).order.reason).toBe('price-changed')
+    serving.kill()
+    expect(await cluster.run(next.api.carts.view(user))).toMatchObject({
+      items: [{ sku: 'LAMP', quantity: 2, previousPrice: 1_000 }],
+      ordering: [],
+    })
+  })
+
   test('prices that are made up change nothing: the log knows them', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')

@@ -72,7 +72,7 @@ export class UserService {
   readonly #revocations: Revocations
   readonly #news: AccountNews
   readonly #mergeTimers = new Map<string, CancelTimer>()
-  /** This node has nothing of the account any more. */
+  /** This node has nothing any more of an erased account, or of a guest who had it. */
   readonly erased = new Signal<[user: UserId]>()
 
   constructor(context: AccountContext, homes: Pick<Homes, 'assign' | 'serverSet'>, carts: UserCarts) {
@@ -82,7 +82,7 @@ export class UserService {
     this.#revocations = new Revocations(context)
     this.#news = new AccountNews(context, async (user) => {
       await carts.erase(user)
-      if (!isGuest(user)) this.erased.tell(user)
+      this.erased.tell(user)
     })
     const { accounts } = context.stores.shop
     const byEmail = z.object({ email: text().max(emailLengthMax) })

@@ -25,7 +25,7 @@ export type RestorePorts = {
   /** Wall clock. */
   readonly nowMs: number
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
-  /** Accounts that were erased after the back-up. */
+  /** Accounts that were erased after the back-up, and their guests. */
   readonly erased: readonly UserId[]
   /** Returns when the picture is on the disk of the new node. */
   readonly keepPicture: (name: PictureName, file: Uint8Array) => void
@@ -93,7 +93,7 @@ function merged(one: CartRow, other: CartRow, random: Random): CartRow {
 
 /** The new cluster goes on after all that the lost one may have done. */
 function goOn(stores: RestoringStores, { index }: Summary, { random, nowMs, erased }: RestorePorts): void {
-  const { shop } = stores
+  const { shop, local } = stores
   const beginning = index + numbersSkipped
   shop.transaction((tables) => {
     const { version, digest } = tables.versions.current()
@@ -105,7 +105,12 @@ function goOn(stores: RestoringStores, { index }: Summary, { random, nowMs, eras
     for (const user of erased) {
       const account = tables.accounts.get(user)
       if (account !== null) eraseAccount(tables, account, beginning)
+      // A guest may have made the account after the back-up.
+      else tables.orders.eraseContacts(user)
     }
+  })
+  local.transaction(() => {
+    for (const user of erased) local.eraseUser(user)
   })
   stores.begin(Buffer.from(random.bytes(16)).toString('hex') as ClusterId, beginning)
 }

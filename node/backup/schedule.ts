@@ -34,7 +34,7 @@ type ScheduleContext = Context<unknown> & {
   readonly backups: Pick<Backups, 'take'>
   /** Null: this node takes none by itself. */
   readonly schedule: ScheduleSettings | null
-  /** An account was erased at this node. */
+  /** An account, or a guest who had it, was erased at this node. */
   readonly erased: Signal<[user: UserId]>
 }
 

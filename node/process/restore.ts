@@ -78,7 +78,7 @@ export function runRestore(
       ...facts,
       ...(erased.length === 0
         ? []
-        : [`${erased.length} accounts that were noted as erased are not in the new shop`]),
+        : [`${erased.length} accounts and guests that were noted as erased are not in the new shop`]),
       `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
       'start this node as ever, and all others with empty directories',
     ]

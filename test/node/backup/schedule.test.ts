@@ -60,13 +60,16 @@ test('a full disk: the next member takes it. When all are full, each tries every
   expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before.flat().length)
 })
 
-test('every member notes an erased account beside its back-ups', async () => {
+test('every member notes an erased account and its guest beside its back-ups', async () => {
   const { cluster, disks } = await begin()
   const { users } = (cluster.hosts[0] as Host).api
   const password = 'correct horse'
-  const { user } = await cluster.run(users.register({ email: 'ada@example.test', password }))
+  const guest = cluster.guest()
+  const { user } = await cluster.run(users.register({ email: 'ada@example.test', password, guest }))
   await cluster.run(users.deleteAccount({ user: user.id, password }))
-  expect(await cluster.until(() => disks.every(({ erased }) => erased.join() === user.id))).toBe(true)
+  const areNoted = (): boolean =>
+    disks.every(({ erased }) => erased.toSorted().join() === `${user.id},${guest}`)
+  expect(await cluster.until(areNoted)).toBe(true)
 })
 
 test('without a majority a back-up waits, which is no failure, and is taken as soon as it can be', async () => {

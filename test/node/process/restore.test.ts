@@ -14,10 +14,10 @@ import type { Host } from '../../sim/machines/host.ts'
 
 const identity = { memberId: 'first' as MemberId, privateKey: new Uint8Array([1]) }
 const ports = { random: systemRandom(), nowMs: Date.now(), identity }
-type Made = { readonly whole: Buffer; readonly erased: UserId }
+type Made = { readonly whole: Buffer; readonly erased: UserId; readonly guest: UserId }
 let made: Promise<Made> | undefined
 
-/** Of two accounts, one of which is erased after the back-up. */
+/** Of two accounts, one of which is erased after the back-up, and a guest with an order. */
 async function make(): Promise<Made> {
   const cluster = await stockedCluster(1)
   const [host] = cluster.hosts as [Host]
@@ -25,16 +25,19 @@ async function make(): Promise<Made> {
     (await cluster.run(host.api.users.register({ email, password: 'correct horse' }))).user.id
   await register('ada@example.test')
   const erased = await register('gone@example.test')
-  await cluster.add(cluster.guest(), host)
-  return { whole: await cluster.run(takeBackup(host)), erased }
+  const guest = cluster.guest()
+  await cluster.add(guest, host)
+  const contact = { email: 'guest@example.test' }
+  await cluster.run(host.api.orders.place(guest, { key: 'first', hash: '*', contact }))
+  return { whole: await cluster.run(takeBackup(host)), erased, guest }
 }
 
 /** A directory of its own with the file. */
 async function backupFile(): Promise<Made & { path: string; directory: string }> {
-  const { whole, erased } = await (made ??= make())
+  const { whole, ...users } = await (made ??= make())
   const path = join(temporaryDirectory(), 'shop.backup')
   writeFileSync(path, whole)
-  return { whole, erased, path, directory: join(dirname(path), 'node') }
+  return { whole, ...users, path, directory: join(dirname(path), 'node') }
 }
 
 function contentsOf(directory: string): { clusterId: ClusterId | null; accounts: number; carts: number } {
@@ -103,4 +106,12 @@ test('an account that was erased later does not come back, if its id lies beside
   expect(runRestore(path, directory, ports).join()).toContain('erased')
   expect(contentsOf(directory).accounts).toBe(1)
   expect(readFileSync(join(directory, 'shop.db')).includes('gone@example.test')).toBe(false)
+})
+
+test('nor does a guest who made an account after the back-up, and erased it', async () => {
+  const { guest, path, directory } = await backupFile()
+  writeFileSync(join(dirname(path), 'erased-accounts-n1.txt'), `${guest}\n`)
+  runRestore(path, directory, ports)
+  expect(contentsOf(directory)).toMatchObject({ accounts: 2, carts: 0 })
+  expect(readFileSync(join(directory, 'shop.db')).includes('guest@example.test')).toBe(false)
 })

@@ -88,7 +88,8 @@ export class Ticks {
   /** The time since the last tick that was counted does not count, in whole heartbeats. */
   forget(): void {
     const { clock, settings } = this.#options
-    const uncounted = Math.floor((clock.monotonicMs() - this.#countedMs) / settings.heartbeatMs)
+    // The last tick may have been counted a little early, and nothing must count twice.
+    const uncounted = Math.trunc((clock.monotonicMs() - this.#countedMs) / settings.heartbeatMs)
     this.#countedMs += uncounted * settings.heartbeatMs
   }
 

@@ -1,6 +1,7 @@
 /** Hand-over of the lease (dissertation, section 3.10). */
 import type { MemberId } from '../kit/ids.ts'
-import { failTransfer } from './roles.ts'
+import { campaign } from './election.ts'
+import { becomeFollower, failTransfer } from './roles.ts'
 import type { RaftState } from './state.ts'
 
 /** The voter with the longest equal log among those that answer; null when there is none. */
@@ -44,14 +45,23 @@ export function driveTransfer(core: RaftState, again: boolean): void {
   core.send(transfer.target, { kind: 'timeout-now', term: core.term })
 }
 
-/** Given up after an election timeout: the primary takes proposals again, and earns its lease anew. */
+/**
+ * Given up after an election timeout: the primary takes proposals again, and earns its lease anew. A target that was told may
+ * still campaign at any moment, and no voter is sticky then. So the primary first has to win that term itself.
+ */
 export function tickTransfer(core: RaftState): void {
   const transfer = core.transfer
   if (transfer === null) return
   transfer.elapsedTicks += 1
   const { electionTicksMin, electionTicksMax } = core.options
   if (core.role === 'primary') {
-    if (transfer.elapsedTicks >= electionTicksMin) abandon(core)
+    if (transfer.elapsedTicks < electionTicksMin) return
+    if (!transfer.told) return abandon(core)
+    core.transfer = null
+    becomeFollower(core, core.term, null)
+    campaign(core, true)
+    // It ends with this election, which the target may win.
+    core.transfer = transfer
   } else if (transfer.elapsedTicks >= electionTicksMin + electionTicksMax) {
     failTransfer(core)
   }

@@ -141,6 +141,8 @@ export const cartRequests = {
       record: homeRecordSchema.nullable(),
       bytes: base64.nullable(),
       hash: hash.nullable(),
+      /** Releases before 0.4 don't say it. */
+      membersVersion: index.default(0),
     }),
   },
   /** To the primary, periodically: for all other members of the users' server sets. */

@@ -262,26 +262,30 @@ export class CartCopies {
       record: this.#homes.record(user),
       bytes: stored?.bytes.toBase64() ?? null,
       hash: stored?.hash ?? null,
+      membersVersion: this.#context.members.version(),
     }
   }
 
   /** Fetches a cart from a member and merges it; false when it gave no (valid) answer. */
   async pullFrom(user: UserId, member: MemberId, timeoutMs: number): Promise<boolean> {
-    const membersVersion = this.#context.members.version()
+    const { members, peers } = this.#context
     try {
-      const request = { kind: 'cart-pull', user, membersVersion } as const
-      const { record, bytes, hash } = await this.#context.peers.ask(member, request, { timeoutMs })
+      const request = { kind: 'cart-pull', user, membersVersion: members.version() } as const
+      const { record, bytes, hash, membersVersion } = await peers.ask(member, request, { timeoutMs })
+      // By a newer list, the latest changes may be at members that this node would not ask.
+      await members.learn(membersVersion, member)
+      const isCurrent = members.version() >= membersVersion
       if (bytes === null || hash === null) {
         await this.#homes.take(user, record)
-        return true
+        return isCurrent
       }
       const item = { user, record, bytes, hash, before: null, holders: [member] }
-      return (await this.#take(member, item))?.needFull === false
+      return (await this.#take(member, item))?.needFull === false && isCurrent
     } catch (error) {
       if (!isFault(error)) throw error
       this.#homes.asker.noteFailure('cart-pull', member, error)
       const version = error.data['membersVersion']
-      if (typeof version === 'number') await this.#context.members.learn(version, member)
+      if (typeof version === 'number') await members.learn(version, member)
       return false
     }
   }

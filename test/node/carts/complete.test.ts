@@ -55,6 +55,22 @@ test('a change by a home that hears of another one before it answers is not call
   expect([node.parts.homes.isHome(user), cart.complete]).toEqual([false, false])
 })
 
+test('a new home that missed a change of the members does not call its old cart complete', async () => {
+  cluster = await stockedCluster(3, { hasOwnVoters: true })
+  const [home, behind] = [cluster.host('n1'), cluster.host('n2')]
+  // As on a full disk.
+  behind.parts.members.take = () => undefined
+  const newcomer = await cluster.join()
+  await cluster.waitFor('the home knows it', () => home.parts.members.get(newcomer.id) !== null)
+  const user = cluster.guestOf('n1', newcomer.name, 'n2')
+  cluster.cut(home, behind)
+  await cluster.run(home.parts.homes.take(user, { epoch: 1, home: home.id }))
+  expect((await cluster.add(user, home)).acks).toBe(2)
+  for (const holder of [home, newcomer]) holder.kill()
+  await cluster.run(behind.parts.homes.take(user, { epoch: 2, home: behind.id }))
+  expect(await cluster.run(behind.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+})
+
 describe('earlier sets', () => {
   /** Of a user whose set was n2, n3 and n4, of which the first two are replaced, one after the other. */
   async function replaced(whileDown: readonly string[]): Promise<UserId> {

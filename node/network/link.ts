@@ -108,7 +108,14 @@ export class Link {
   secretChanged(): void {
     const proof = this.#proof
     if (this.#refused || this.#closed) return
-    if (proof === null || this.#isAccepted(() => this.#host.acceptProof(this.peer, proof))) this.prove()
+    try {
+      if (proof !== null) this.#host.acceptProof(this.peer, proof)
+      this.prove()
+    } catch (error) {
+      if (!isFault(error)) throw error
+      // No lasting refusal: the peer's newer proof may be on its way. The next connection decides.
+      this.#refuse(new Fault('unauthorized', error.message))
+    }
   }
 
   /** Says hello to a peer that has proved the secret, and again when this node has become part of a cluster. */

@@ -380,6 +380,8 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     expect(await faultCode(world, late)).toBe('internal')
     const hasParted = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
     await world.until(() => hasParted(one) && hasParted(other), 'they part')
+    // A newer proof may have been on its way, so only a new connection can tell.
+    expect([one.transport.refusals().size, other.transport.refusals().size]).toEqual([0, 0])
     const why = "does not hold this cluster's secret"
     expect(one.log.filter(({ data }) => String(data['reason']).includes(why))).toHaveLength(1)
   })

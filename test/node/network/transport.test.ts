@@ -358,7 +358,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     expect(other.handlers.disconnectedFrom).toHaveLength(1)
   })
 
-  test('15 keys change while peers are connected; those without one in common part', async () => {
+  test('15 keys change while peers are connected; those without one in common part, but not for good', async () => {
     const [one, other] = await pair()
     for (const { handlers } of [one, other]) handlers.answer = async () => ({ index: 1 })
     // An answer on a lane follows the new proof there.
@@ -380,7 +380,6 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     expect(await faultCode(world, late)).toBe('internal')
     const hasParted = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
     await world.until(() => hasParted(one) && hasParted(other), 'they part')
-    // A newer proof may have been on its way, so only a new connection can tell.
     expect([one.transport.refusals().size, other.transport.refusals().size]).toEqual([0, 0])
     const why = "does not hold this cluster's secret"
     expect(one.log.filter(({ data }) => String(data['reason']).includes(why))).toHaveLength(1)

@@ -191,7 +191,8 @@ export class Operators {
       others.some(({ id }) => members.has(id)) &&
       others.every((other) => {
         const known = other.hasData ? other.stores.log.knownLife(host.id) : null
-        const isNewer = known !== null && (known.starts > life.starts || known.age > life.age)
+        const isNewer =
+          known !== null && (known.starts === life.starts ? known.age > life.age : known.starts > life.starts)
         return isNewer && other.isUp && !other.isPaused && !other.isOldCopy
       })
     )

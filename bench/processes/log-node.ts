@@ -12,6 +12,7 @@ import { requests, topics } from '../../node/messages.ts'
 import { readEntry } from '../../node/state/entry-rules.ts'
 import type { ShopDatabase } from '../../node/state/shop.ts'
 import { Counters } from '../../node/kit/counters.ts'
+import { Signal } from '../../node/kit/signal.ts'
 import { parseFlags } from '../../node/process/flags.ts'
 import { lifeId } from '../../node/kit/ids.ts'
 import type { LogIndex, MemberId } from '../../node/kit/ids.ts'
@@ -52,6 +53,8 @@ function emptyShop(voters: readonly MemberId[]): ShopDatabase {
   const shop = {
     applied: () => applied,
     setApplied: (state: AppliedState) => (applied = state),
+    replaced: new Signal(),
+    flush: () => undefined,
     feed: () => 'log',
     diverged: () => null,
     logTimeMs: () => 0,

@@ -3,17 +3,17 @@ import type { Connection, Stream } from '@libp2p/interface'
 import type { Clock, Logger } from '../kit/clock.ts'
 import type { MemberId } from '../kit/ids.ts'
 import type { GossipPeers } from './gossip/peers.ts'
+import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { memberIdOf, peerIdOf } from './identity.ts'
 import type { Libp2pNode } from './libp2p-node.ts'
 import type { PeerConnection, PeerTable } from './peer-table.ts'
 import type { Lane } from './port.ts'
+import { ping } from './repairs/thrifty-yamux.ts'
 import { StreamPipe } from './stream.ts'
 
 const lanes: readonly Lane[] = ['main', 'bulk']
 /** Queued frames have this long to leave before a connection is cut off. */
 const closeTimeoutMs = 500
-/** No node serves this, but its refusal shows that a peer is there. */
-const pingProtocol = '/ipfs/ping/1.0.0'
 /** Longer than a busy machine keeps a peer waiting. */
 const pingTimeoutMs = 5_000
 
@@ -24,6 +24,7 @@ function protocolOf(lane: Lane): string {
 type ConnectionsOptions = {
   readonly table: PeerTable
   readonly gossipPeers: GossipPeers
+  readonly traffic: GossipTrafficCounter
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -147,18 +148,9 @@ export class Connections {
   }
 
   #ping(connection: Connection): void {
-    const patience = new AbortController()
-    const cancel = this.#options.clock.timer(pingTimeoutMs, () => patience.abort())
-    connection
-      .newStream(pingProtocol, { signal: patience.signal })
-      .then(
-        (stream) => stream.abort(new Error('this was only a ping')),
-        (error: unknown) => {
-          if ((error as Error).name !== 'UnsupportedProtocolError')
-            this.#abort(connection, 'the peer does not answer')
-        },
-      )
-      .finally(cancel)
+    const giveUp = (): void => this.#abort(connection, 'the peer does not answer')
+    const cancel = this.#options.clock.timer(pingTimeoutMs, giveUp)
+    ping(connection).catch(giveUp).finally(cancel)
   }
 
   // ---------------------------------------------------------------- lanes
@@ -185,7 +177,7 @@ export class Connections {
   }
 
   #attach(stream: Stream, connection: Connection, entry: PeerConnection, lane: Lane): void {
-    const { clock, logger, table } = this.#options
+    const { clock, logger, table, traffic } = this.#options
     const pipe = new StreamPipe({
       stream,
       peer: entry.peer,
@@ -193,6 +185,7 @@ export class Connections {
       clock,
       logger,
       limiter: table.limiter,
+      traffic,
       close: (reason) => this.#close(connection, reason),
       abort: (reason) => this.#abort(connection, reason),
     })

@@ -2,7 +2,6 @@
 import type { GossipSub } from '@chainsafe/libp2p-gossipsub'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import type { MemberId } from '../kit/ids.ts'
 import type { GossipPeers } from './gossip/peers.ts'
@@ -13,6 +12,7 @@ import type { Rejections } from './gossip/gossip.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { memberIdOf } from './identity.ts'
 import { thriftyNoise } from './repairs/thrifty-noise.ts'
+import { thriftyYamux } from './repairs/thrifty-yamux.ts'
 
 /** Connections that have not proved the secret: twice those of 25 nodes on one host that come back at once. */
 export const strangersMax = 100
@@ -22,7 +22,7 @@ const connectionsMax = 500
 const inboundConnectionsPerSecondMax = 1_000
 /** More than `Strangers` lets in, so that libp2p never refuses a newcomer while an older connection is still closing. */
 const pendingConnectionsMax = 10 * strangersMax
-/** Lanes, gossip and a ping, each with a successor while it ends. */
+/** Lanes, gossip and the ping of an earlier release, each with a successor while it ends. */
 const inboundStreamsMax = 16
 /** A longer handshake does not end well, and holds a stranger's place. */
 const upgradeTimeoutMs = 4_000
@@ -58,7 +58,7 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
     },
     transports: [tcp()],
     connectionEncrypters: [thriftyNoise()],
-    streamMuxers: [yamux({ maxInboundStreams: inboundStreamsMax })],
+    streamMuxers: [thriftyYamux(inboundStreamsMax)],
     connectionManager: {
       maxConnections: connectionsMax,
       inboundConnectionThreshold: inboundConnectionsPerSecondMax,

@@ -4,6 +4,8 @@ import type { CancelTimer, Clock, Logger, Random } from '../kit/clock.ts'
 
 /** First dials after a start are spread over this, so that 25 nodes that start together don't collide. */
 const firstSpreadMs = 100
+/** A member that has just joined dials the others. They give it this long, or both would shake hands twice. */
+const newcomerWaitMs = 1_000
 /** Wait before the first redial; doubles up to the cap. */
 const backoffMinMs = 100
 /** Between members in one data centre a dial costs little, and a healed link should be used at once. */
@@ -25,7 +27,13 @@ type RedialOptions = {
 }
 
 export type Peer = { readonly id: MemberId; readonly p2p: string }
-type Target = { peer: Peer; attempts: number; cancel: CancelTimer | null; dialling: boolean }
+type Target = {
+  peer: Peer
+  attempts: number
+  cancel: CancelTimer | null
+  dialling: boolean
+  isMissed: boolean
+}
 
 export class Redialer {
   readonly #options: RedialOptions
@@ -48,6 +56,7 @@ export class Redialer {
   }
 
   setPeers(peers: readonly Peer[]): void {
+    const isFirstList = this.#targets.size === 0
     const wanted = new Map(peers.map((peer) => [peer.id, peer]))
     for (const [id, target] of this.#targets) {
       if (wanted.has(id)) continue
@@ -61,27 +70,30 @@ export class Redialer {
         if (known.peer.p2p !== peer.p2p) this.#moved(known, peer)
         continue
       }
-      const target: Target = { peer, attempts: 0, cancel: null, dialling: false }
+      const target: Target = { peer, attempts: 0, cancel: null, dialling: false, isMissed: false }
       this.#targets.set(peer.id, target)
-      if (this.#running) this.#schedule(target, this.#firstDelayMs())
+      if (this.#running) this.#schedule(target, this.#firstDelayMs() + (isFirstList ? 0 : newcomerWaitMs))
     }
   }
 
-  /** To whom this node keeps a connection. */
-  get peers(): Iterable<MemberId> {
-    return this.#targets.keys()
+  /** Peers whose dial has failed or whose connection has closed, until they are back. A new one is not missed before its first dial ends. */
+  get missed(): MemberId[] {
+    return [...this.#targets.values()].filter(({ isMissed }) => isMissed).map(({ peer }) => peer.id)
   }
 
   /** The hello went through: the next break starts with a short wait again. */
   opened(id: MemberId): void {
     const target = this.#targets.get(id)
-    if (target !== undefined) target.attempts = 0
+    if (target === undefined) return
+    target.attempts = 0
+    target.isMissed = false
   }
 
   /** The last connection to the peer closed. `refused`: one of the two did not accept the other's hello. */
   closed(id: MemberId, refused: boolean): void {
     const target = this.#targets.get(id)
     if (target === undefined || !this.#running) return
+    target.isMissed = true
     this.#schedule(target, refused ? this.#jittered(refusedDelayMs) : this.#nextDelayMs(target))
   }
 
@@ -129,6 +141,7 @@ export class Redialer {
       },
       (error: unknown) => {
         target.dialling = false
+        target.isMissed = true
         logger.debug({ peer: id, p2p, attempts: target.attempts, reason: String(error) }, 'a dial failed')
         if (this.#running && this.#targets.get(id) === target && !hasConnection(id))
           this.#schedule(target, this.#nextDelayMs(target))

@@ -1,12 +1,12 @@
 /** Carries the frames of a link over one libp2p stream, in one write for each turn of the event loop. */
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { MemberId } from '../kit/ids.ts'
-import { frameSizeBytesMax, FrameReader, encodeFrame, parseFrame } from './frames.ts'
+import { frameSizeBytesMax, FrameReader, encodeFrame, lengthSizeBytes, parseFrame } from './frames.ts'
 import type { Lane } from './port.ts'
 import type { Frame } from './frames.ts'
 import type { LogLimiter } from './limiter.ts'
 import type { Link, Pipe, PipeResult } from './link.ts'
-import { gatherWindowUpdates } from './repairs/window-updates.ts'
+import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import type { Clock, Logger } from '../kit/clock.ts'
 
 /** Consensus and gossip send again, so their messages are dropped first. Two full frames: a batch in flight and the next. */
@@ -47,6 +47,7 @@ type StreamPipeOptions = {
   clock: Clock
   logger: Logger
   limiter: LogLimiter
+  traffic: GossipTrafficCounter
   /** Closes the connection after what the stream took is sent; `abort` at once. */
   close: (reason: string) => void
   abort: (reason: string) => void
@@ -64,7 +65,6 @@ export class StreamPipe implements Pipe {
   constructor(options: StreamPipeOptions) {
     this.#options = options
     this.#stream = options.stream
-    gatherWindowUpdates(this.#stream)
     // libp2p's own listener runs first and sends what it holds in a microtask; this flush comes after it.
     this.#stream.addEventListener('drain', () => this.#scheduleFlush())
     this.#stream.addEventListener('close', () => this.#end('the stream closed'))
@@ -92,6 +92,7 @@ export class StreamPipe implements Pipe {
     if (this.#closing || this.queuedBytes > queueBytesMax(frame.kind)) return 'full'
     const bytes = encodeFrame(frame)
     if (bytes === null) return 'too-large'
+    if (frame.kind === 'gossip') this.#options.traffic.sent(bytes.length - lengthSizeBytes)
     this.#queue.push(bytes)
     this.#queuedBytes += bytes.length
     this.#scheduleFlush()
@@ -120,8 +121,12 @@ export class StreamPipe implements Pipe {
 
   #deliver(link: Link): void {
     try {
-      for (let text = this.#reader.next(); text !== null; text = this.#reader.next())
-        link.receive(parseFrame(text))
+      for (let text = this.#reader.next(); text !== null; text = this.#reader.next()) {
+        const parsed = parseFrame(text)
+        if (parsed.ok && parsed.frame.kind === 'gossip')
+          this.#options.traffic.received(Buffer.byteLength(text))
+        link.receive(parsed)
+      }
     } catch (error) {
       const { peer, lane, logger, limiter } = this.#options
       // Strangers can come under any number of names.

@@ -65,6 +65,8 @@ class Libp2pTransport implements Transport {
   readonly #connections: Connections
   readonly #strangers = new Strangers(strangersMax)
   readonly #gossipPeers = new GossipPeers((connection) => this.#letIn(connection))
+  /** Those under way for whoever is at an address. */
+  readonly #dials = new Map<string, Promise<PeerConnection>>()
   #node: Libp2pNode | null = null
   #gossip: Gossip | null = null
   #handlers: TransportHandlers | null = null
@@ -90,7 +92,13 @@ class Libp2pTransport implements Transport {
       onOpen: (entry) => this.#gossipPeers.opened(this.#connections.of(entry)),
       onGone: (peer, refused) => this.#redialer.closed(peer, refused),
     })
-    this.#connections = new Connections({ table: this.#table, gossipPeers: this.#gossipPeers, clock, logger })
+    this.#connections = new Connections({
+      table: this.#table,
+      gossipPeers: this.#gossipPeers,
+      traffic: this.#traffic,
+      clock,
+      logger,
+    })
     this.#redialer = new Redialer({
       selfId: this.#selfId,
       clock,
@@ -188,7 +196,7 @@ class Libp2pTransport implements Transport {
   }
 
   publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>, to?: MemberId): void {
-    if (this.#stopped || publishOnLanes(this.#table, this.#redialer.peers, topic, message, to)) return
+    if (this.#stopped || publishOnLanes(this.#table, this.#redialer.missed, topic, message, to)) return
     this.#gossip?.publish(topic, message)
   }
 
@@ -217,7 +225,15 @@ class Libp2pTransport implements Transport {
 
   // ---------------------------------------------------------------- dialling
 
-  async #connect(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
+  /** A node that joins dials an address as one of `--join`, and a moment later as that of a member. One connection serves both. */
+  #connect(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
+    if (peer !== null) return this.#dials.get(p2p) ?? this.#open(p2p, peer, timeoutMs)
+    return this.#dials.getOrInsertComputed(p2p, () =>
+      this.#open(p2p, peer, timeoutMs).finally(() => this.#dials.delete(p2p)),
+    )
+  }
+
+  async #open(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
     if (this.#node === null || this.#stopped) throw notSent('internal', 'this node is not started')
     let connection: Connection
     const signal = AbortSignal.timeout(timeoutMs)

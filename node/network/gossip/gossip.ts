@@ -89,6 +89,8 @@ function ungatedService(
       // A paused or overloaded member breaks promises without meaning to. Punishing it silenced it for half a minute after
       // it was back. The hello keeps strangers out.
       behaviourPenaltyWeight: 0,
+      // No part of the score that counts here decays, so nothing has to wake up for it each second.
+      decayInterval: rejectionMemoryMs,
     },
     ...(topics === null ? {} : { allowedTopics: [...topics] }),
     maxTopicBytesPerPeer: 64 * 1024,

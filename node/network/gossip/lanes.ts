@@ -10,16 +10,16 @@ const laneGossipSizeBytesMax = 4 * 1024
 
 /**
  * Sends the message to one peer, or to everybody. False, with nothing sent, when gossipsub has to: the message is large, a
- * member can only be reached through others, or a peer runs an earlier release.
+ * member that is `missed` can only be reached through others, or a peer runs an earlier release.
  */
 export function publishOnLanes<T extends GossipTopic>(
   table: PeerTable,
-  members: Iterable<MemberId>,
+  missed: readonly MemberId[],
   topic: T,
   message: GossipMessage<T>,
   to?: MemberId,
 ): boolean {
-  const peers = to === undefined ? [...members, ...table.connected().map(({ id }) => id)] : [to]
+  const peers = to === undefined ? [...missed, ...table.connected().map(({ id }) => id)] : [to]
   if (!peers.every((peer) => table.isMemberOfCluster(peer))) return false
   const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))
   if (links.some((link) => link === null || link.protocol < laneGossipProtocol)) return false

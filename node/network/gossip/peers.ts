@@ -5,7 +5,6 @@
 import type { GossipSub, GossipSubComponents } from '@chainsafe/libp2p-gossipsub'
 import { serviceDependencies } from '@libp2p/interface'
 import type { Connection, PeerId, StreamHandler, Topology } from '@libp2p/interface'
-import { gatherWindowUpdates } from '../repairs/window-updates.ts'
 
 type Registrar = GossipSubComponents['registrar']
 
@@ -63,7 +62,6 @@ export class GossipPeers {
   #gated(handler: StreamHandler): StreamHandler {
     return async (stream, connection) => {
       await this.#gate(connection)
-      gatherWindowUpdates(stream)
       await handler(stream, connection)
     }
   }

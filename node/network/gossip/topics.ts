@@ -1,5 +1,6 @@
 /** Gossip topics `souk/CLUSTER/NAME`: their names, their largest message, and the verdict on each message. */
 import { z } from 'zod'
+import { compiled } from '../../kit/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../kit/ids.ts'
 import type { GossipMessage, GossipTopic, GossipVerdict } from '../messages.ts'
 import type { TransportHandlers } from '../port.ts'
@@ -33,7 +34,7 @@ export function judgeGossip<T extends GossipTopic>(
   const handler = handlers()
   if (handler === null) return 'ignore'
   const schema = Object.hasOwn(handler.topics, topic)
-    ? (handler.topics[topic] as z.ZodType<GossipMessage<T>>)
+    ? compiled(handler.topics[topic] as z.ZodType<GossipMessage<T>>)
     : z.never()
   const parsed = schema.safeParse(message)
   if (parsed.success) return handler.gossip(topic, parsed.data, from)

@@ -1,4 +1,4 @@
-/** Counts the bytes of gossip before encryption. Of gossipsub's hundred metrics only these two are kept. */
+/** Counts the bytes of gossip before encryption, on lanes and in gossipsub. Of its hundred metrics only two are kept. */
 import type { gossipsub } from '@chainsafe/libp2p-gossipsub'
 import type { GossipTraffic } from '../port.ts'
 
@@ -18,6 +18,14 @@ export class GossipTrafficCounter {
   #sentBytes = 0
   #receivedBytes = 0
 
+  sent(sizeBytes: number): void {
+    this.#sentBytes += sizeBytes
+  }
+
+  received(sizeBytes: number): void {
+    this.#receivedBytes += sizeBytes
+  }
+
   read(): GossipTraffic {
     return { sentBytes: this.#sentBytes, receivedBytes: this.#receivedBytes }
   }
@@ -25,8 +33,8 @@ export class GossipTrafficCounter {
   /** For gossipsub's option `metricsRegister`. */
   register(): Register {
     const counting: { readonly [name: string]: (bytes: number) => void } = {
-      gossipsub_rpc_sent_bytes_total: (bytes) => (this.#sentBytes += bytes),
-      gossipsub_rpc_recv_bytes_total: (bytes) => (this.#receivedBytes += bytes),
+      gossipsub_rpc_sent_bytes_total: (bytes) => this.sent(bytes),
+      gossipsub_rpc_recv_bytes_total: (bytes) => this.received(bytes),
     }
     return {
       gauge: ({ name }) => {

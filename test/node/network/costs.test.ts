@@ -5,12 +5,15 @@ import { YamuxStream } from '@libp2p/yamux/stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Clock } from '../../../node/kit/clock.ts'
 import type { GossipMessage } from '../../../node/network/messages.ts'
+import { ping } from '../../../node/network/repairs/thrifty-yamux.ts'
 import { systemClock } from '../../../node/process/system.ts'
 import { RealWorld, freePort } from './real-world.ts'
 import { RawPeer } from './raw-peer.ts'
 import type { RawLane } from './raw-peer.ts'
 import { largeGossip, mesh } from './transport-world.ts'
 import type { TestNode } from './transport-world.ts'
+
+vi.mock(import('../../../node/network/repairs/thrifty-yamux.ts'), { spy: true })
 
 /** yamux's initial window, which the node grows only while its peer is near. */
 const windowSizeBytes = 256 * 1024
@@ -135,16 +138,17 @@ describe('a ping', () => {
 
   test('is only for a peer that says nothing', async () => {
     const [one, other] = await two()
-    // A stream is opened by an update of its window.
-    const opened = vi.spyOn(YamuxStream.prototype, 'sendWindowUpdate')
+    const pings = vi.mocked(ping)
     const asked = async (): Promise<unknown> =>
       await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: minuteMs })
-    await world.until(() => opened.mock.calls.length > 2, 'silent peers are pinged')
+    pings.mockClear()
+    await world.until(() => pings.mock.calls.length > 4, 'silent peers are pinged')
+    expect(one.handlers.disconnectedFrom).toEqual([])
     await asked()
-    opened.mockClear()
+    pings.mockClear()
     const beganMs = performance.now()
     while (performance.now() - beganMs < 1_000) await asked()
-    expect(opened.mock.calls.length).toBeLessThan(5)
+    expect(pings.mock.calls.length).toBeLessThan(3)
     expect(one.transport.connected().length).toBe(1)
   })
 
@@ -200,6 +204,16 @@ describe('gossip', () => {
     const updates = vi.spyOn(YamuxStream.prototype, 'handleWindowUpdate')
     await gossip(nodes)
     expect(updates.mock.calls.length).toBeLessThan(words / 2)
+  })
+
+  test('on the lanes is counted', async () => {
+    const [one, other] = (await mesh(world, 2)) as [TestNode, TestNode]
+    const message = { tokens: Array.from({ length: 20 }, (_, at) => ({ id: `token-${at}`, expiresAtMs: 1 })) }
+    for (let count = 0; count < words; count += 1) one.transport.publish('revocations', message)
+    await world.until(() => other.handlers.gossiped.length === words, 'all is heard')
+    const sizeBytes = words * JSON.stringify(message).length
+    expect(one.transport.gossipTraffic().sentBytes).toBeGreaterThan(sizeBytes)
+    expect(other.transport.gossipTraffic().receivedBytes).toBeGreaterThan(sizeBytes)
   })
 
   test('is verified once, however many copies of a message come', async () => {

@@ -89,3 +89,24 @@ test('a peer that came by itself is not dialled, and one that left the list neve
   await scheduler.runFor(60_000)
   expect(dialsAtMs).toEqual([])
 })
+
+test('a member that has just joined may dial first, and is dialled if it does not', async () => {
+  const { scheduler, redialer, dialsAtMs, connected } = world(low)
+  connected.add(high)
+  redialer.setPeers([low, high, parseMemberId('ccc')].map((id) => ({ id, p2p: `${id}:1` })))
+  await scheduler.runFor(900)
+  expect(dialsAtMs).toEqual([])
+  await scheduler.runFor(300)
+  expect(dialsAtMs).not.toEqual([])
+})
+
+test('a peer is missed from a failed dial or a break until it is back', async () => {
+  const { scheduler, redialer } = world(low)
+  expect(redialer.missed).toEqual([])
+  await scheduler.runFor(100)
+  expect(redialer.missed).toEqual([high])
+  redialer.opened(high)
+  expect(redialer.missed).toEqual([])
+  redialer.closed(high, false)
+  expect(redialer.missed).toEqual([high])
+})

@@ -155,7 +155,7 @@ export class SimTransport implements Transport {
       `a ${topic} message of ${text.length} bytes would vanish in gossipsub`,
     )
     if (this.table.own?.clusterId === null || !this.listening) return
-    if (publishOnLanes(this.table, this.#redialer.peers, topic, message, to)) return
+    if (publishOnLanes(this.table, this.#redialer.missed, topic, message, to)) return
     this.#sequence += 1
     const messageId = `${this.id} ${this.table.own?.life} ${this.#sequence}`
     this.#remember(messageId)

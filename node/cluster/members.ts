@@ -233,7 +233,7 @@ export class Members {
 
   #ask(peer: MemberId): void {
     this.#options.peers
-      .ask(peer, { kind: 'members' }, { timeoutMs: memberListTimeoutMs })
+      .ask(peer, { kind: 'members', knownVersion: this.#version }, { timeoutMs: memberListTimeoutMs })
       .then((list) => {
         if (this.#options.clock.isStopped) return
         this.#hasHeard = true

@@ -58,7 +58,8 @@ export const clusterRequests = {
   },
   /** A node asks to become a member. Any member takes this to the primary. */
   join: { asked: z.object({ member: memberJoinSchema }), answer: memberListSchema, isForOutsiders: true },
-  members: { asked: z.object({}), answer: memberListSchema },
+  /** A node that names the version of its own list gets the members and placements only of a newer one. */
+  members: { asked: z.object({ knownVersion: index.optional() }), answer: memberListSchema },
   /** A node without data has met `nodes`, and asks each of them whether it may begin a cluster (formation-rules.ts). */
   'may-begin': {
     asked: z.object({ nodes: z.array(memberIdSchema).max(1_000), currency: currencySchema }),

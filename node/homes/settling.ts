@@ -45,13 +45,16 @@ export class Settling {
   }
 
   turn(): void {
-    const { members, log } = this.#context
+    const { members, log, presence } = this.#context
     if (!members.selfIsMember()) return
     const placedVersion = this.#reached(this.#own.placedVersion, this.#scanned)
     this.#own = { ...this.#own, placedVersion }
     const everybodys = this.#least(({ placedVersion: version }) => version)
     if (everybodys > this.#placed.version) this.#placed = this.#now(everybodys)
-    this.#own = { ...this.#own, settledVersion: this.#reached(this.#own.settledVersion, this.#placed) }
+    const before = this.#own.settledVersion
+    this.#own = { ...this.#own, settledVersion: this.#reached(before, this.#placed) }
+    // The primary waits for this word, and in a large cluster the next presence is seconds away.
+    if (before < members.version() && this.#own.settledVersion === members.version()) presence.announce()
     if (log.isPrimary()) this.#forget(this.#least(({ settledVersion }) => settledVersion))
   }
 

@@ -40,7 +40,14 @@ export class Admission {
 
   constructor(options: AdmissionOptions) {
     this.#options = options
-    options.peers.answer({ members: async () => this.#list() })
+    options.peers.answer({
+      members: async (_from, { knownVersion = -1 }) => {
+        const list = this.#list()
+        return list.membersVersion > knownVersion
+          ? list
+          : { ...list, members: [], removed: [], placements: [] }
+      },
+    })
   }
 
   /** A node that restarts at other addresses, in another zone or with another program says so through the log. */

@@ -11,6 +11,8 @@ import { PasswordLinks } from '../http/accounts/password-links.ts'
 import { eventDocumentOf } from '../http/feed/document.ts'
 import { isSessionToken } from '../http/guard/tokens.ts'
 import { currentTrace } from '../http/kit/trace.ts'
+import type { Clock } from './kit/clock.ts'
+import { every } from './kit/waits.ts'
 import { isFault } from './kit/faults.ts'
 import type { ScheduleSettings } from './backup/schedule.ts'
 import { BackupDirectory } from './process/backup-directory.ts'
@@ -110,17 +112,16 @@ function readFiles({ secretFile, adminTokenFile, logLevelFile, logLevel, themeDi
 }
 
 /** Share of time that the event loop was busy lately, in percent. While that is little, memory goes back to the system. */
-function loadMeter(): () => number {
+function loadMeter(clock: Clock): () => number {
   const tidyUp = collectAtRest(processHeap())
   let last = performance.eventLoopUtilization()
   let percent = 0
-  const timer = setInterval(() => {
+  every(clock, loadIntervalMs, () => {
     const now = performance.eventLoopUtilization()
     percent = performance.eventLoopUtilization(now, last).utilization * 100
     last = now
     tidyUp(percent)
-  }, loadIntervalMs)
-  timer.unref()
+  })
   return () => percent
 }
 
@@ -180,7 +181,7 @@ class Node {
       pictureDisk: new PictureDirectory(picturesOf(flags.dataDirectory)),
       hasher: systemPasswordHasher(),
       logger: this.#logger,
-      loadPercent: loadMeter(),
+      loadPercent: loadMeter(clock),
       diskSpace: () => diskSpaceOf(flags.dataDirectory),
       ...this.#outside(),
       isSignedBy,

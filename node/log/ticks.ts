@@ -9,8 +9,11 @@ import type { RaftInput, RaftOptions } from '../raft/types.ts'
 
 /** Fine enough for a campaign soon after a primary has died. Ticks at which nothing happens cost nothing. */
 const heartbeatTicks = 4
-/** A longer sleep would hide that the process stood still. A follower that hears its primary in time needs no timer. */
-const sleepTicksMax = heartbeatTicks + 2
+/**
+ * A longer sleep would hide that the process stood still. Whole heartbeats, because Node.js wakes up even for a timer that was
+ * cancelled, and a follower is awake then anyway.
+ */
+const sleepTicksMax = 2 * heartbeatTicks
 /** The lease ends before any voter may elect another primary, with room for clocks that drift by 10 %. */
 const leaseShare = 0.8
 /** A timer that fires this many ticks too late shows that the process stood still. */

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { destination, pino } from 'pino'
 import type { DestinationStream } from 'pino'
 import { Fault } from '../kit/faults.ts'
-import type { Clock, DiskSpace, PasswordHasher, Random } from '../kit/clock.ts'
+import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../kit/clock.ts'
 import type { LogLevel, ProcessLog } from '../kit/log-level.ts'
 
 /** Longer waits end together, because each time that an idle process wakes up costs more than what it does then. */
@@ -13,20 +13,54 @@ const wakeIntervalMs = 50
 /** A wait may end this much too early. Otherwise one that is repeated would miss every second time. */
 const earlyMsMax = 5
 
-function sharedDelayMs(delayMs: number): number {
-  if (delayMs < wakeIntervalMs) return delayMs
-  // All nodes share the wall clock, so messages between them arrive while they are awake.
-  const nowMs = Date.now()
-  return Math.ceil((nowMs + delayMs - earlyMsMax) / wakeIntervalMs) * wakeIntervalMs - nowMs
+/** One timer of the system, for all waits that end at a moment. `dueMs` is monotonic. */
+type Alarm = { readonly dueMs: number; readonly waits: Set<() => void>; readonly timeout: NodeJS.Timeout }
+
+class Alarms {
+  /** By the wall clock. All nodes share it, so messages between them arrive while they are awake. */
+  readonly #byMoment = new Map<number, Alarm>()
+
+  wait(delayMs: number, callback: () => void): CancelTimer {
+    const nowMs = Date.now()
+    const momentMs = Math.ceil((nowMs + delayMs - earlyMsMax) / wakeIntervalMs) * wakeIntervalMs
+    const alarm = this.#alarmAt(momentMs, momentMs - nowMs)
+    // The same callback may wait twice.
+    const wait = (): void => callback()
+    alarm.waits.add(wait)
+    return () => {
+      if (alarm.waits.delete(wait) && alarm.waits.size === 0) this.#remove(momentMs, alarm)
+    }
+  }
+
+  #alarmAt(momentMs: number, delayMs: number): Alarm {
+    const dueMs = performance.now() + delayMs
+    const known = this.#byMoment.get(momentMs)
+    // After a jump of the wall clock it is another moment.
+    if (known !== undefined && Math.abs(known.dueMs - dueMs) <= 1) return known
+    const ring = (): void => {
+      this.#remove(momentMs, alarm)
+      for (const wait of alarm.waits) wait()
+    }
+    const alarm: Alarm = { dueMs, waits: new Set(), timeout: setTimeout(ring, delayMs) }
+    this.#byMoment.set(momentMs, alarm)
+    return alarm
+  }
+
+  #remove(momentMs: number, alarm: Alarm): void {
+    clearTimeout(alarm.timeout)
+    if (this.#byMoment.get(momentMs) === alarm) this.#byMoment.delete(momentMs)
+  }
 }
 
 export function systemClock(): Clock {
+  const alarms = new Alarms()
   return {
     isStopped: false,
     monotonicMs: () => performance.now(),
     wallMs: () => Date.now(),
     timer: (delayMs, callback) => {
-      const timeout = setTimeout(callback, sharedDelayMs(delayMs))
+      if (delayMs >= wakeIntervalMs) return alarms.wait(delayMs, callback)
+      const timeout = setTimeout(callback, delayMs)
       return () => clearTimeout(timeout)
     },
     defer: (callback) => {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { isFault } from '../../../node/kit/faults.ts'
 import {
   systemClock,
@@ -45,6 +45,37 @@ test('a flood of registrations leaves room for those who have an account', async
   // One of them at most was before it in each place.
   expect(registered).toBeLessThanOrEqual(2)
   expect((await flood).filter(({ status }) => status === 'fulfilled')).toHaveLength(9)
+})
+
+describe('waits that end together', () => {
+  beforeEach(() => void vi.useFakeTimers({ now: 1_000_000 }))
+  afterEach(() => void vi.useRealTimers())
+
+  test('share one timer, and each can be cancelled until its turn', () => {
+    const clock = systemClock()
+    const [twice, never] = [vi.fn<() => void>(), vi.fn<() => void>()]
+    clock.timer(180, twice)
+    clock.timer(190, () => cancel())
+    const cancel = clock.timer(200, never)
+    clock.timer(200, twice)
+    clock.timer(5_000, never)()
+    expect(vi.getTimerCount()).toBe(1)
+    vi.advanceTimersByTime(200)
+    expect(twice).toHaveBeenCalledTimes(2)
+    expect(never).not.toHaveBeenCalled()
+  })
+
+  test('keep their lengths when the wall clock jumps', () => {
+    const clock = systemClock()
+    const ended: string[] = []
+    clock.timer(1_000, () => ended.push('short'))
+    vi.setSystemTime(Date.now() - 9_000)
+    clock.timer(10_000, () => ended.push('long'))
+    vi.advanceTimersByTime(9_900)
+    expect(ended).toEqual(['short'])
+    vi.advanceTimersByTime(100)
+    expect(ended).toEqual(['short', 'long'])
+  })
 })
 
 describe('clock, chance and log', () => {

@@ -1,7 +1,15 @@
 /** Times, descriptions and query strings on pages. */
+import { createRequire } from 'node:module'
 import { raw } from 'hono/html'
-import sanitizeHtml from 'sanitize-html'
+import type sanitizeHtml from 'sanitize-html'
 import type { Html } from './layout.ts'
+
+const load = createRequire(import.meta.url)
+
+/** The library is loaded at its first use: its eighty files were a tenth of what a node loads when it starts. */
+export function sanitize(text: string, rules: sanitizeHtml.IOptions): string {
+  return (load('sanitize-html') as typeof sanitizeHtml)(text, rules)
+}
 
 /** Other tags are removed, and their text stays. */
 const descriptionRules: sanitizeHtml.IOptions = {
@@ -11,7 +19,9 @@ const descriptionRules: sanitizeHtml.IOptions = {
     ),
   allowedAttributes: { a: ['href', 'title'], td: ['colspan', 'rowspan'], th: ['colspan', 'rowspan'] },
   allowedSchemes: ['http', 'https', 'mailto'],
-  transformTags: { a: sanitizeHtml.simpleTransform('a', { rel: 'noopener nofollow' }) },
+  transformTags: {
+    a: (tagName, attributes) => ({ tagName, attribs: { ...attributes, rel: 'noopener nofollow' } }),
+  },
   nestingLimit: 30,
 }
 
@@ -29,7 +39,7 @@ export function safeDescription(description: string): Html | string {
   }
   const onCloseTag = (): void => void (open -= 1)
   try {
-    return raw(sanitizeHtml(description, { ...descriptionRules, onOpenTag, onCloseTag }))
+    return raw(sanitize(description, { ...descriptionRules, onOpenTag, onCloseTag }))
   } catch (error) {
     if (error instanceof TooDeep) return description
     throw error

@@ -1,7 +1,7 @@
 /** Changes of products in the words and the money of the shop. */
 import { html } from 'hono/html'
-import sanitizeHtml from 'sanitize-html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/catalog/product.ts'
+import { sanitize } from '../../page/format.ts'
 import type { Html } from '../../page/layout.ts'
 import type { Words } from '../../words/words.ts'
 
@@ -42,7 +42,7 @@ function variantText(words: Words, text: string): string {
 
 const readers: { readonly [field: string]: (text: string) => string } = {
   description: (text) =>
-    sanitizeHtml(text, { allowedTags: [], disallowedTagsMode: 'discard', parser: { decodeEntities: true } })
+    sanitize(text, { allowedTags: [], disallowedTagsMode: 'discard', parser: { decodeEntities: true } })
       .replaceAll('&amp;', '&')
       .replace(/\s+/g, ' '),
   tags: (text) => {

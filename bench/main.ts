@@ -152,6 +152,7 @@ for (const name of positionals.length > 0 ? positionals : missing) {
     console.log(markdownOf({ ...run, results: [result], failures: [] }))
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
+    console.error(`${name} failed: ${reason}`)
     const results = withNew(run.results, name, [])
     run = { ...run, results, failures: [...failures, { bench: name, reason }] }
   }

@@ -18,8 +18,6 @@ import { median, quantile } from './report.ts'
 import type { Report } from './report.ts'
 
 const connections = 50
-/** After a start connections, caches and the compiler come to rest. */
-const restMs = 10_000
 const settledWithinMs = 120_000
 
 type Round = {
@@ -60,7 +58,8 @@ async function pathsOf(url: string): Promise<string[]> {
   })
 }
 
-type Times = { readonly seconds: number; readonly changes: number }
+/** `calm`: seconds in which nodes collect the garbage of their start, before they are watched. */
+type Times = { readonly calm: number; readonly seconds: number; readonly changes: number }
 
 async function measure(cluster: TestCluster, urls: readonly string[], { seconds, changes }: Times) {
   const pids = await pidsOf(cluster)
@@ -98,7 +97,7 @@ async function round(nodes: number, times: Times): Promise<Round> {
       (await Promise.all(urls.map(isSettled))).every((settled) => settled)
     await until('all nodes are settled', areSettled, settledWithinMs)
     const startS = (performance.now() - startedMs) / 1_000
-    await sleep(restMs)
+    await sleep(times.calm * 1_000)
     return { startS, ...(await measure(cluster, urls, times)) }
   })
 }
@@ -110,6 +109,7 @@ function add(report: Report, nodes: number, rounds: readonly Round[]): void {
     `${of}: from nothing to ready and settled`,
     's',
     all(({ startS }) => startS),
+    { aim: { below: 30 } },
   )
   report.add(
     `${of}: processor of an idle node`,
@@ -122,9 +122,9 @@ function add(report: Report, nodes: number, rounds: readonly Round[]): void {
     all((one) => one.residentMib),
   )
   report.add(
-    `${of}: gossip of an idle cluster`,
+    `${of}: gossip of an idle node`,
     'kB a second',
-    all(({ idleGossip }) => idleGossip),
+    all(({ idleGossip }) => idleGossip / nodes),
   )
   if (nodes > 1) {
     const p99Ms = all(({ changesMs }) => quantile(changesMs, 0.99))
@@ -145,13 +145,13 @@ function add(report: Report, nodes: number, rounds: readonly Round[]): void {
 /** All nodes and the clients share this machine: from some nodes on, reads tell of it, and the rest of what a node costs it. */
 export const scaling = benchmark({
   title: 'More nodes: what they bring and cost',
-  options: { nodes: [1, 3, 5, 10, 25], runs: 3, seconds: 10, changes: 100 },
-  quick: { nodes: [1, 3], runs: 1, seconds: 3, changes: 10 },
+  options: { nodes: [3, 10, 25], runs: 3, calm: 40, seconds: 10, changes: 100 },
+  quick: { nodes: [1, 3], runs: 1, calm: 0, seconds: 3, changes: 10 },
   minutesMax: 45,
   async run(report, { nodes: sizes, runs, ...times }) {
     for (const nodes of sizes) add(report, nodes, await repeat(runs, () => round(nodes, times)))
     report.note(
-      `Gossip is what all nodes send, repetitions included; that of a change is beyond what the idle cluster sends.`,
+      `Gossip is what is sent, repetitions included. That of a change is of all nodes, beyond what they send at rest.`,
     )
   },
 })

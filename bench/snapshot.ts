@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../test/worlds/real-cluster.ts'
 import type { TestCluster } from '../test/worlds/real-cluster.ts'
-import { benchmark, fillCatalog, getJson, metric, onCluster, repeat, watch } from './kit.ts'
+import { benchmark, fillCatalog, getJson, onCluster, repeat, watch } from './kit.ts'
 import type { Report } from './report.ts'
 
 /** Connections, caches and voters come to rest between two rounds. */
@@ -14,7 +14,7 @@ type View = {
   catalog: { version: number; digest: string }
   members: { voter: boolean; node: string }[]
 }
-type Round = { readyS: number; longestStallMs: number; longestListMs: number; elections: number }
+type Round = { readyS: number; longestListMs: number; elections: number }
 
 /** Starts the nodes; how long until they are ready and have the catalog, and what that cost the others. */
 async function round(
@@ -24,9 +24,6 @@ async function round(
   start: () => Promise<unknown>,
 ): Promise<Round> {
   const viewAt = (node: string): Promise<View> => getJson<View>(cluster.url(node, '/api/cluster'))
-  // Each question about it begins the time anew.
-  const stallMs = async (node: string): Promise<number> =>
-    1_000 * (await metric(cluster.url(node), 'nodejs_eventloop_lag_max_seconds'))
   const hasCatalog = async (node: string): Promise<boolean> => {
     const ready = await fetch(cluster.url(node, '/readyz')).catch(() => null)
     await ready?.arrayBuffer()
@@ -34,7 +31,6 @@ async function round(
   }
   await sleep(restMs)
   const before = await viewAt('n1')
-  await Promise.all(others.map(stallMs))
   const shoppers = others.map((node) =>
     watch(readEveryMs, async (number) => {
       const url = cluster.url(node, `/api/products?limit=24&category=Category%20${number % 50}`)
@@ -54,7 +50,6 @@ async function round(
   const listsMs = await Promise.all(shoppers.map((stop) => stop()))
   return {
     readyS,
-    longestStallMs: Math.max(...(await Promise.all([...started, ...others].map(stallMs)))),
     longestListMs: Math.max(...listsMs.flat()),
     elections: (await viewAt('n1')).term - before.term,
   }
@@ -63,7 +58,6 @@ async function round(
 function add(report: Report, what: string, rounds: readonly Round[]): void {
   const of = (name: keyof Round): number[] => rounds.map((one) => one[name])
   report.add(`${what}: ready after`, 's', of('readyS'))
-  report.add(`${what}: longest stall of an event loop`, 'ms', of('longestStallMs'))
   report.add(`${what}: longest wait for a list elsewhere`, 'ms', of('longestListMs'))
   report.add(`${what}: elections`, '', of('elections'), { aim: { below: 1 } })
 }

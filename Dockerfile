@@ -1,12 +1,15 @@
 # One node of Souk. docs/operating.md says how to run it.
-# Checked: each step by hand in a clean Debian with Node.js 26. Not checked: a build by Docker.
+# Checked: each step by hand in a clean Debian with Node.js 26, the compiling one in an ordinary Debian. Not checked: a build by Docker.
 FROM node:26-slim
 WORKDIR /opt/souk
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --omit=dev && npm cache clean --force
 COPY . .
-RUN install -d -o node -g node -m 700 /var/lib/souk /etc/souk
+RUN install -d -o node -g node -m 700 /var/lib/souk /etc/souk /var/cache/souk
 USER node
+# Loading the program compiles it. With that in the image, a node starts faster and takes less memory.
+ENV NODE_COMPILE_CACHE=/var/cache/souk
+RUN scripts/with-node node node/main.ts
 VOLUME /var/lib/souk
 EXPOSE 8080 9080
 ENV NODE_ENV=production \

@@ -1,3 +1,4 @@
+import { flushCompileCache } from 'node:module'
 import { checkFlags, nodeFlags } from '../../node/process/flags.ts'
 import { defineVerb } from '../verb.ts'
 
@@ -15,6 +16,8 @@ export const verb = defineVerb({
   async run({ flags }) {
     const checked = checkFlags(flags)
     const { runNode } = await import('../../node/main.ts')
+    // Node.js would keep the compiled program only at a clean exit: too late for the next nodes, and never after a kill.
+    flushCompileCache()
     await runNode(checked)
   },
 })

@@ -204,6 +204,11 @@ export class CartDocument {
     return { status: 'placed', tags: this.state.knowledge.tagsSoldTo(id) }
   }
 
+  /** The order took entries of this cart. One that was decided at once leaves no other trace, and a rebase forgets this one. */
+  hasSoldTo(id: OrderId): boolean {
+    return this.state.knowledge.tagsSoldTo(id).length > 0
+  }
+
   /**
    * Records the log's decision; null when it was there already. Copies of one content that do the same have one content again.
    * The same holds for `markSold`.

@@ -274,7 +274,8 @@ export class OrderService {
       nowMs: this.#context.clock.wallMs(),
     })
     if (frozen.kind === 'incomplete') return frozen
-    return { kind: frozen.isRefusal || isDecided ? 'refusal' : 'agreed', intent: frozen.intent }
+    const isRetry = isDecided || document.hasSoldTo(id)
+    return { kind: frozen.isRefusal || isRetry ? 'refusal' : 'agreed', intent: frozen.intent }
   }
 
   // ---------------------------------------------------------------- reading and changing

@@ -173,9 +173,18 @@ describe('one key, one order', () => {
     const third = await customer.place('key-1', { hash })
     expect(third.order.number).toBe(first.order.number)
     await customer.cluster.until(() => customer.outbox().length === 0)
-    // What looked like the same cart was held for a moment, and is back.
     expect(customer.items()).toEqual({ LAMP: 1 })
     expect(customer.decided()).toHaveLength(1)
+  })
+
+  test('a retry without a primary does not hide what was added since the order', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    await customer.place('key-1', { hash: '*' })
+    await customer.add('LAMP')
+    customer.loseVoters()
+    await expect(customer.place('key-1', { hash: '*' })).rejects.toMatchObject({ code: 'no-primary' })
+    expect(customer.items()).toEqual({ LAMP: 1 })
   })
 
   test('many at once are one order, and all get it', async () => {

@@ -6,7 +6,7 @@ import type { Html } from './layout.ts'
 
 const load = createRequire(import.meta.url)
 
-/** The library is loaded at its first use: its eighty files were a tenth of what a node loads when it starts. */
+/** The library is loaded at its first use, so that a node starts without its many files. */
 export function sanitize(text: string, rules: sanitizeHtml.IOptions): string {
   return (load('sanitize-html') as typeof sanitizeHtml)(text, rules)
 }

@@ -36,15 +36,14 @@ export interface LinkHost {
   accept(from: MemberId, hello: Hello): void
   /** The peer proved the secret. */
   linkProved(link: Link): void
-  /** This node and the peer are in one cluster, as far as their newest hellos say. */
   sameCluster(hello: Hello): boolean
   /** Hellos went through both ways, for the first time or again. */
   linkReady(link: Link): void
   /** One side refused the other. */
   linkRefused(link: Link, fault: Fault): void
-  raft(from: MemberId, message: RaftMessage): void
+  raft(link: Link, message: RaftMessage): void
   /** A message that the peer itself made. */
-  gossip(from: MemberId, topic: string, message: unknown): void
+  gossip(link: Link, topic: string, message: unknown): void
   /** `isOfCluster`: as far as the newest hellos say. */
   request(from: MemberId, request: RawRequest, isOfCluster: boolean): Promise<unknown>
 }
@@ -85,6 +84,11 @@ export class Link {
   /** Both hellos were accepted. */
   get ready(): boolean {
     return !this.#closed && this.#theirs !== null && this.#unanswered === 0
+  }
+
+  /** This node and the peer are in one cluster, as far as their newest hellos say. */
+  get isOfCluster(): boolean {
+    return this.#theirs !== null && this.#host.sameCluster(this.#theirs)
   }
 
   get hello(): Hello | null {
@@ -189,11 +193,9 @@ export class Link {
         this.#unanswered -= 1
         return this.#maybeReady()
       case 'raft':
-        // A node without a cluster has no say in this one's log.
-        if (this.#host.sameCluster(this.#theirs)) this.#host.raft(this.peer, frame.message)
-        return
+        return this.#host.raft(this, frame.message)
       case 'gossip':
-        return this.#host.gossip(this.peer, frame.topic, frame.message)
+        return this.#host.gossip(this, frame.topic, frame.message)
       case 'request':
         return this.#serve(frame.id, frame.request)
       case 'answer':
@@ -260,7 +262,7 @@ export class Link {
     if (this.#inProgress >= requestsInProgressMax)
       return this.#answerFault(id, notSent('overloaded', 'too many requests of this peer are in progress'))
     this.#inProgress += 1
-    this.#host.request(this.peer, request, this.#host.sameCluster(this.#theirs as Hello)).then(
+    this.#host.request(this.peer, request, this.isOfCluster).then(
       (value) => {
         this.#inProgress -= 1
         this.#answer(id, request.kind, value)

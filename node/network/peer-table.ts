@@ -16,8 +16,9 @@ import type { Lane, PeerInfo, TransportHandlers } from './port.ts'
 import { LogLimiter } from './limiter.ts'
 import { Link } from './link.ts'
 import type { LinkHost, Pipe } from './link.ts'
+import { PeerConnection } from './peer-connection.ts'
 import { notSent } from './requests.ts'
-import type { CancelTimer, Clock, Logger } from '../kit/clock.ts'
+import type { Clock, Logger } from '../kit/clock.ts'
 
 /** A peer that connects and says nothing is let go, and so is one that does not answer a hello that was said again. */
 const helloTimeoutMs = 5_000
@@ -26,50 +27,8 @@ const lastingRefusals: ReadonlySet<FaultCode> = new Set(['forbidden', 'conflict'
 
 /** Refused peers are dialled again every few seconds, so an older refusal is over. */
 const refusalLifeMs = 10_000
-
-/** One connection to a peer, whoever dialled; there may be two. */
-export class PeerConnection {
-  readonly peer: MemberId
-  readonly links = new Map<Lane, Link>()
-  /** The peer proved the secret. */
-  isProved = false
-  /** One side did not accept the other's proof or hello. */
-  refusal: Fault | null = null
-  /** Resolves `dial`: settled when the hellos are through or the connection is gone. */
-  readonly settled: Promise<PeerInfo>
-  readonly settle: { resolve: (peer: PeerInfo) => void; reject: (error: unknown) => void }
-  /** Resolves when the peer is of this cluster and open on both lanes; rejects when the connection is gone. */
-  readonly opened: Promise<void>
-  readonly settleOpened: { resolve: () => void; reject: (error: unknown) => void }
-  cancelTimer: CancelTimer = () => undefined
-  /** In one cluster and open on both lanes: counted as connected. Never so with a peer that was removed. */
-  open = false
-  /** Where this node dialled; null when the peer did. */
-  address: string | null = null
-  readonly close: (reason: string) => void
-
-  constructor(peer: MemberId, close: (reason: string) => void) {
-    this.peer = peer
-    this.close = close
-    const { promise, resolve, reject } = Promise.withResolvers<PeerInfo>()
-    this.settled = promise
-    this.settle = { resolve, reject }
-    // Only dials wait for it; nobody needs to for the connections that peers open.
-    promise.catch(() => undefined)
-    const opened = Promise.withResolvers<void>()
-    this.opened = opened.promise
-    this.settleOpened = { resolve: opened.resolve, reject: opened.reject }
-    opened.promise.catch(() => undefined)
-  }
-
-  get ready(): boolean {
-    return (this.links.get('main')?.ready ?? false) && (this.links.get('bulk')?.ready ?? false)
-  }
-
-  get hello(): Hello | null {
-    return this.links.get('main')?.hello ?? null
-  }
-}
+/** A peer says three or four things when it meets a node. Consensus and gossip repeat what is dropped. */
+const earlyMessagesMax = 16
 
 type PeerTableOptions = {
   selfId: MemberId
@@ -296,10 +255,12 @@ export class PeerTable implements LinkHost {
     this.#options.onOpen?.(connection)
     const known = this.#connected.get(link.peer)
     // A second connection to the same life of the peer is no news; a newer life is.
-    if (known !== undefined && known.hello.life === hello.life) return
-    const info = { id: link.peer, hello }
-    this.#connected.set(link.peer, info)
-    this.#handlers?.peerConnected(info)
+    if (known?.hello.life !== hello.life) {
+      const info = { id: link.peer, hello }
+      this.#connected.set(link.peer, info)
+      this.#handlers?.peerConnected(info)
+    }
+    for (const deliver of connection.early.splice(0)) deliver()
   }
 
   linkRefused(link: Link, fault: Fault): void {
@@ -319,14 +280,20 @@ export class PeerTable implements LinkHost {
       this.logger.warn({ peer: link.peer, reason: fault.message }, 'a connection to a peer was refused')
   }
 
-  raft(from: MemberId, message: RaftMessage): void {
-    // A peer counts only once it has accepted our hello. Before that it may not know yet that it is an old copy.
-    if (!this.#removed.has(from) && this.#connected.has(from)) this.#handlers?.raft(from, message)
+  raft(link: Link, message: RaftMessage): void {
+    this.#whenOpen(link, () => this.#handlers?.raft(link.peer, message))
   }
 
-  gossip(from: MemberId, topic: string, message: unknown): void {
-    if (!this.#removed.has(from) && this.#connected.has(from))
-      judgeGossip(topic as GossipTopic, message, from, this.gossipContext)
+  gossip(link: Link, topic: string, message: unknown): void {
+    this.#whenOpen(link, () => judgeGossip(topic as GossipTopic, message, link.peer, this.gossipContext))
+  }
+
+  /** A peer counts only once it has accepted our hello. Before that it may not know yet that it is an old copy. */
+  #whenOpen(link: Link, deliver: () => void): void {
+    const connection = this.#connectionOf(link)
+    if (connection === undefined || this.#removed.has(link.peer) || !link.isOfCluster) return
+    if (connection.open) deliver()
+    else if (link.ready && connection.early.length < earlyMessagesMax) connection.early.push(deliver)
   }
 
   async request(from: MemberId, request: RawRequest, isOfCluster: boolean): Promise<unknown> {

@@ -21,18 +21,15 @@ async function placeOrders(api: ApiClient, node: string, token: string, count: n
   return numbers
 }
 
-/** What `node` has on its disk of the one whose directory was copied, against what the copy says. */
+/** On its disk, `node` knows of a later life or age than the copied directory has. */
 function remembersMore(cluster: TestCluster, node: string, copied: string): boolean {
   const [own, other] = [node, copied].map(
     (name) => new Database(join(cluster.directory, name, 'log.db'), { readonly: true }),
   ) as [Database.Database, Database.Database]
   try {
-    const { id, age } = other
-      .prepare('SELECT member_id AS id, age FROM node, lives ORDER BY starts DESC')
-      .get() as { id: string; age: number }
-    const known = own.prepare('SELECT age FROM peer_lives WHERE peer = ?').get(id) as
-      { age: number } | undefined
-    return known !== undefined && known.age > age
+    const life = other.prepare('SELECT member_id, starts, age FROM node, lives ORDER BY starts DESC').get()
+    const later = 'SELECT 1 FROM peer_lives WHERE peer = :member_id AND (starts, age) > (:starts, :age)'
+    return own.prepare(later).get(life) !== undefined
   } finally {
     own.close()
     other.close()
@@ -80,6 +77,8 @@ test('a copy that was made between a stop and the next start', async () => {
     await cluster.verb('stop', 'n2')
     copy(cluster, 'n2')
     await cluster.verb('start', 'n2')
+    // A node is ready when it has met one other member, which may be n1.
+    await until('n3 remembers that n2 has started again', () => remembersMore(cluster, 'n3', 'n2-copy'))
     await cluster.verb('kill', 'n3')
     const { token } = await api.guest('n1')
     const numbers = await placeOrders(api, 'n1', token, 5)

@@ -44,6 +44,20 @@ test('a port that another program has is named in one line', async () => {
   })
 })
 
+test('what a node says as soon as it has met a peer arrives, though it may overtake the other lane', async () => {
+  const nodes = [await world.node(), await world.node(), await world.node(), await world.node()]
+  for (const { handlers, transport } of nodes)
+    handlers.greet = (peer) => {
+      transport.send(peer, { kind: 'heartbeat', term: 3, commitIndex: 7, round: 1 })
+      transport.publish('revocations', { tokens: [{ id: 'first-word', expiresAtMs: 1 }] }, peer)
+    }
+  introduce(nodes)
+  const heard = (): number[] =>
+    nodes.flatMap(({ handlers }) => [handlers.raftMessages.length, handlers.gossiped.length])
+  await world.until(() => heard().every((count) => count >= 3), 'everybody has heard the three others')
+  expect(new Set(heard())).toEqual(new Set([3]))
+})
+
 describe('secrets', () => {
   test('a node with another secret gets nowhere, and both sides say so in one line', async () => {
     const member = await world.node()

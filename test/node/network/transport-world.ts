@@ -67,9 +67,11 @@ export class RecordingHandlers implements TransportHandlers {
   }
   verdict: (from: MemberId) => GossipVerdict = () => 'accept'
   refuse: (peer: PeerInfo) => Fault | null = () => null
+  greet: (peer: MemberId) => void = () => undefined
 
   peerConnected(peer: PeerInfo): void {
     this.connectedTo.push(peer)
+    this.greet(peer.id)
   }
   peerDisconnected(peer: MemberId): void {
     this.disconnectedFrom.push(peer)

@@ -20,7 +20,7 @@ import type {
 } from '../../../node/network/port.ts'
 import type { ProofSigner } from '../../../node/network/hello.ts'
 import { PeerTable } from '../../../node/network/peer-table.ts'
-import type { PeerConnection } from '../../../node/network/peer-table.ts'
+import type { PeerConnection } from '../../../node/network/peer-connection.ts'
 import { Redialer } from '../../../node/network/redial.ts'
 import type { Peer } from '../../../node/network/redial.ts'
 import { publishOnLanes } from '../../../node/network/gossip/lanes.ts'

@@ -2,7 +2,7 @@
 import { parseFrame, frameSizeBytesMax } from '../../../node/network/frames.ts'
 import type { Frame } from '../../../node/network/frames.ts'
 import type { Pipe, PipeResult } from '../../../node/network/link.ts'
-import type { PeerConnection } from '../../../node/network/peer-table.ts'
+import type { PeerConnection } from '../../../node/network/peer-connection.ts'
 import type { MemberId } from '../../../node/kit/ids.ts'
 import type { Lane } from '../../../node/network/port.ts'
 import { silentCloseMs } from './network.ts'

@@ -280,6 +280,11 @@ export class CartService {
     await Promise.all([...concerned].map((holder) => this.#settleOne(holder, order, outcome)))
   }
 
+  /** Resolves when all decisions that the cart has taken in are on this disk. */
+  async flush(user: UserId): Promise<void> {
+    await this.#shelf.flush(user)
+  }
+
   /** Deletes for ever all that this node holds of an erased account. */
   async erase(user: UserId): Promise<void> {
     await this.#shelf.erase(user)

@@ -267,6 +267,11 @@ export class CartShelf {
       })
   }
 
+  /** Writes now what would be written of this cart a moment later. Resolves when it is on disk. */
+  async flush(user: UserId): Promise<void> {
+    if (this.#later.has(user)) await this.#commit.write(() => undefined)
+  }
+
   #hasRoom(cart: StoredCart, edit: Uint8Array): boolean {
     return cart.editsSizeBytes + edit.byteLength <= editsSizeBytesMax
   }

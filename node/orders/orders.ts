@@ -17,6 +17,7 @@ import type { OrderContext } from './context.ts'
 import { Fault, afterTheFact, isFault } from '../kit/faults.ts'
 import type { CommandId, OrderId, UserId } from '../kit/ids.ts'
 import { LruMap } from '../kit/lru.ts'
+import { isDiskFull } from '../sqlite/disk-full.ts'
 import type { GroupCommit } from '../sqlite/group-commit.ts'
 import { askLog, reasonOf } from './asking.ts'
 import type { Decision } from './asking.ts'
@@ -48,7 +49,7 @@ const directMs = 500
 /** A refusal holds no cart, so it may take as long as other reads of the log. */
 const refusalMs = 2_000
 
-type OrderCarts = Pick<CartService, 'hold' | 'peek' | 'settle' | 'undecided' | 'view'>
+type OrderCarts = Pick<CartService, 'flush' | 'hold' | 'peek' | 'settle' | 'undecided' | 'view'>
 type OrderHomes = Pick<Homes, 'record' | 'serverSet'> & {
   readonly commit: Pick<GroupCommit, 'writeLater'>
 }
@@ -163,6 +164,10 @@ export class OrderService {
   async place(user: UserId, request: OrderRequest): Promise<OrderAnswer> {
     const found = await this.#place({ user, id: orderIdOf(user, request.key), request })
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
+    // Otherwise this home could show the sold entries again after a crash. On a full disk the order stands all the same.
+    await this.#carts.flush(user).catch((error: unknown) => {
+      if (!isDiskFull(error)) afterTheFact('the order was sent to the log', error)
+    })
     const order = withContact(found, request)
     if (order.status === 'pending') this.#context.counters.add('orders_pending_total')
     else this.#tell(order)

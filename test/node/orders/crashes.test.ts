@@ -67,17 +67,29 @@ describe('a crash', () => {
     await expectOneOrder(customer)
   })
 
-  test('with the answer given, but the cart not written: a sold notice empties it', async () => {
+  test('with the order placed, but the cart not written: a sold notice empties it', async () => {
     const customer = await newCustomer()
     await customer.add()
-    const { home, user } = customer
-    const before = home.stores.local.carts.head(user)?.hash
-    expect((await customer.place('key-1')).order.status).toBe('placed')
-    expect(home.stores.local.carts.head(user)?.hash).toBe(before)
-    home.kill()
-    await customer.cluster.bringBack(home)
+    const { home, cluster } = customer
+    await cluster.runFor(5_000)
+    home.running.disk.strikeAtWrite(1, { kind: 'kill', after: false })
+    void customer.order('key-1').catch(() => undefined)
+    expect(await cluster.until(() => !home.isUp)).toBe(true)
+    home.start()
+    expect([customer.decided().length, customer.items()]).toEqual([1, { LAMP: 1 }])
     expect(await customer.cluster.until(() => customer.items()['LAMP'] === undefined)).toBe(true)
     await expectOneOrder(customer)
+  })
+
+  test('right after the answer: the cart stays empty, though no voter can tell of the order', async () => {
+    const customer = await newCustomer()
+    await customer.add()
+    const { home, cluster, user } = customer
+    expect((await customer.place('key-1')).order.status).toBe('placed')
+    home.kill({ dark: true })
+    customer.loseVoters()
+    home.start()
+    expect((await cluster.run(home.api.carts.view(user))).items).toEqual([])
   })
 
   test('with the decision on a frozen cart heard, but the cart not settled', async () => {

@@ -69,6 +69,23 @@ for (const shipped of shippedBalancers) {
       ])
     })
 
+    test('shoppers get neither metrics nor the console, however they write the address', async () => {
+      const plain = ['/metrics', '/cluster', '/api/cluster', '/api/cluster/events?after=1']
+      const disguised = [
+        '/%6detrics',
+        '/api/../metrics',
+        '/./metrics',
+        '/api/%2e%2e/metrics',
+        '/%63luster/',
+      ]
+      for (const path of [...plain, ...disguised]) {
+        nodes.expect()
+        const { status } = await client.ask(path)
+        expect([path, [400, 403].includes(status), nodes.received]).toEqual([path, true, []])
+      }
+      expect((await client.ask('/products/cluster-of-lamps')).status).toBe(200)
+    })
+
     test('what a node did not do is done by another one, whatever it is', async () => {
       for (const request of [{}, order, withoutKey, { ...order, method: 'PATCH' }, { method: 'DELETE' }]) {
         nodes.expect('busy')

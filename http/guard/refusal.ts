@@ -40,6 +40,6 @@ export class Refusal {
     response.writeHead(this.#status, [...headers, ...own])
     response.end(text)
     metrics.problem(this.#code)
-    if (this.#status >= 500) metrics.toShoppers.failures += 1
+    metrics.refused(this.#status)
   }
 }

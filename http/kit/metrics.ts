@@ -24,10 +24,10 @@ export class Route {
   readonly #byStatus = new Map<number, Durations>()
   readonly #toShoppers: AnswersToShoppers | null
 
-  constructor(method: string, path: string, toShoppers: AnswersToShoppers) {
+  constructor(method: string, path: string, toShoppers: AnswersToShoppers | null) {
     this.method = method
     this.path = path
-    this.#toShoppers = isForShoppers(path) ? toShoppers : null
+    this.#toShoppers = toShoppers
   }
 
   answered(status: number, durationMs: number): void {
@@ -52,7 +52,9 @@ export class RequestMetrics {
   /** Created when first asked for: the library takes memory, and its process metrics start observers. */
   #process: Promise<Registry> | null = null
   readonly toShoppers = new AnswersToShoppers()
-  readonly #routes: Route[] = []
+  /** Requests that were refused before their route was known. They take no time, so they must not count as fast answers. */
+  readonly #refused = new Route('*', 'refused', null)
+  readonly #routes = [this.#refused]
   /** Of requests to any other address. */
   readonly noRoute = this.route('*', '*')
   /** From 0 on, because Prometheus does not notice an increase to the first value that it sees. */
@@ -67,9 +69,14 @@ export class RequestMetrics {
   route(method: string, path: string): Route {
     const known = this.#routes.find((route) => route.method === method && route.path === path)
     if (known !== undefined) return known
-    const route = new Route(method, path, this.toShoppers)
+    const route = new Route(method, path, isForShoppers(path) ? this.toShoppers : null)
     this.#routes.push(route)
     return route
+  }
+
+  refused(status: number): void {
+    this.#refused.answered(status, 0)
+    if (status >= 500) this.toShoppers.failures += 1
   }
 
   problem(name: string): void {

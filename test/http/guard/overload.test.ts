@@ -138,6 +138,7 @@ describe('an overloaded door', () => {
     vi.restoreAllMocks()
     const [metrics] = await pipelined(get('/metrics', 'Connection: close'))
     expect(metrics).toContain('souk_http_problems_total{problem="overloaded"} 4')
+    expect(metrics).toContain('request_duration_seconds_count{method="*",route="refused",status="503"} 4')
     expect(metrics).toMatch(/souk_http_requests_in_flight 0\n/)
     expect(shop.logged.filter(({ message }) => message.includes('overloaded'))).toHaveLength(1)
   })

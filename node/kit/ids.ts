@@ -79,11 +79,6 @@ export function parseMemberId(raw: unknown): MemberId {
   return raw as MemberId
 }
 
-export function parseClusterId(raw: unknown): ClusterId {
-  if (typeof raw !== 'string' || !/^[0-9a-f]{32}$/.test(raw)) throw invalid('cluster id')
-  return raw as ClusterId
-}
-
 export function lifeId(random: Uint8Array): LifeId {
   return Buffer.from(random.subarray(0, 16)).toString('hex') as LifeId
 }

@@ -121,10 +121,6 @@ export class Connection {
     return this.one<{ count: number }>('SELECT total_changes() AS count')?.count ?? 0
   }
 
-  execute(sql: string): void {
-    this.#guard(() => this.#database.exec(sql))
-  }
-
   /**
    * Runs `work` in one transaction (a savepoint inside another one); an exception rolls all of it back. Transactions that are
    * not flushed get to the disk with the next one that is, or with `flush`. A power cut before that takes back the newest.

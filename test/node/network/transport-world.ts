@@ -1,7 +1,7 @@
 /** What the contract tests of the Transport port need of the world that they run in, and one node of it. */
 import { requests, topics } from '../../../node/messages.ts'
 import { Fault } from '../../../node/kit/faults.ts'
-import { lifeId, parseClusterId } from '../../../node/kit/ids.ts'
+import { lifeId } from '../../../node/kit/ids.ts'
 import type { ClusterId, MemberId, NodeName } from '../../../node/kit/ids.ts'
 import type { RaftMessage } from '../../../node/raft/types.ts'
 import type {
@@ -16,8 +16,8 @@ import type { Hello } from '../../../node/network/hello.ts'
 import type { PeerInfo, Transport, TransportHandlers } from '../../../node/network/port.ts'
 import type { Logger } from '../../../node/kit/clock.ts'
 
-export const clusterA = parseClusterId('a'.repeat(32))
-export const clusterB = parseClusterId('b'.repeat(32))
+export const clusterA = 'a'.repeat(32) as ClusterId
+export const clusterB = 'b'.repeat(32) as ClusterId
 
 /** What a node of a test says of itself; a new field of the hello gets its value here. */
 export function helloOf(node: string, said: Partial<Hello> = {}): Hello {

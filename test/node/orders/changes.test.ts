@@ -1,6 +1,6 @@
 /** What may happen to an order after it was placed: `order.change` applied. Money is never lost, and nothing is done twice. */
 import { describe, expect, test } from 'vitest'
-import { ordersDigestOf } from '../../../node/orders/digest.ts'
+import { ordersDigestOf } from './digest.ts'
 import { earlierCommand, earlierQuery } from '../../../node/orders/earlier-rules.ts'
 import type { OrderChange, OrderRecord } from '../../../node/orders/order.ts'
 import type { ApplyOutcome } from '../../../node/log/outcome.ts'

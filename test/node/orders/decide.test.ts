@@ -17,7 +17,7 @@ import {
   user,
   variant,
 } from '../../worlds/store-world.ts'
-import { ordersDigestOf } from '../../../node/orders/digest.ts'
+import { ordersDigestOf } from './digest.ts'
 
 function lampShop(): Applying {
   const shop = applying()

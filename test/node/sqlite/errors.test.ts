@@ -14,7 +14,7 @@ describe('errors of the disk', () => {
     const connection = new Connection(path, openFile(path, schema, true))
     connection.run("INSERT INTO a VALUES ('kept')")
     const pages = connection.one<{ page_count: number }>('PRAGMA page_count')?.page_count ?? 0
-    connection.execute(`PRAGMA max_page_count = ${pages + 3}`)
+    connection.one(`PRAGMA max_page_count = ${pages + 3}`)
     const fill = (): void =>
       connection.transaction(() => {
         for (let n = 0; n < 50; n += 1) connection.run('INSERT INTO a VALUES (?)', 'x'.repeat(2_000))
@@ -25,7 +25,7 @@ describe('errors of the disk', () => {
       )
       expect(connection.all('SELECT b FROM a')).toEqual([{ b: 'kept' }])
     }
-    connection.execute('PRAGMA max_page_count = 1000')
+    connection.one('PRAGMA max_page_count = 1000')
     fill()
     expect(connection.all('SELECT b FROM a')).toHaveLength(51)
     connection.close()
@@ -36,8 +36,8 @@ describe('errors of the disk', () => {
     const schema = { title: 'x', applicationId: 7, migrations: ['CREATE TABLE a (b TEXT PRIMARY KEY)'] }
     const connection = new Connection(path, openFile(path, schema, true))
     for (let n = 0; n < 500; n += 1) connection.run('INSERT INTO a VALUES (?)', `${n}${'x'.repeat(500)}`)
-    connection.execute('PRAGMA wal_checkpoint(TRUNCATE)')
-    connection.execute('PRAGMA cache_size = 1')
+    connection.one('PRAGMA wal_checkpoint(TRUNCATE)')
+    connection.run('PRAGMA cache_size = 1')
     expect(() => connection.run('INSERT INTO a VALUES (?)', `1${'x'.repeat(500)}`)).toThrow('UNIQUE')
     writeFileSync(path, readFileSync(path).fill(0xa5, 8_192))
     const read = (): unknown => connection.all('SELECT count(*), max(length(b)) FROM a')

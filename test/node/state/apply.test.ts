@@ -21,7 +21,7 @@ import {
   user,
 } from '../../worlds/store-world.ts'
 import { catalogDigestOf } from '../../../node/catalog/canonical.ts'
-import { ordersDigestOf } from '../../../node/orders/digest.ts'
+import { ordersDigestOf } from '../orders/digest.ts'
 import { orderStepSchema } from '../../../node/orders/order.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'd')

@@ -209,7 +209,6 @@ export class FaultyDisk {
           ? method(sql, ...values)
           : this.#write(name, () => method(sql, ...values))
     connection.run = statement(connection.run.bind(connection) as Statement)
-    connection.execute = statement(connection.execute.bind(connection) as Statement)
     connection.one = statement(connection.one.bind(connection) as Statement)
     connection.all = statement(connection.all.bind(connection) as Statement)
     const flush = connection.flush.bind(connection)

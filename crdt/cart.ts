@@ -51,6 +51,7 @@ export type {
   RequestKey,
 } from './types.ts'
 export { cartDocumentSizeBytesMax, cartEntriesMax, quantityMax } from './types.ts'
+export { titleLengthMax } from './intents.ts'
 export { newLineage, requestKey, writerId } from './hash.ts'
 
 const nothingNew: MergeResult = { kind: 'merged', changed: false, lineageChanged: false, additions: [] }

@@ -22,7 +22,7 @@ const hashLengthMax = 128
 /** Longest free text of a shopper (note, address). The HTTP door is narrower. */
 const textLengthMax = 4_000
 /** Longest title; shops use up to 255 characters for the product and as many for the variant. */
-const titleLengthMax = 600
+export const titleLengthMax = 600
 
 type Raw = { readonly [name: string]: unknown }
 
@@ -92,7 +92,7 @@ function parseVerdict(raw: unknown): OrderIntent['verdict'] {
 }
 
 /** Fields in a fixed order, unknown ones left out: the canonical form is the JSON text of this. */
-function checkedIntent(raw: Raw): OrderIntent {
+function canonicalFields(raw: Raw): OrderIntent {
   return {
     id: parseOrderId(raw['id']),
     user: parseUserId(raw['user']),
@@ -111,11 +111,11 @@ function checkedIntent(raw: Raw): OrderIntent {
 }
 
 export function canonicalIntent(intent: OrderIntent): string {
-  return JSON.stringify(checkedIntent(intent))
+  return JSON.stringify(canonicalFields(intent))
 }
 
 export function parseIntent(value: string): OrderIntent {
-  const intent = checkedIntent(object(JSON.parse(value), 'intent'))
+  const intent = canonicalFields(object(JSON.parse(value), 'intent'))
   if (JSON.stringify(intent) !== value) throw refuse('intent is not canonical')
   return intent
 }

@@ -2,6 +2,7 @@
 import type { OrderRows } from './orders-table.ts'
 import { hash as hashOnce } from 'node:crypto'
 import type { CartDocument, CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../crdt/cart.ts'
+import { titleLengthMax } from '../../crdt/cart.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { inOneText, orderIntentSchema, personalOf } from './order.ts'
 import type { OrderRecord, OrderRequest, PersonalData } from './order.ts'
@@ -13,8 +14,6 @@ import type { OrderId, Tag, UserId } from '../kit/ids.ts'
 
 /** 128 bits: keys of all shoppers never meet. */
 const orderIdDigits = 32
-/** Longest title that a cart document takes (crdt/). */
-const titleLengthMax = 600
 
 function hashOf(parts: readonly unknown[]): string {
   return hashOnce('sha256', JSON.stringify(parts), 'hex')

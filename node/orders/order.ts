@@ -225,11 +225,15 @@ export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>
 /** The same, as paths for SQLite. */
 export const personalPaths = personalFields.map((field) => `$.${field}`)
 
-export function personalOf({ contact, note, shipment }: PersonalData): PersonalData {
-  return withoutAbsent({ contact, note, shipment }) as PersonalData
+export function personalOf(data: PersonalData): PersonalData {
+  const personal: { [field: string]: unknown } = {}
+  for (const field of personalFields) if (data[field] !== undefined) personal[field] = data[field]
+  return personal
 }
 
 export function withoutPersonal(order: OrderRecord): OrderRecord {
-  const { contact: _contact, note: _note, shipment: _shipment, ...core } = order
-  return core
+  const core: { [field: string]: unknown } = {}
+  for (const [field, value] of Object.entries(order))
+    if (!(personalFields as readonly string[]).includes(field)) core[field] = value
+  return core as OrderRecord
 }

@@ -1,4 +1,3 @@
-import type { MetricsReads } from './api.ts'
 import type { BackupSchedule } from './backup/schedule.ts'
 import type { DeliveryCounts } from './carts/waiting.ts'
 import type { ClusterReads } from './cluster/view.ts'
@@ -24,7 +23,7 @@ type MetricsOptions = {
 }
 
 /** What a node counts, times and knows of itself, for Prometheus. */
-export class MetricsService implements MetricsReads {
+export class MetricsService {
   readonly #options: MetricsOptions
 
   constructor(options: MetricsOptions) {

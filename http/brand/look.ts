@@ -1,5 +1,5 @@
 /** The merchant's choices as pages use them. They follow each change at once. */
-import type { Preferences } from '../../node/api.ts'
+import type { Replica } from '../../node/api.ts'
 import { Signal } from '../../node/kit/signal.ts'
 import { textProblem } from '../words/check.ts'
 import { Words } from '../words/words.ts'
@@ -10,12 +10,12 @@ import type { OwnPage } from './own-page.ts'
 
 export class Look {
   readonly changed = new Signal()
-  readonly #preferences: Preferences
+  readonly #preferences: Replica['preferences']
   #sources: readonly [theme: Brand, brand: Brand]
   #brand: WholeBrand
   #words: Words
 
-  constructor(preferences: Preferences) {
+  constructor(preferences: Replica['preferences']) {
     this.#preferences = preferences
     this.#sources = this.#read()
     this.#brand = joined(...this.#sources)

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from '../../node/kit/clock.ts'
 import { Fault, isFault } from '../../node/kit/faults.ts'
-import type { Preferences } from '../../node/api.ts'
+import type { Replica } from '../../node/api.ts'
 import { parseJson } from '../kit/input.ts'
 import { logoSizeBytesMax, themePreference } from './brand.ts'
 import type { Brand, LogoType } from './brand.ts'
@@ -47,11 +47,11 @@ function reading<T>(what: string, read: () => T): T {
 
 /** Gives all nodes the theme that this one has read last. */
 export class ThemePublisher {
-  readonly #preferences: Preferences
+  readonly #preferences: Replica['preferences']
   readonly #logger: Logger
   #theme: Brand | null = null
 
-  constructor(preferences: Preferences, logger: Logger) {
+  constructor(preferences: Replica['preferences'], logger: Logger) {
     this.#preferences = preferences
     this.#logger = logger
   }

@@ -1,6 +1,6 @@
 /** The storefront. Each node serves it from its own copy of the catalog. */
 import { html } from 'hono/html'
-import type { CatalogReads } from '../../node/api.ts'
+import type { Replica } from '../../node/api.ts'
 import type { Product } from '../../node/catalog/product.ts'
 import type { FacetCount, ProductPage, ProductQuery } from '../../node/catalog/queries.ts'
 import { checkQuery } from '../kit/input.ts'
@@ -109,7 +109,7 @@ function categoryLinks(categories: readonly FacetCount[]): Html {
 
 /** Nothing was found: what would be found with fewer choices, and where else to look. */
 function helpOut(
-  catalog: CatalogReads,
+  catalog: Replica['catalog'],
   words: Words,
   { q, sort, limit }: ProductQuery,
   filter: Filter,

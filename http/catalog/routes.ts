@@ -2,7 +2,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { withoutAbsent } from '../../node/kit/id-schemas.ts'
-import type { CatalogReads } from '../../node/api.ts'
+import type { Replica } from '../../node/api.ts'
 import type { ProductQuery } from '../../node/catalog/queries.ts'
 import { Fault } from '../../node/kit/faults.ts'
 import type { Endpoint } from '../endpoint.ts'
@@ -39,7 +39,7 @@ export function productQueryOf(
 
 /** A page of products as JSON. Facets come only when asked for: they cost more than the page. */
 export function listText(
-  catalog: CatalogReads,
+  catalog: Replica['catalog'],
   query: z.output<typeof productsQuery>,
   status: ProductQuery['status'],
 ): string {

@@ -1,6 +1,6 @@
 /** What the shop offers while somebody types: as a document, and as a list below the search box (assets/search.js). */
 import { html } from 'hono/html'
-import type { CatalogReads } from '../../node/api.ts'
+import type { Replica } from '../../node/api.ts'
 import type { Product } from '../../node/catalog/product.ts'
 import type { FacetCount, Nearest } from '../../node/catalog/queries.ts'
 import type { Money } from '../../node/kit/money.ts'
@@ -31,7 +31,7 @@ export type Suggestions = {
   readonly nearest: Nearest | null
 }
 
-export function suggest(catalog: CatalogReads, typed: string): Suggestions {
+export function suggest(catalog: Replica['catalog'], typed: string): Suggestions {
   const q = typed.trim()
   if (q === '') return { products: [], categories: [], total: 0, nearest: null }
   const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const

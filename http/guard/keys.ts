@@ -1,7 +1,7 @@
 /** The keys of people and programs that work for the shop. Every node has the list, and of each key only a hash. */
 import { createHash, randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import type { Preference, Preferences } from '../../node/api.ts'
+import type { Preference, Replica } from '../../node/api.ts'
 import type { Logger } from '../../node/kit/clock.ts'
 import { Fault, isFault } from '../../node/kit/faults.ts'
 import { keyShownAgainMs, keysMax } from '../kit/limits.ts'
@@ -43,7 +43,7 @@ function hashOf(secret: string): string {
 }
 
 export class Keys {
-  readonly #preferences: Preferences
+  readonly #preferences: Replica['preferences']
   readonly #signer: TokenSigner
   readonly #now: () => number
   readonly #logger: Logger
@@ -57,7 +57,7 @@ export class Keys {
 
   /** `now` is the time of the log, so keys end at all nodes at once. */
   constructor(
-    preferences: Preferences,
+    preferences: Replica['preferences'],
     { signer, now, logger }: { signer: TokenSigner; now: () => number; logger: Logger },
   ) {
     this.#preferences = preferences

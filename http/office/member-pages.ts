@@ -1,7 +1,7 @@
 /** What an operator does to a member from the console. Each action is confirmed on a page that says what follows from it. */
 import { html } from 'hono/html'
 import { z } from 'zod'
-import type { ClusterControl } from '../../node/api.ts'
+import type { Replica } from '../../node/api.ts'
 import { isFault } from '../../node/kit/faults.ts'
 import { parseNodeName } from '../../node/kit/ids.ts'
 import type { NodeName } from '../../node/kit/ids.ts'
@@ -17,7 +17,7 @@ import { office } from './guard.ts'
 type Action = {
   readonly title: (node: string) => string
   readonly effect: string
-  readonly run: (cluster: ClusterControl, node: NodeName, isConfirmed: boolean) => Promise<unknown>
+  readonly run: (cluster: Replica['cluster'], node: NodeName, isConfirmed: boolean) => Promise<unknown>
 }
 
 const actions = {

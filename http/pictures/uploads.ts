@@ -1,5 +1,5 @@
 import { Fault } from '../../node/kit/faults.ts'
-import type { Pictures } from '../../node/api.ts'
+import type { Replica } from '../../node/api.ts'
 import { addressOf } from '../../node/pictures/picture.ts'
 import type { PictureSize } from '../../node/pictures/picture.ts'
 import { uploadsMax } from '../kit/limits.ts'
@@ -16,12 +16,12 @@ export type Uploaded = {
 
 /** Pictures on their way into the shop. */
 export class Uploads {
-  readonly #pictures: Pictures
+  readonly #pictures: Replica['pictures']
   #count = 0
   /** One at a time is made, which leaves the other processors to shoppers. */
   #making: Promise<unknown> = Promise.resolve()
 
-  constructor(pictures: Pictures) {
+  constructor(pictures: Replica['pictures']) {
     this.#pictures = pictures
   }
 

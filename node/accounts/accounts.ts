@@ -1,3 +1,4 @@
+import type { CartService } from '../carts/carts.ts'
 import type { Homes, Assignment } from '../homes/homes.ts'
 import { text, userIdSchema } from '../kit/id-schemas.ts'
 import { z } from 'zod'
@@ -52,12 +53,7 @@ type PasswordReset = {
 }
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
-interface UserCarts {
-  /** Merges the guest's cart into the account's, wherever their homes are. */
-  absorbGuest(guest: UserId, account: UserId): Promise<void>
-  /** Deletes for ever all that this node holds of an erased account. */
-  erase(user: UserId): Promise<void>
-}
+type UserCarts = Pick<CartService, 'absorbGuest' | 'erase'>
 
 /** One spelling of an address: without surrounding space, in lower case, in one Unicode form. */
 function normalEmail(email: string): string {
@@ -98,6 +94,7 @@ export class UserService {
     this.#news.start()
   }
 
+  /** The next accounts in the order of their ids; none after the last one. Fault `no-primary`. */
   async listAfter(after: UserId | null): Promise<AccountSummary[]> {
     const found = await this.#context.log.query({ kind: 'accounts', after })
     return z.array(accountSummarySchema).max(accountsPerPage).parse(found)
@@ -119,6 +116,7 @@ export class UserService {
     return this.#homes.serverSet(user).some((member) => this.#context.draining.isTaking(member))
   }
 
+  /** Drops a guest id that is older than --guest-cart-days. */
   isExpired(user: UserId): boolean {
     const { logTime, settings } = this.#context
     return isExpiredGuest(user, logTime.nowMs(), settings.guestCartDays)
@@ -230,6 +228,10 @@ export class UserService {
 
   // ---------------------------------------------------------------- an account changes, and ends
 
+  /**
+   * Ends every session of the account, too; resolves with the `sessionsSince` of the next one. Faults: `forbidden` for a
+   * wrong current password, `unauthorized` when the account is gone, `conflict`.
+   */
   async changePassword({
     user,
     current,
@@ -244,6 +246,10 @@ export class UserService {
     return await this.#endSessions({ kind: 'account.password', user, previousHash, passwordHash })
   }
 
+  /**
+   * Has the feed say that the password of this address was forgotten, so that a program can mail a link. Says and takes the same
+   * without such an account. Requests with one `id` are one. Faults `no-primary`, `outcome-unknown`, `conflict` during an upgrade.
+   */
   async forgetPassword({ email, id }: { email: string; id?: CommandId }): Promise<void> {
     const { log, random } = this.#context
     const account = await this.#accountByEmail(normalEmail(email))
@@ -252,6 +258,10 @@ export class UserService {
     await log.run(id ?? log.freshCommandId(), { kind: 'account.password-forgotten', user })
   }
 
+  /**
+   * The shopper came by the link, which is good for one new password. Every session ends. Faults `forbidden` for a link that was
+   * used, `unauthorized` when the account is gone, `conflict`.
+   */
   async resetPassword({ user, since, password, guest }: PasswordReset): Promise<Admitted> {
     const { hasher } = this.#context
     const account = await this.#accountById(user)
@@ -271,11 +281,13 @@ export class UserService {
     return await this.#admit({ ...account, sessionsSince }, guest)
   }
 
+  /** Erases the account with all its personal data, also in its orders, at every node. Faults as `changePassword`. */
   async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
     const previousHash = await this.#checkedHash(user, password)
     await this.#endSessions({ kind: 'account.delete', user, previousHash })
   }
 
+  /** Ends every session of the account, through the log. Faults: `no-primary`, `outcome-unknown`. */
   async logOffEverywhere(user: UserId): Promise<void> {
     await this.#endSessions({ kind: 'account.log-off', user })
   }
@@ -350,14 +362,20 @@ export class UserService {
 
   // ---------------------------------------------------------------- log-off
 
+  /** Refused at this node at once, at connected nodes within a second, at the others when they are back. */
   revoke(tokenId: string, expiresAtMs: number): void {
     this.#revocations.revoke({ id: tokenId, expiresAtMs })
   }
 
+  /** Names the cluster in which sessions begin now. */
   cluster(): string {
     return (this.#context.stores.local.clusterId() ?? '').slice(0, clusterNameLength)
   }
 
+  /**
+   * Logged off (alone or with all of its account's), or its account was erased, or the shop was restored since. `since` and
+   * `cluster` are as its token has them.
+   */
   isOver(session: { id: string; user: UserId; since: LogIndex; cluster?: string | null }): boolean {
     const { cluster = null } = session
     return (

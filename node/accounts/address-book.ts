@@ -27,6 +27,7 @@ export class AddressBook {
     )
   }
 
+  /** Empty for a guest. */
   async list(user: UserId): Promise<SavedAddress[]> {
     const { log, members } = this.#context
     // An earlier release doesn't know the question.
@@ -35,6 +36,7 @@ export class AddressBook {
     return z.array(savedAddressSchema).max(addressesMax).parse(found)
   }
 
+  /** Adds it, or replaces the one with its id. Faults `not-found` for a guest, `conflict` when there are too many. */
   async save(user: UserId, address: SavedAddress): Promise<void> {
     const parsed = savedAddressSchema.safeParse(address)
     // Voters can't apply a log entry that does not parse, so it must not get there.
@@ -43,6 +45,7 @@ export class AddressBook {
     await log.run(log.freshCommandId(), { kind: 'address.save', user, address: parsed.data })
   }
 
+  /** Also when there is none. */
   async delete(user: UserId, id: string): Promise<void> {
     const { log } = this.#context
     await log.run(log.freshCommandId(), { kind: 'address.delete', user, id })

@@ -38,7 +38,7 @@ type BackupContext = Context<{
   readonly local: { readonly carts: CartTable; clusterId(): ClusterId | null }
 }> & {
   readonly log: LogClient
-  readonly voting: Pick<Voting, 'followsLog' | 'primaryHint' | 'voters'>
+  readonly voting: Pick<Voting, 'followsLog' | 'primary' | 'voters'>
   readonly consensus: Pick<Consensus, 'appliedIndex' | 'halted'>
   readonly snapshots: Pick<Snapshots, 'read' | 'shelf'>
   readonly catalog: Pick<Catalog, 'waitForVersion'>
@@ -139,7 +139,7 @@ export class Backups {
   async #openAtVoter(): Promise<Opened> {
     const { selfId, voting, logger } = this.#context
     const index = await this.#decidedIndex()
-    const primary = voting.primaryHint()?.id
+    const primary = voting.primary()?.id
     const rank = (voter: MemberId): number => (voter === selfId ? 0 : voter === primary ? 2 : 1)
     const voters = voting.voters().toSorted((one, other) => rank(one) - rank(other))
     for (const voter of voters) {

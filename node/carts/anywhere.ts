@@ -31,11 +31,12 @@ export class CartsAnywhere {
     })
   }
 
+  /** `look`: somebody else than the shopper looks, who stays as idle as before. Faults `no-home`, `overloaded`. */
   async view(user: UserId, purpose: ViewPurpose = 'visit'): Promise<CartView> {
     return (await this.#home.ask<'cart-view'>({ kind: 'cart-view', user, purpose }, { kind: 'read' })).cart
   }
 
-  /** Done once for each key. */
+  /** Done once for each key. Also Fault `outcome-unknown`: only the same request with the same key can tell. */
   async change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
     const keyed = key === undefined ? {} : { key }
     const kind = key === undefined ? 'unkeyed' : 'keyed'

@@ -131,6 +131,7 @@ export class CartService {
     return this.#views.build(user, this.peek(user), { complete: this.#isComplete(user), merged })
   }
 
+  /** This node's own rows, whatever its role; null when it holds none. */
   localView(user: UserId): CartView | null {
     const document = this.peek(user)
     if (document === null) return null

@@ -4,7 +4,7 @@ import type { ProductLists } from './search/lists.ts'
 import type { ProductRanking } from './search/ranking.ts'
 import type { CatalogRows } from './rows.ts'
 import { synonyms } from './synonyms.ts'
-import type { Preferences } from '../preferences/preference.ts'
+import type { PreferenceService } from '../preferences/preferences.ts'
 import type { CatalogHistoryEntry, CatalogChangeResult, ProductChange } from './product.ts'
 import { handleSchema, withoutAbsent, text } from '../kit/id-schemas.ts'
 import { z } from 'zod'
@@ -22,7 +22,7 @@ import type {
 import { Fault, isFault } from '../kit/faults.ts'
 import type { CommandId, Handle, NodeName } from '../kit/ids.ts'
 import type { CatalogFeed } from './feed.ts'
-import type { CancelTimer, Clock } from '../kit/clock.ts'
+import type { Clock } from '../kit/clock.ts'
 
 /** A node that is behind waits this long for the broadcast before it says so. */
 const behindWaitMs = 1_500
@@ -61,7 +61,7 @@ type CatalogOptions = {
     readonly facets: ProductFacetCounts
     readonly ranking: ProductRanking
   }
-  preferences: Preferences
+  preferences: PreferenceService
   feed: CatalogFeed
   log: Pick<LogClient, 'answer' | 'freshCommandId' | 'query' | 'run'>
   currency: () => string
@@ -73,7 +73,6 @@ type CatalogOptions = {
 /** Reads this node's copy of the catalog, and changes the catalog through the log. */
 export class Catalog {
   readonly #options: CatalogOptions
-  #waiters = 0
 
   constructor(options: CatalogOptions) {
     this.#options = options
@@ -106,6 +105,7 @@ export class Catalog {
     return this.#options.feed.state().digest
   }
 
+  /** Counts up whenever an answer to what follows may have become another. */
   generation(): number {
     return this.#options.shop.products.generation
   }
@@ -118,6 +118,9 @@ export class Catalog {
     return this.#options.shop.products.text(handle)
   }
 
+  /**
+   * The product as this version left it; null if the version did not change it, deleted it, or is not here (any more).
+   */
   productAt(handle: Handle, version: number): string | null {
     const record = this.#options.shop.versions.after(version - 1, 1)?.[0]
     const product = record?.changes.find((change) => change.handle === handle)?.product ?? null
@@ -136,14 +139,20 @@ export class Catalog {
     return this.#options.shop.facets.categories()
   }
 
+  /** Of active products, for search engines: `count` of them from the place `first` on. */
   activeHandles(first: number, count: number): string[] {
     return this.#options.shop.lists.handles(first, count)
   }
 
+  /** Every product as JSON in handle order, for export. */
   allProducts(): Iterable<string> {
     return this.#options.shop.products.texts()
   }
 
+  /**
+   * Resolves true when this node reached the version, false after the bounded wait; Fault `invalid-request` for an
+   * absurd one.
+   */
   async waitForVersion(version: number): Promise<boolean> {
     if (version <= this.version()) return true
     if (version > this.#options.feed.highestHeard() + versionsAheadMax) {
@@ -153,26 +162,17 @@ export class Catalog {
   }
 
   async #reached(version: number, waitMs: number): Promise<boolean> {
-    if (version <= this.version()) return true
-    if (this.#waiters >= behindWaitersMax) return false
-    this.#waiters += 1
-    try {
-      return await new Promise<boolean>((resolve) => {
-        let cancel: CancelTimer = () => undefined
-        const stop = this.#options.feed.whenReached(version, () => {
-          cancel()
-          resolve(true)
-        })
-        cancel = this.#options.clock.timer(waitMs, () => {
-          stop()
-          resolve(false)
-        })
-      })
-    } finally {
-      this.#waiters -= 1
-    }
+    const own = this.#options.feed.version
+    return (
+      version <= this.version() ||
+      (own.waiterCount < behindWaitersMax && (await own.reached(version, waitMs)))
+    )
   }
 
+  /**
+   * Runs the changes as one catalog version each batch through the log (forwarded to the primary) and resolves once they
+   * are applied at this node too, or at least those through `ownVersion`. `id` makes a retry return the first result.
+   */
   async change(
     changes: readonly ProductChange[],
     by: string,
@@ -188,6 +188,7 @@ export class Catalog {
     return value
   }
 
+  /** What the changes would do now, at this node's copy; nothing is changed. */
   preview(changes: readonly ProductChange[]): CatalogPreview {
     const { shop, clock } = this.#options
     const id = this.#options.log.freshCommandId()
@@ -204,6 +205,7 @@ export class Catalog {
     return { ...(result.value as CatalogChangeResult), history }
   }
 
+  /** Who changed what, newest first, as a voter knows it. Faults `no-primary`, `invalid-request`. */
   async history(query: CatalogHistoryQuery): Promise<CatalogHistoryPage> {
     const { log } = this.#options
     const asked = { kind: 'catalog-history', ...query } as const

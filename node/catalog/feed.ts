@@ -8,6 +8,7 @@ import type { Presence } from '../cluster/presence.ts'
 import type { Peers } from '../network/peers.ts'
 import type { CatalogRows } from './rows.ts'
 import { CatalogDivergence, applyVersion, decideFeed } from './versions-rule.ts'
+import { Watermark } from '../kit/waits.ts'
 import { isFault } from '../kit/faults.ts'
 import { RecentMax } from '../kit/recent-max.ts'
 import type { CatalogVersion, Digest, MemberId } from '../kit/ids.ts'
@@ -41,7 +42,7 @@ export type CatalogFeedOptions = Environment & {
   shop: CatalogRows
   members: Pick<Members, 'get' | 'heard' | 'isRemoved' | 'list'>
   presence: Pick<Presence, 'alive' | 'get' | 'heard' | 'says'>
-  voting: Pick<Voting, 'followsLog' | 'primaryHint' | 'voters'>
+  voting: Pick<Voting, 'followsLog' | 'primary' | 'voters'>
   consensus: Pick<Consensus, 'applied' | 'haltDiverged' | 'isPrimary'>
   announcer: Pick<Announcer, 'heard' | 'soon'>
   readiness: Readiness
@@ -61,7 +62,7 @@ export class CatalogFeed {
   readonly #options: CatalogFeedOptions
   readonly audit: CatalogAudit
   readonly #heardDigests = new Map<CatalogVersion, Digest>()
-  readonly #waiters = new Set<{ version: CatalogVersion; reached: () => void }>()
+  readonly version: Watermark
   #state: CatalogState
   readonly #heard: RecentMax
   #lacking: { readonly version: CatalogVersion; readonly sinceMs: number } | null = null
@@ -70,6 +71,7 @@ export class CatalogFeed {
 
   constructor(options: CatalogFeedOptions) {
     this.#options = options
+    this.version = new Watermark(options.clock, () => this.#state.version)
     this.#state = options.shop.versions.current()
     this.#heard = new RecentMax(heardLifeMs, () => options.clock.monotonicMs())
     this.audit = new CatalogAudit({
@@ -115,25 +117,12 @@ export class CatalogFeed {
     return Math.max(this.#heard.value, this.#state.version)
   }
 
-  /** Calls `reached` once this node has at least `version`. The result stops the wait. */
-  whenReached(version: CatalogVersion, reached: () => void): () => void {
-    const waiter = { version, reached }
-    this.#waiters.add(waiter)
-    return () => {
-      this.#waiters.delete(waiter)
-    }
-  }
-
   /** After applying, or after a snapshot replaced the tables. */
   refresh(): void {
     const state = this.#options.shop.versions.current()
     if (state.version === this.#state.version && state.digest === this.#state.digest) return
     this.#state = state
-    for (const waiter of this.#waiters) {
-      if (waiter.version > state.version) continue
-      this.#waiters.delete(waiter)
-      waiter.reached()
-    }
+    this.version.moved()
   }
 
   /** The log brought versions. The primary broadcasts them, and all voters compare them with the broadcast. */
@@ -312,7 +301,7 @@ export class CatalogFeed {
   /** A random live member that has more, or as much. The primary is asked only when there is no other. */
   #source(wanted: 'more' | 'same' = 'more'): MemberId | null {
     const { members, presence, selfId } = this.#options
-    const primary = this.#options.voting.primaryHint()?.id ?? null
+    const primary = this.#options.voting.primary()?.id ?? null
     const least = this.#state.version + (wanted === 'more' ? 1 : 0)
     const ahead = members
       .list()

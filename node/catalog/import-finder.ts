@@ -32,11 +32,16 @@ export class ImportFinder {
     })
   }
 
+  /** `http/` has the imports of this node. It says how to find them, one or all, and how to import a file that it keeps. */
   tell(find: Find, importKept: ImportKept): void {
     this.#findOwn = find
     this.#importOwn = importKept
   }
 
+  /**
+   * Imports a file of which there was a preview, at the node that keeps it. Null when none does any more. Fault `outcome-unknown`
+   * when a node gives no answer.
+   */
   async importKept(id: string, by: string): Promise<string | null> {
     const own = await this.#importOwn(id, by)
     if (own !== null) return own
@@ -50,6 +55,7 @@ export class ImportFinder {
     return begun
   }
 
+  /** Those of every member that answers. */
   async find(id: string | null): Promise<object[]> {
     const own = this.#findOwn(id)
     if (id !== null && own.length > 0) return [...own]

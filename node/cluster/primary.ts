@@ -50,7 +50,7 @@ export class Voting {
     })
     options.consensus.changed.on(() => this.#look())
     options.consensus.stateWanted.on(() => {
-      const primary = this.primaryHint()
+      const primary = this.primary()
       if (primary !== null) this.#wantSnapshot(primary.id)
     })
     options.stores.shop.replaced.on((by) => {
@@ -69,7 +69,7 @@ export class Voting {
   }
 
   #look(): void {
-    const primary = this.primaryHint()
+    const primary = this.primary()
     const seen = `${primary?.term} ${primary?.id}`
     if (seen === this.#told) return
     this.#told = seen
@@ -91,7 +91,7 @@ export class Voting {
   }
 
   /** The primary as this node knows: by the log if it follows it, else by gossip. */
-  primaryHint(): Primary | null {
+  primary(): Primary | null {
     const { raft } = this.#options.consensus
     const hint = this.#options.announcer.hint()
     // The core of a node on the broadcast hears of no election, so it may still name an old primary.
@@ -112,7 +112,7 @@ export class Voting {
 
   /** The primary, for answers to clients. It is not this node once its lease has lapsed, by a fresh reading of the clock. */
   primaryToTell(): MemberId | null {
-    const primary = this.primaryHint()?.id ?? null
+    const primary = this.primary()?.id ?? null
     return primary === this.#options.selfId && !this.#options.consensus.isPrimary() ? null : primary
   }
 

@@ -91,7 +91,7 @@ export class ClusterReads {
     const { count, digest } = shop.orders.state()
     return {
       node: settings.node,
-      term: voting.primaryHint()?.term ?? voting.newestTerm(),
+      term: voting.primary()?.term ?? voting.newestTerm(),
       primary: primary === null ? null : members.address(primary),
       leaseRemainingMs: Math.round(consensus.leaseRemainingMs()),
       condition: this.condition(),

@@ -57,13 +57,3 @@ export type FeedQuery = {
 }
 /** `next` is the place to go on from. `isEnd`: nothing came after it yet. */
 export type FeedPage = { readonly events: ShopEvent[]; readonly next: number; readonly isEnd: boolean }
-
-export interface Feed {
-  /**
-   * The events after a place, the oldest first and without a gap. Faults: `too-old` when the feed begins later or has no such place, `conflict` while
-   * a member runs a release without a feed, `no-primary`.
-   */
-  read(query: FeedQuery): Promise<FeedPage>
-  /** Calls the listener whenever there may be more, and at least each second. */
-  follow(listener: () => void): () => void
-}

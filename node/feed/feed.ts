@@ -13,7 +13,7 @@ import { asOf } from '../orders/decide.ts'
 import { personalOf } from '../orders/order.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import { isWanted, shopEventSchema } from './event.ts'
-import type { Feed, FeedPage, FeedQuery, ShopEvent } from './event.ts'
+import type { FeedPage, FeedQuery, ShopEvent } from './event.ts'
 import type { EventRow } from './events-table.ts'
 
 /** Rows that one page looks at, whether or not they are wanted: a few milliseconds. */
@@ -43,7 +43,7 @@ declare module '../log/reads.ts' {
   }
 }
 
-export class ShopFeed implements Feed {
+export class ShopFeed {
   readonly #context: Context<{ readonly shop: FeedRows }>
   readonly #listeners = new Set<() => void>()
   #cancel: CancelTimer = () => undefined
@@ -58,6 +58,10 @@ export class ShopFeed implements Feed {
     })
   }
 
+  /**
+   * The events after a place, the oldest first and without a gap. Faults: `too-old` when the feed begins later or has no such place, `conflict` while
+   * a member runs a release without a feed, `no-primary`.
+   */
   async read({ isCurrent = true, ...query }: FeedQuery): Promise<FeedPage> {
     const asked = { ...query, types: [...query.types], isCurrent }
     const answer = await this.#context.log.query({ kind: 'feed', ...asked }, { current: isCurrent })
@@ -75,6 +79,7 @@ export class ShopFeed implements Feed {
     )
   }
 
+  /** Calls the listener whenever there may be more, and at least each second. */
   follow(listener: () => void): () => void {
     if (this.#listeners.size === 0) this.#lookLater()
     this.#listeners.add(listener)

@@ -24,6 +24,44 @@ export function pause(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => void clock.timer(delayMs, resolve))
 }
 
+/** Waits for a number that grows, such as an index of the log or a version of the catalog. */
+export class Watermark {
+  readonly #clock: Clock
+  readonly #value: () => number
+  readonly #waiters = new Set<{ readonly least: number; end(isReached: boolean): void }>()
+
+  constructor(clock: Clock, value: () => number) {
+    this.#clock = clock
+    this.#value = value
+  }
+
+  get waiterCount(): number {
+    return this.#waiters.size
+  }
+
+  /** True as soon as the number is at least `least`; false when it is not after `timeoutMs`. */
+  reached(least: number, timeoutMs: number): Promise<boolean> {
+    if (this.#value() >= least) return Promise.resolve(true)
+    return new Promise((resolve) => {
+      const end = (isReached: boolean): void => {
+        cancel()
+        this.#waiters.delete(waiter)
+        resolve(isReached)
+      }
+      const waiter = { least, end }
+      const cancel = this.#clock.timer(timeoutMs, () => end(false))
+      this.#waiters.add(waiter)
+    })
+  }
+
+  /** Call this whenever the number may have grown. */
+  moved(): void {
+    if (this.#waiters.size === 0) return
+    const value = this.#value()
+    for (const waiter of this.#waiters) if (waiter.least <= value) waiter.end(true)
+  }
+}
+
 /** All nodes do repeated work at the same moments, five times a second, because each time that an idle one wakes up costs. */
 const beatMs = 200
 

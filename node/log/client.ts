@@ -6,6 +6,7 @@ import type { CommandResult } from './outcome.ts'
 import { Fault, isFault } from '../kit/faults.ts'
 import { drawnCommandId } from '../kit/ids.ts'
 import type { CommandId, LogIndex, MemberId, Term } from '../kit/ids.ts'
+import { PendingAnswers } from './pending.ts'
 import { orderedDateMs } from './time-rules.ts'
 import { VoterReads } from './reads.ts'
 import type { LogClientOptions, VoterQueries, VoterQuery, VoterQueryKind } from './reads.ts'
@@ -27,15 +28,10 @@ const commandSizeBytesMax = 3 * 1024 * 1024
 /** Reads wait so long for the own copy to reach the confirmed index. */
 const applyWaitMs = 2_000
 
-type Waiter = {
-  id: CommandId
-  resolve: (outcome: { result: CommandResult; index: LogIndex }) => void
-  reject: (fault: Fault) => void
-}
-
 export class LogClient {
   readonly #options: LogClientOptions
-  readonly #waiters = new Map<LogIndex, Waiter>()
+  /** Entries that this node appended, by index, until they are applied. */
+  readonly #entries = new PendingAnswers<Applied>()
   readonly #underWay = new Map<CommandId, Promise<{ result: CommandResult; index: LogIndex }>>()
   readonly #reads: VoterReads
   /** This node learnt of another primary or term. */
@@ -54,7 +50,9 @@ export class LogClient {
       for (const wakeUp of this.#wakeUps) wakeUp()
       this.changed.tell()
     })
-    options.consensus.applied.on((batch) => this.#applied(batch))
+    options.consensus.applied.on((batch) => {
+      for (const entry of batch) this.#entries.resolve(entry.index, entry)
+    })
     options.shop.replaced.on((by) => {
       if (by === 'full') this.#overtaken(options.consensus.appliedIndex)
     })
@@ -71,7 +69,7 @@ export class LogClient {
 
   /** The primary as far as this node knows. */
   primary(): { id: MemberId; term: Term } | null {
-    return this.#options.voting.primaryHint()
+    return this.#options.voting.primary()
   }
 
   /** This node is primary and its lease is valid by a fresh reading of the clock. */
@@ -84,28 +82,9 @@ export class LogClient {
     return drawnCommandId(this.#options.random.bytes(16))
   }
 
-  #applied(batch: readonly Applied[]): void {
-    for (const { index, command, outcome } of batch) {
-      const waiter = this.#waiters.get(index)
-      if (waiter === undefined) continue
-      this.#waiters.delete(index)
-      if (command !== null && outcome !== null && command.id === waiter.id) {
-        waiter.resolve({ result: outcome.result, index })
-      } else {
-        waiter.reject(lostPlace())
-      }
-    }
-    this.#reads.indexReached(batch.at(-1)?.index ?? 0)
-  }
-
   /** A snapshot has all entries through `index`. It does not say which commands they were. */
   #overtaken(index: LogIndex): void {
-    for (const [place, waiter] of this.#waiters) {
-      if (place > index) continue
-      this.#waiters.delete(place)
-      waiter.reject(outcomeUnknown())
-    }
-    this.#reads.indexReached(index)
+    for (const place of this.#entries.keys()) if (place <= index) this.#entries.reject(place, outcomeUnknown)
   }
 
   /**
@@ -184,7 +163,7 @@ export class LogClient {
   /** A single voter is still asked while its disk is full, because its answer says so. */
   #primaryToAsk(): { id: MemberId; term: Term } | null {
     const { voting, consensus, selfId } = this.#options
-    const known = voting.primaryHint()
+    const known = voting.primary()
     if (known !== null || !voting.followsLog() || consensus.diskFull === null) return known
     return voting.voters().join() === selfId ? { id: selfId, term: consensus.raft.term } : null
   }
@@ -207,7 +186,7 @@ export class LogClient {
   async #whilePrimary<T>(primary: MemberId, answer: Promise<T>): Promise<T> {
     const another = Promise.withResolvers<never>()
     const look = (): void => {
-      const known = this.#options.voting.primaryHint()
+      const known = this.#options.voting.primary()
       if (known !== null && known.id !== primary) another.reject(outcomeUnknown())
     }
     this.#wakeUps.add(look)
@@ -230,7 +209,7 @@ export class LogClient {
     const { diskFull } = this.#options.consensus
     if (diskFull !== null) return Promise.reject(diskFull)
     if (!this.#takesCommands()) {
-      const primary = this.#options.voting.primaryHint()
+      const primary = this.#options.voting.primary()
       return Promise.reject(
         new Fault(
           'no-primary',
@@ -291,16 +270,16 @@ export class LogClient {
       return result === null ? Promise.reject(lostPlace()) : Promise.resolve({ result, index })
     }
     // An earlier command waited for this place. Another entry overwrote it.
-    this.#waiters.get(index)?.reject(lostPlace())
-    return new Promise((resolve, reject) => {
-      this.#waiters.set(index, { id, resolve, reject })
+    this.#entries.reject(index, lostPlace)
+    return this.#entries.wait(index).then(({ command: applied, outcome }) => {
+      if (applied?.id !== id || outcome === null) throw lostPlace()
+      return { result: outcome.result, index }
     })
   }
 
   /** Ends every wait for commands that were appended here; used when the node stops or lost its place in the log. */
   abandon(): void {
-    for (const waiter of this.#waiters.values()) waiter.reject(outcomeUnknown())
-    this.#waiters.clear()
+    this.#entries.rejectAll(outcomeUnknown)
   }
 
   /** From now on this node, as a voter, answers this kind of read so. */

@@ -347,7 +347,7 @@ export class Consensus {
     if (hasWrites(effects) && !(await this.#persist(effects, sentThrough))) return
     this.#sender.send(late, effects.commitIndex > this.#commitIndex)
     this.#commitIndex = effects.commitIndex
-    this.#waiters.settle(effects)
+    this.#waiters.answer(effects)
     for (const member of effects.snapshotsWanted) this.snapshotWanted.tell(member)
     const last = effects.append.at(-1)
     if (last === undefined) return

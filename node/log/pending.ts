@@ -1,61 +1,77 @@
-/** Callers that wait for what the consensus core decides: the place of a proposal, a confirmed read, a hand-over. */
+/** Callers that wait for the log: for the place of a proposal, its result, a confirmed read or a hand-over. */
 import type { ProposalResult, RaftEffects } from '../raft/types.ts'
 import { Fault } from '../kit/faults.ts'
 import type { LogIndex, Term } from '../kit/ids.ts'
 import { outcomeUnknown } from '../kit/waits.ts'
 
-type Waiter<T> = { resolve: (value: T) => void; reject: (fault: Fault) => void }
 type Refusal = Extract<ProposalResult, { accepted: false }>['reason']
+type Place = { readonly index: LogIndex; readonly term: Term }
 
-/** Each kind of request resolves with this. */
-type Answers = { proposal: { index: LogIndex; term: Term }; read: LogIndex; transfer: boolean }
+/** Each number has one caller at most, who gets one answer. An answer that nobody waits for is dropped. */
+export class PendingAnswers<Answer> {
+  readonly #waiters = new Map<number, PromiseWithResolvers<Answer>>()
 
+  keys(): Iterable<number> {
+    return this.#waiters.keys()
+  }
+
+  wait(key: number): Promise<Answer> {
+    const waiter = Promise.withResolvers<Answer>()
+    this.#waiters.set(key, waiter)
+    return waiter.promise
+  }
+
+  resolve(key: number, answer: Answer): void {
+    this.#waiters.get(key)?.resolve(answer)
+    this.#waiters.delete(key)
+  }
+
+  /** Makes the fault only if somebody waits. */
+  reject(key: number, fault: () => Fault): void {
+    this.#waiters.get(key)?.reject(fault())
+    this.#waiters.delete(key)
+  }
+
+  rejectAll(fault: () => Fault): void {
+    for (const key of this.keys()) this.reject(key, fault)
+  }
+}
+
+/** The callers that wait for the consensus core. */
 export class ConsensusWaiters {
-  readonly #proposal = new Map<number, Waiter<Answers['proposal']>>()
-  readonly #read = new Map<number, Waiter<Answers['read']>>()
-  readonly #transfer = new Map<number, Waiter<Answers['transfer']>>()
+  readonly #proposals = new PendingAnswers<Place>()
+  readonly #reads = new PendingAnswers<LogIndex>()
+  readonly #transfers = new PendingAnswers<boolean>()
   #nextRef = 1
 
-  proposal(enqueue: (ref: number) => void): Promise<Answers['proposal']> {
-    return this.#wait(this.#proposal, enqueue)
+  proposal(enqueue: (ref: number) => void): Promise<Place> {
+    return this.#wait(this.#proposals, enqueue)
   }
 
-  read(enqueue: (ref: number) => void): Promise<Answers['read']> {
-    return this.#wait(this.#read, enqueue)
+  read(enqueue: (ref: number) => void): Promise<LogIndex> {
+    return this.#wait(this.#reads, enqueue)
   }
 
-  transfer(enqueue: (ref: number) => void): Promise<Answers['transfer']> {
-    return this.#wait(this.#transfer, enqueue)
+  transfer(enqueue: (ref: number) => void): Promise<boolean> {
+    return this.#wait(this.#transfers, enqueue)
   }
 
-  #wait<T>(waiters: Map<number, Waiter<T>>, enqueue: (ref: number) => void): Promise<T> {
+  #wait<Answer>(pending: PendingAnswers<Answer>, enqueue: (ref: number) => void): Promise<Answer> {
     const ref = this.#nextRef++
-    return new Promise<T>((resolve, reject) => {
-      waiters.set(ref, { resolve, reject })
-      enqueue(ref)
-    })
+    const answer = pending.wait(ref)
+    enqueue(ref)
+    return answer
   }
 
   /** Answers the callers of a step. Its writes are on disk. */
-  settle(effects: RaftEffects): void {
+  answer(effects: RaftEffects): void {
     for (const result of effects.proposals) {
-      if (result.accepted) {
-        this.#proposal.get(result.ref)?.resolve({ index: result.index, term: result.term })
-        this.#proposal.delete(result.ref)
-      } else this.refuse(result.ref, refusal(result.reason))
+      if (result.accepted) this.#proposals.resolve(result.ref, { index: result.index, term: result.term })
+      else this.refuse(result.ref, refusal(result.reason))
     }
-    for (const { ref, index } of effects.reads) {
-      this.#read.get(ref)?.resolve(index)
-      this.#read.delete(ref)
-    }
-    for (const ref of effects.readsFailed) {
-      this.#read.get(ref)?.reject(refusal('not-primary'))
-      this.#read.delete(ref)
-    }
-    for (const { ref, ok } of effects.transfers) {
-      this.#transfer.get(ref)?.resolve(ok)
-      this.#transfer.delete(ref)
-    }
+    for (const { ref, index } of effects.reads) this.#reads.resolve(ref, index)
+    for (const ref of effects.readsFailed) this.#reads.reject(ref, () => refusal('not-primary'))
+    for (const { ref, ok } of effects.transfers) this.#transfers.resolve(ref, ok)
   }
 
   /**
@@ -68,24 +84,18 @@ export class ConsensusWaiters {
       const reason = result.accepted ? fault : refusal(result.reason)
       this.refuse(result.ref, isSent ? outcomeUnknown() : reason)
     }
-    for (const waiter of this.#read.values()) waiter.reject(refusal('not-primary'))
-    this.#read.clear()
-    for (const waiter of this.#transfer.values()) waiter.resolve(false)
-    this.#transfer.clear()
+    this.#reads.rejectAll(() => refusal('not-primary'))
+    for (const ref of this.#transfers.keys()) this.#transfers.resolve(ref, false)
   }
 
   /** One proposal that is not in the log and won't be from here. */
   refuse(ref: number, fault: Fault): void {
-    this.#proposal.get(ref)?.reject(fault)
-    this.#proposal.delete(ref)
+    this.#proposals.reject(ref, () => fault)
   }
 
   /** The node stops, so all waiting callers fail. */
   rejectAll(fault: Fault): void {
-    for (const waiters of [this.#proposal, this.#read, this.#transfer]) {
-      for (const waiter of waiters.values()) waiter.reject(fault)
-      waiters.clear()
-    }
+    for (const pending of [this.#proposals, this.#reads, this.#transfers]) pending.rejectAll(() => fault)
   }
 }
 

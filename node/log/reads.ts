@@ -8,7 +8,7 @@ import type { CommandChecks } from './commands.ts'
 import type { Consensus } from './driver.ts'
 import type { LogClock } from './log-clock.ts'
 import type { LogRows } from './rows.ts'
-import { noPrimary, withTimeout } from '../kit/waits.ts'
+import { Watermark, noPrimary, withTimeout } from '../kit/waits.ts'
 
 /** One attempt of a read at one voter. */
 const queryAttemptTimeoutMs = 700
@@ -29,7 +29,7 @@ export type LogClientOptions = Environment & {
   shop: Pick<LogRows, 'replaced'>
   /** Where the primary and the voters are, as this node knows (log or gossip). */
   voting: {
-    primaryHint(): { id: MemberId; term: Term } | null
+    primary(): { id: MemberId; term: Term } | null
     voters(): readonly MemberId[]
     /** This node applies the log (voter or learner). */
     followsLog(): boolean
@@ -45,17 +45,18 @@ type PrimaryWatch = {
   whilePrimary: <T>(primary: MemberId, answer: Promise<T>) => Promise<T>
 }
 
-type IndexWaiter = { index: LogIndex; resolve: () => void }
-
 export class VoterReads {
   readonly #options: LogClientOptions
   readonly #primary: PrimaryWatch
-  readonly #applyWaiters = new Set<IndexWaiter>()
+  readonly #applied: Watermark
   readonly #answers = new Map<string, QueryAnswer>()
 
   constructor(options: LogClientOptions, primary: PrimaryWatch) {
     this.#options = options
     this.#primary = primary
+    this.#applied = new Watermark(options.clock, () => options.consensus.appliedIndex)
+    options.consensus.applied.on(() => this.#applied.moved())
+    options.shop.replaced.on(() => this.#applied.moved())
     options.peers.answer({
       'read-index': async () => ({ index: await options.consensus.readIndex() }),
       'voter-query': async (_from, { query, current }) => ({
@@ -71,15 +72,6 @@ export class VoterReads {
     answer: (asked: VoterQueries[K]) => unknown,
   ): void {
     this.#answers.set(kind, { schema, answer })
-  }
-
-  /** Everything through `index` is applied here. */
-  indexReached(index: LogIndex): void {
-    for (const waiter of this.#applyWaiters) {
-      if (waiter.index > index) continue
-      this.#applyWaiters.delete(waiter)
-      waiter.resolve()
-    }
   }
 
   async query(query: VoterQuery, options: { current?: boolean; timeoutMs?: number } = {}): Promise<unknown> {
@@ -111,7 +103,7 @@ export class VoterReads {
     const voters = this.#options.voting.voters()
     if (attempt === 0 && voters.includes(selfId)) return selfId
     // Every other voter has to ask the primary as well. One of them may be silent without this node knowing it.
-    const primary = this.#options.voting.primaryHint()?.id
+    const primary = this.#options.voting.primary()?.id
     if (attempt % 2 === 1 && primary !== undefined && voters.includes(primary)) return primary
     const live = voters.filter((voter) => presence.alive(voter))
     const candidates = live.length > 0 ? live : voters
@@ -124,7 +116,7 @@ export class VoterReads {
     if (voter === this.#options.selfId) return this.queryHere(query, current, timeoutMs)
     const request = { kind: 'voter-query', query, current } as const
     const answer = this.#options.peers.ask(voter, request, { timeoutMs })
-    const isPrimary = this.#options.voting.primaryHint()?.id === voter
+    const isPrimary = this.#options.voting.primary()?.id === voter
     const { value } = await (isPrimary ? this.#primary.whilePrimary(voter, answer) : answer)
     return value
   }
@@ -146,36 +138,18 @@ export class VoterReads {
 
   async #confirmedIndex(timeoutMs: number): Promise<LogIndex> {
     if (this.#options.consensus.raft.role === 'primary') return this.#options.consensus.readIndex()
-    const primary = this.#options.voting.primaryHint()
+    const primary = this.#options.voting.primary()
     if (primary === null || primary.id === this.#options.selfId) throw noPrimary('there is no primary now')
     const answer = this.#options.peers.ask(primary.id, { kind: 'read-index' }, { timeoutMs })
     const { index } = await this.#primary.whilePrimary(primary.id, answer)
     return index
   }
 
+  /** Fault `behind` when this node has not applied the log through `index` in time. */
   async waitApplied(index: LogIndex, timeoutMs: number): Promise<void> {
-    if (this.#options.consensus.appliedIndex >= index) return
-    const waiter: IndexWaiter = { index, resolve: () => undefined }
-    const reached = new Promise<void>((resolve) => {
-      waiter.resolve = resolve
-      this.#applyWaiters.add(waiter)
-    })
-    try {
-      await withTimeout(
-        this.#options.clock,
-        reached,
-        timeoutMs,
-        () =>
-          new Fault(
-            'behind',
-            'this node has not applied the newest log entries yet',
-            {},
-            { retryAfterSeconds: 1 },
-          ),
-      )
-    } finally {
-      this.#applyWaiters.delete(waiter)
-    }
+    if (await this.#applied.reached(index, timeoutMs)) return
+    const why = 'this node has not applied the newest log entries yet'
+    throw new Fault('behind', why, {}, { retryAfterSeconds: 1 })
   }
 
   #answerFrom(query: VoterQuery): unknown {

@@ -29,6 +29,10 @@ export class OrdersAnywhere {
     })
   }
 
+  /**
+   * Once for each key. Faults `key-reused` for another body under the same key, `no-home`, `no-primary`,
+   * `outcome-unknown`.
+   */
   async place(user: UserId, asked: OrderRequest): Promise<OrderAnswer> {
     const isKnown = lowestLevel(this.#members.list()) >= contactLevel
     const { contact } = asked

@@ -2,19 +2,14 @@
 import { outcomeOf } from './freezing.ts'
 import { batches } from '../kit/batches.ts'
 import { isFault } from '../kit/faults.ts'
-import type { LogIndex, OrderId, UserId } from '../kit/ids.ts'
+import type { LogIndex } from '../kit/ids.ts'
 import { NoticeFeed, pageEnd } from '../log/notices.ts'
 import { frameSizeBytesMax } from '../network/frames.ts'
 import type { PeerResponseOf } from '../network/messages.ts'
 import type { SoldNotice } from './order.ts'
 import type { OrderContext } from './context.ts'
-import type { OrderOutcome } from '../../crdt/cart.ts'
+import type { CartService } from '../carts/carts.ts'
 import type { GroupCommit } from '../sqlite/group-commit.ts'
-
-/** Applies a decision to a cart. */
-interface CartSettler {
-  settle(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void>
-}
 
 const noticesPerPageMax = 500
 /** Tags in one message. An order has up to 5,000. */
@@ -24,7 +19,7 @@ type Page = PeerResponseOf<'sold-since'>
 
 export class SoldNotices {
   readonly #context: OrderContext
-  readonly #carts: CartSettler
+  readonly #carts: Pick<CartService, 'settle'>
   readonly #commit: Pick<GroupCommit, 'writeLater'>
   readonly #noticed: (notices: readonly SoldNotice[]) => void
   readonly #feed: NoticeFeed<Page>
@@ -32,7 +27,7 @@ export class SoldNotices {
   /** Calls `noticed` when the carts are settled. */
   constructor(
     context: OrderContext,
-    carts: CartSettler,
+    carts: Pick<CartService, 'settle'>,
     commit: Pick<GroupCommit, 'writeLater'>,
     noticed: (notices: readonly SoldNotice[]) => void,
   ) {

@@ -290,6 +290,7 @@ export class OrderService {
     return lowestLevel(this.#context.stores.shop.members.all()) >= paymentLevel
   }
 
+  /** Sales since an hour like `2026-12-24T08`, at most two months. Fault `no-primary` when no voter answers. */
   async summary(from: string): Promise<OrderSummary> {
     return await this.#reads.summary(from)
   }
@@ -306,14 +307,17 @@ export class OrderService {
     return this.#outbox.intentsOf(id)?.[0]?.user
   }
 
+  /** Orders without a decision come first, when a user is named and nothing else but a status is asked for. */
   async list(query: OrderPageQuery): Promise<OrderPage> {
     return await this.#reads.list(query)
   }
 
+  /** The rows of this node, whatever its role (empty at a member that is not a voter). */
   listLocal(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
     return this.#reads.listLocal(query)
   }
 
+  /** By its user; also while pending. Fault `not-found` when it is not theirs, `conflict` when shipped. */
   async cancel(user: UserId, id: OrderId): Promise<OrderRecord> {
     const { order: before } = await this.get(id, user)
     if (before.user !== user) throw new Fault('not-found', 'there is no such order')
@@ -327,7 +331,10 @@ export class OrderService {
     return { ...withContact(after, before), user }
   }
 
-  /** Changes with one `command` are made once, and so are those with one reference. */
+  /**
+   * Changes with one `command` are made once, and so are those with one reference: a repeated one gets the first answer.
+   * Faults `precondition-failed` for another revision, and `conflict` with the order's `status` when it can't happen now.
+   */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
     const { log } = this.#context
     const body = this.#isKnown()

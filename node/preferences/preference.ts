@@ -14,20 +14,3 @@ export type Preferred<Value> = { readonly value: Value; readonly revision: numbe
 
 /** As JSON, in characters: a logo and some hundred texts. */
 export const preferenceLengthMax = 400_000
-
-export interface Preferences {
-  /** This node's copy, which follows within a second. The same object until it changes. */
-  read<Value>(preference: Preference<Value>): Preferred<Value>
-  /**
-   * Resolves with the new revision once this node has it too. Faults `precondition-failed` when `revision` is not the newest one,
-   * `too-large`, `no-primary`, `outcome-unknown`, and `conflict` while a member runs an earlier release.
-   */
-  write<Value>(preference: Preference<Value>, value: Value, revision: number): Promise<number>
-  /**
-   * Makes the next document of the newest one, whoever else changes it meanwhile: `change` is called again then. Resolves like
-   * `write`, with the document. Also asks the log when nothing is to change, so that an old copy at this node misleads nobody.
-   */
-  update<Value>(preference: Preference<Value>, change: (newest: Value) => Value): Promise<Value>
-  /** Calls the listener after each change at this node. */
-  onChange(listener: () => void): void
-}

@@ -1,6 +1,6 @@
 /** Reads this node's copy of what the merchant has set, and changes it through the log. */
 import type { Context } from '../cluster/context.ts'
-import type { CancelTimer } from '../kit/clock.ts'
+import { Watermark } from '../kit/waits.ts'
 import { Fault, isFault } from '../kit/faults.ts'
 import type { LogIndex } from '../kit/ids.ts'
 import { Signal } from '../kit/signal.ts'
@@ -8,7 +8,7 @@ import { NoticeFeed, pageEnd } from '../log/notices.ts'
 import type { PeerResponseOf } from '../network/messages.ts'
 import { preferencesPerPageMax } from './messages.ts'
 import { preferenceLengthMax } from './preference.ts'
-import type { Preference, Preferences, Preferred } from './preference.ts'
+import type { Preference, Preferred } from './preference.ts'
 import type { PreferenceRows } from './preferences-table.ts'
 
 /** After the answer of the primary, the own copy is waited for. */
@@ -19,16 +19,17 @@ const updateAttemptsMax = 8
 type Page = PeerResponseOf<'preferences-since'>
 type PreferenceContext = Context<{ readonly shop: PreferenceRows }>
 
-export class PreferenceService implements Preferences {
+export class PreferenceService {
   readonly #context: PreferenceContext
   readonly #changed = new Signal()
   readonly #read = new Map<string, Preferred<unknown>>()
-  readonly #waiters = new Set<() => void>()
+  readonly #newest: Watermark
   readonly #feed: NoticeFeed<Page>
 
   constructor(context: PreferenceContext) {
     this.#context = context
     const { stores, consensus, announcer, peers } = context
+    this.#newest = new Watermark(context.clock, () => stores.shop.preferences.newestIndex())
     this.#feed = new NoticeFeed<Page>(context, {
       title: 'preferences of the merchant',
       watermark: () => this.#watermark(),
@@ -50,6 +51,7 @@ export class PreferenceService implements Preferences {
     peers.answer({ 'preferences-since': async (_from, { afterIndex }) => this.#ownPage(afterIndex) })
   }
 
+  /** This node's copy, which follows within a second. The same object until it changes. */
   read<Value>({ name, schema, initial }: Preference<Value>): Preferred<Value> {
     const known = this.#read.get(name)
     if (known !== undefined) return known as Preferred<Value>
@@ -62,6 +64,10 @@ export class PreferenceService implements Preferences {
     return read
   }
 
+  /**
+   * Resolves with the new revision once this node has it too. Faults `precondition-failed` when `revision` is not the newest one,
+   * `too-large`, `no-primary`, `outcome-unknown`, and `conflict` while a member runs an earlier release.
+   */
   async write<Value>({ name, schema }: Preference<Value>, value: Value, revision: number): Promise<number> {
     const json = JSON.stringify(schema.parse(value))
     if (json.length > preferenceLengthMax)
@@ -70,10 +76,14 @@ export class PreferenceService implements Preferences {
     const answer = await log.run(log.freshCommandId(), { kind: 'preference.set', name, revision, json })
     const { revision: next } = answer as { revision: LogIndex }
     this.#feed.heardOf(next)
-    await this.#reached(next)
+    await this.#newest.reached(next, localWaitMs)
     return next
   }
 
+  /**
+   * Makes the next document of the newest one, whoever else changes it meanwhile: `change` is called again then. Resolves like
+   * `write`, with the document. Also asks the log when nothing is to change, so that an old copy at this node misleads nobody.
+   */
   async update<Value>(preference: Preference<Value>, change: (newest: Value) => Value): Promise<Value> {
     for (let attempt = 1; ; attempt += 1) {
       const { value, revision } = this.read(preference)
@@ -86,11 +96,12 @@ export class PreferenceService implements Preferences {
           throw error
         const newest = Number(error.data['revision'])
         this.#feed.heardOf(newest)
-        await this.#reached(newest)
+        await this.#newest.reached(newest, localWaitMs)
       }
     }
   }
 
+  /** Calls the listener after each change at this node. */
   onChange(listener: () => void): void {
     this.#changed.on(listener)
   }
@@ -99,26 +110,8 @@ export class PreferenceService implements Preferences {
     const { preferences } = this.#context.stores.shop
     for (const [name, { revision }] of this.#read)
       if ((preferences.get(name)?.revision ?? 0) !== revision) this.#read.delete(name)
-    for (const look of this.#waiters) look()
+    this.#newest.moved()
     this.#changed.tell()
-  }
-
-  async #reached(index: LogIndex): Promise<void> {
-    const { stores, clock } = this.#context
-    if (stores.shop.preferences.newestIndex() >= index) return
-    await new Promise<void>((resolve) => {
-      let cancel: CancelTimer = () => undefined
-      const end = (): void => {
-        cancel()
-        this.#waiters.delete(look)
-        resolve()
-      }
-      const look = (): void => {
-        if (stores.shop.preferences.newestIndex() >= index) end()
-      }
-      this.#waiters.add(look)
-      cancel = clock.timer(localWaitMs, end)
-    })
   }
 
   /** Where the log brings them, nothing is missing. */

@@ -7,7 +7,7 @@ import type { ShopFeed } from '../feed/feed.ts'
 import { isFault } from '../kit/faults.ts'
 import { Turns, every } from '../kit/waits.ts'
 import { instantText } from '../log/outcome.ts'
-import type { Preferences } from '../preferences/preference.ts'
+import type { PreferenceService } from '../preferences/preferences.ts'
 import type { Post } from './port.ts'
 import type { ProgressTable } from './progress-table.ts'
 import { SendingQueue } from './queue-rules.ts'
@@ -25,7 +25,7 @@ const rowsPerLook = 500
 
 export type WebhookContext = Context<{ readonly shop: FeedRows & { readonly webhooks: ProgressTable } }> & {
   readonly feed: Pick<ShopFeed, 'eventOf' | 'read'>
-  readonly preferences: Preferences
+  readonly preferences: PreferenceService
   readonly post: Post
   readonly eventDocument: EventDocument
 }

@@ -113,23 +113,3 @@ export type WebhookView = Pick<Webhook, 'url' | 'events' | 'off'> & {
 }
 
 export type WebhookWish = Pick<Webhook, 'url' | 'events'> & { readonly isOn: boolean }
-
-/** Faults beside its own: `no-primary`, `outcome-unknown`, and `conflict` while a member runs a release without webhooks. */
-export interface Webhooks {
-  list(): Promise<WebhookView[]>
-  /** Null when there is none. The last deliveries come first. */
-  find(name: string): Promise<(WebhookView & { readonly deliveries: readonly Delivery[] }) | null>
-  /**
-   * Resolves with the secret of a new webhook, and null for one that is there. A new one hears of what comes from now on. With the key of a
-   * `request` it has to be new. Only the same request may come again, and gets the same secret. Fault `conflict`.
-   */
-  save(name: string, wish: WebhookWish, request?: string): Promise<string | null>
-  /** Also when there is none. */
-  delete(name: string): Promise<void>
-  /** Makes another secret. The old one signs for another day, beside it. Fault `not-found`. */
-  renewSecret(name: string): Promise<string>
-  /** Sends everything after a place of the feed once more. Faults `not-found`, `too-old`. */
-  replay(name: string, after: number | 'latest' | null): Promise<void>
-  /** Sends an event that means nothing, from this node. Fault `not-found`. */
-  test(name: string): Promise<Delivery>
-}

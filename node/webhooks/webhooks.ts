@@ -9,7 +9,7 @@ import type { WebhookContext } from './duty.ts'
 import { Sending } from './sending.ts'
 import { newSecret } from './signature.ts'
 import { webhookPreference, webhookSecretsMax, webhooksMax } from './webhook.ts'
-import type { Delivery, Webhook, Webhooks, WebhookView, WebhookWish } from './webhook.ts'
+import type { Delivery, Webhook, WebhookView, WebhookWish } from './webhook.ts'
 
 /** While a receiver changes over to the new secret. */
 const oldSecretMs = 86_400_000
@@ -18,7 +18,8 @@ const answerTimeoutMs = 2_000
 
 type Report = PeerResponseOf<'webhooks'>
 
-export class WebhookService implements Webhooks {
+/** Each method may also fail with `no-primary`, `outcome-unknown`, and `conflict` while a member runs a release without webhooks. */
+export class WebhookService {
   readonly #context: WebhookContext
   readonly #sending: Sending
   readonly #duty: WebhookDuty
@@ -55,6 +56,7 @@ export class WebhookService implements Webhooks {
       })
   }
 
+  /** Null when there is none. The last deliveries come first. */
   async find(name: string): Promise<(WebhookView & { readonly deliveries: readonly Delivery[] }) | null> {
     const webhook = this.#named(name)
     if (webhook === null) return null
@@ -68,6 +70,10 @@ export class WebhookService implements Webhooks {
     return { name, url, events, off, state, deliveries }
   }
 
+  /**
+   * Resolves with the secret of a new webhook, and null for one that is there. A new one hears of what comes from now on. With the key of a
+   * `request` it has to be new. Only the same request may come again, and gets the same secret. Fault `conflict`.
+   */
   async save(name: string, { url, events, isOn }: WebhookWish, request?: string): Promise<string | null> {
     const { random, clock } = this.#context
     const fresh = { secret: newSecret(random), endsAtMs: null, ...withoutAbsent({ request }) }
@@ -88,10 +94,12 @@ export class WebhookService implements Webhooks {
     return shown
   }
 
+  /** Also when there is none. */
   async delete(name: string): Promise<void> {
     await this.#change(name, () => null)
   }
 
+  /** Makes another secret. The old one signs for another day, beside it. Fault `not-found`. */
   async renewSecret(name: string): Promise<string> {
     const { random, clock } = this.#context
     const secret = newSecret(random)
@@ -107,11 +115,13 @@ export class WebhookService implements Webhooks {
     return secret
   }
 
+  /** Sends everything after a place of the feed once more. Faults `not-found`, `too-old`. */
   async replay(name: string, after: number | 'latest' | null): Promise<void> {
     const place = await this.#place(after)
     await this.#changeKnown(name, (webhook) => ({ ...webhook, run: this.#run(place) }))
   }
 
+  /** Sends an event that means nothing, from this node. Fault `not-found`. */
   async test(name: string): Promise<Delivery> {
     const webhook = this.#named(name)
     if (webhook === null) throw unknown(name)

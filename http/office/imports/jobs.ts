@@ -1,6 +1,6 @@
 /** The imports of this node, and how any node tells how far one is. */
 import { randomUUID } from 'node:crypto'
-import type { ImportReports } from '../../../node/api.ts'
+import type { Replica } from '../../../node/api.ts'
 import type { Logger } from '../../../node/kit/clock.ts'
 import { Fault, isFault } from '../../../node/kit/faults.ts'
 import type { ImportAnswer, ImportJob } from '../../kit/documents.ts'
@@ -36,7 +36,7 @@ function withoutDetails(job: ImportJob): ImportJob {
 }
 
 export class ImportJobs {
-  readonly #everywhere: ImportReports
+  readonly #everywhere: Replica['imports']
   readonly #logger: Logger
   readonly #now: () => number
   /** The newest last. */
@@ -45,7 +45,7 @@ export class ImportJobs {
   readonly #files = new KeptFiles<KeptFile>()
   #running = 0
 
-  constructor(everywhere: ImportReports, logger: Logger, now: () => number) {
+  constructor(everywhere: Replica['imports'], logger: Logger, now: () => number) {
     this.#everywhere = everywhere
     this.#logger = logger
     this.#now = now

@@ -4,7 +4,7 @@ import { withoutAbsent } from '../../../node/kit/id-schemas.ts'
 import { Fault } from '../../../node/kit/faults.ts'
 import type { OrderId } from '../../../node/kit/ids.ts'
 import { parseUserId } from '../../../node/kit/ids.ts'
-import type { Orders } from '../../../node/api.ts'
+import type { Replica } from '../../../node/api.ts'
 import type { OrderChange, OrderStep } from '../../../node/orders/order.ts'
 import { orderStepSchema } from '../../../node/orders/order.ts'
 import type { Endpoint } from '../../endpoint.ts'
@@ -48,7 +48,7 @@ function changeOf(to: OrderStep, { reference, shipment }: Body): OrderChange {
 
 /** A client that corrects a tracking number without If-Match means the newest one. */
 async function shownRevision(
-  orders: Orders,
+  orders: Replica['orders'],
   id: OrderId,
   { status, shipment }: Body,
 ): Promise<number | undefined> {

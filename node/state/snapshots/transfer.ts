@@ -38,7 +38,7 @@ type SnapshotsOptions = Environment & {
   shop: ShopDatabase
   bounds: Bounds
   shelf: SnapshotShelf
-  voting: Pick<Voting, 'primaryHint'>
+  voting: Pick<Voting, 'primary'>
   /** The database failed, and this node can't go on. */
   fatal: (error: unknown) => void
 }
@@ -73,7 +73,7 @@ export class Snapshots {
 
   /** Only the primary may send a full snapshot. */
   #isPrimary(member: MemberId): boolean {
-    return this.#options.voting.primaryHint()?.id === member
+    return this.#options.voting.primary()?.id === member
   }
 
   stop(): void {

@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { Fault } from '../../../node/kit/faults.ts'
 import type { CommandId, MemberId, UserId } from '../../../node/kit/ids.ts'
 import { dayMs, guestId, isGuest } from '../../../node/kit/ids.ts'
-import type { Users } from '../../../node/api.ts'
+import type { Replica } from '../../../node/api.ts'
 import type { Host } from '../../sim/machines/host.ts'
 import { wallStartMs } from '../../sim/machines/scheduler.ts'
 import { startCluster, stockedCluster } from '../../worlds/simulated-cluster.ts'
@@ -12,6 +12,8 @@ import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'
+
+type Users = Replica['users']
 
 async function begin(nodes = 1): Promise<{ cluster: SimulatedCluster; users: Users }> {
   const cluster = await startCluster({ nodes })

@@ -61,9 +61,9 @@ test('a primary that fell silent is unknown after a while; who votes is known un
     announcer,
     clock: new SimClock(scheduler),
   } as unknown as VotingOptions)
-  expect([voting.primaryHint(), voting.voters()]).toEqual([{ id: 'a', term: 3 }, ['a', 'b', 'c']])
+  expect([voting.primary(), voting.voters()]).toEqual([{ id: 'a', term: 3 }, ['a', 'b', 'c']])
   await scheduler.runFor(60_000)
-  expect([voting.primaryHint(), voting.voters(), voting.newestTerm()]).toEqual([null, ['a', 'b', 'c'], 3])
+  expect([voting.primary(), voting.voters(), voting.newestTerm()]).toEqual([null, ['a', 'b', 'c'], 3])
 })
 
 test('a word that gossip brings late does not undo the latest one of the same primary', () => {

@@ -31,7 +31,7 @@ function client(faults: readonly Fault[], hasPrimary = true, voters = ['other', 
     peers,
     counters: new Counters(),
     voting: {
-      primaryHint: () => (hasPrimary ? { id: 'other' as MemberId, term: 1 as Term } : null),
+      primary: () => (hasPrimary ? { id: 'other' as MemberId, term: 1 as Term } : null),
       voters: () => voters,
       followsLog: () => false,
       changed: new Signal(),
@@ -122,7 +122,7 @@ test('a read does not wait for a silent primary once there is another, and asks 
     consensus: { raft: { role: 'follower' }, halted: null, applied: new Signal() },
     shop: { replaced: new Signal() },
     voting: {
-      primaryHint: () => ({ id: primary, term: 1 }),
+      primary: () => ({ id: primary, term: 1 }),
       voters: () => ['me', 'silent', 'new'],
       followsLog: () => true,
       changed,

@@ -190,6 +190,7 @@ function servicesOf(options: HttpOptions): Omit<Shop, 'app' | 'audience' | 'word
   const addresses = paymentUrl === null || publicUrl === null ? null : { page: paymentUrl, shop: publicUrl }
   const metrics = new RequestMetrics(replica, version)
   replica.history.countsAnswers(metrics.toShoppers)
+  replica.cluster.logLevelAsked.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
   const clients = new Clients({ trustedProxies, isPublicUrlSecure }, logger)
   const limits = addressLimits(options.shoppersPerAddress)

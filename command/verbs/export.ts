@@ -1,3 +1,4 @@
+import { UsageError } from '../../node/process/command-line.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { Failure } from '../failure.ts'
 import { printFile, saveFile } from '../files.ts'
@@ -13,8 +14,7 @@ export const verb = defineVerb({
   examples: ['souk export > catalog.csv', 'souk export orders --format jsonl --to orders.jsonl'],
   operands: ['[catalog|orders]'],
   flags: {
-    url: clusterFlags.url,
-    'admin-token-file': clusterFlags['admin-token-file'],
+    ...clusterFlags,
     format: { value: 'csv|jsonl', help: 'one JSON document a line, or CSV', fallback: 'csv' },
     to: {
       value: 'FILE',
@@ -23,15 +23,19 @@ export const verb = defineVerb({
     },
   },
   async run({ flags, operands: [what = 'catalog'] }) {
-    const client = new ClusterClient(flags.url, flags.adminTokenFile)
+    if (flags.json && flags.to === null)
+      throw new UsageError('--json needs --to FILE; for the contents as JSON, give --format jsonl')
+    const client = ClusterClient.of(flags)
     // The token goes to no other program.
     await client.view()
     const path = `${paths[what as keyof typeof paths]}?format=${flags.format}`
     const answer = await client.get(path, { headers: client.adminHeaders(), timeoutMs })
     if (answer.body === null) throw new Failure('the node sent no file')
-    if (answer.headers.has('souk-stale'))
+    const isStale = answer.headers.has('souk-stale')
+    if (isStale)
       process.stderr.write('souk: no majority of the voters answers, so the newest orders may be missing\n')
-    if (flags.to === null) await printFile(answer.body)
-    else await saveFile(flags.to, answer.body)
+    if (flags.to === null) return await printFile(answer.body)
+    await saveFile(flags.to, answer.body)
+    return { json: { file: flags.to, stale: isStale }, text: `${flags.to} has the ${what}.` }
   },
 })

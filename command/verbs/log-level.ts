@@ -1,5 +1,4 @@
 import { ClusterClient, clusterFlags } from '../client.ts'
-import { Failure } from '../failure.ts'
 import { defineVerb } from '../verb.ts'
 
 export const verb = defineVerb({
@@ -8,10 +7,8 @@ export const verb = defineVerb({
   operands: ['NODE', 'debug|info|warn|error'],
   flags: clusterFlags,
   async run({ flags, operands: [node = '', level = ''] }) {
-    const member = (await ClusterClient.of(flags).view()).members.find((known) => known.node === node)
-    if (member === undefined) throw new Failure(`no member is called ${node}`)
-    // Each node has its own.
-    await new ClusterClient(member.url, flags.adminTokenFile).change('/api/admin/log-level', {
+    const path = `/api/admin/cluster/members/${encodeURIComponent(node)}/log-level`
+    await ClusterClient.of(flags).change(path, {
       method: 'PUT',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ level }),

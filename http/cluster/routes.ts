@@ -6,7 +6,7 @@ import type { Endpoint } from '../endpoint.ts'
 import { administrator, anybody } from '../endpoint.ts'
 import { clusterDocument, clusterHistoryDocument, handOverDocument, memberDocument } from './documents.ts'
 import { pathId } from '../kit/input.ts'
-import { handOverBody, memberBody } from '../kit/schemas.ts'
+import { handOverBody, logLevelBody, memberBody } from '../kit/schemas.ts'
 import { clusterEvents } from './events.ts'
 
 const changingMember = {
@@ -61,6 +61,16 @@ export const clusterRoutes: readonly Endpoint[] = [
       return shop.answers.json(
         await shop.replica.cluster.patchMember(node, patch, query.confirm !== undefined),
       )
+    },
+  }),
+  administrator.put('/api/admin/cluster/members/{node}/log-level', {
+    summary: 'Changes the log level of a member, until it ends or reads its files again',
+    body: logLevelBody,
+    answers: { 200: logLevelBody },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, body: { level } }) => {
+      await shop.replica.cluster.setLogLevel(pathId(context, 'node', parseNodeName, 'member'), level)
+      return shop.answers.json({ level })
     },
   }),
   administrator.delete('/api/admin/cluster/members/{node}', {

@@ -1,4 +1,4 @@
-/** Commands of operators: hand the lease over, change members, remove them. */
+/** Commands of operators: hand the lease over, change members or their log level, remove them. */
 import type { Environment } from '../kit/environment.ts'
 import { pause, noPrimary, withTimeout } from '../kit/waits.ts'
 import type { Admission } from './joining/admission.ts'
@@ -12,6 +12,8 @@ import type { PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
 import type { Peers } from '../network/peers.ts'
 import { Fault, isFault } from '../kit/faults.ts'
 import type { MemberId, NodeName, Term } from '../kit/ids.ts'
+import type { LogLevel } from '../kit/log-level.ts'
+import { Signal } from '../kit/signal.ts'
 import type { ClusterReads, ClusterView, MemberView } from './view.ts'
 import type { Consensus } from '../log/driver.ts'
 
@@ -26,6 +28,8 @@ const retirementTimeoutMs = 10_000
 const retirementLookMs = 20
 /** A machine that is gone without a word counts as dead after three missed heartbeats. */
 const deathKnownMs = 4_000
+/** A member answers this at once, from memory. */
+const logLevelTimeoutMs = 2_000
 
 export type MemberPatch = {
   eligible?: boolean
@@ -46,11 +50,17 @@ type ClusterControlOptions = Environment & {
 
 export class ClusterControlService {
   readonly #options: ClusterControlOptions
+  /** An operator asked for this log level at this node. */
+  readonly logLevelAsked = new Signal<[level: LogLevel]>()
 
   constructor(options: ClusterControlOptions) {
     this.#options = options
     options.peers.answer({
       'hand-over': (_from, { to }) => this.#handOverHere(to),
+      'log-level': async (_from, { level }) => {
+        this.logLevelAsked.tell(level)
+        return {}
+      },
       // The new node shows the answer to its operator, so it says what helps.
       join: (from, { member }) => this.#explained(() => options.admission.admit(from, member)),
     })
@@ -115,6 +125,7 @@ export class ClusterControlService {
     }
   }
 
+  /** `confirmed`: also when orders are on one disk then; else Fault `needs-confirmation`. */
   async patchMember(node: NodeName, patch: MemberPatch, confirmed = false): Promise<MemberView> {
     const id = this.#memberId(node)
     const { reads, members } = this.#options
@@ -128,6 +139,14 @@ export class ClusterControlService {
     return view
   }
 
+  /** Faults `not-found`, `conflict` when the member is not there to be asked, and `outcome-unknown`. */
+  async setLogLevel(node: NodeName, level: LogLevel): Promise<void> {
+    const { peers, reads } = this.#options
+    const id = this.#memberId(node)
+    if (reads.member(id)?.alive !== true) throw new Fault('conflict', `${node} is not alive`)
+    await peers.ask(id, { kind: 'log-level', level }, { timeoutMs: logLevelTimeoutMs })
+  }
+
   /** Only a member that is down can have lost its disk. After a kill the cluster needs a moment to see that. */
   async #gone(id: MemberId, node: NodeName): Promise<void> {
     const { clock, reads } = this.#options
@@ -138,6 +157,7 @@ export class ClusterControlService {
     }
   }
 
+  /** `confirmed` as for `patchMember`. */
   async removeMember(node: NodeName, confirmed = false): Promise<void> {
     const id = this.#memberId(node)
     const { members } = this.#options

@@ -8,6 +8,7 @@ import {
   text,
   zoneSchema,
 } from '../kit/id-schemas.ts'
+import { logLevels } from '../kit/log-level.ts'
 import { currencySchema } from '../kit/money.ts'
 import type { RequestTypes, TopicTypes } from '../network/messages.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
@@ -71,6 +72,8 @@ export const clusterRequests = {
     asked: z.object({ to: memberIdSchema.nullable() }),
     answer: z.object({ primary: memberIdSchema, term }),
   },
+  /** An operator changes how much this member writes to its log. */
+  'log-level': { asked: z.object({ level: z.enum(logLevels) }), answer: z.object({}) },
   /** A member that can't go on from the log (it lived on the broadcast, or lost shop.db) asks for a full snapshot. */
   'snapshot-want': { asked: z.object({}), answer: z.object({}) },
 } as const

@@ -6,7 +6,7 @@ import type { FlagTable, FlagValues } from '../node/process/command-line.ts'
 import { url } from '../node/process/flag-values.ts'
 import { Failure, messageOf, Question } from './failure.ts'
 
-/** What every verb has that asks a cluster. */
+/** The flags of every verb that asks a cluster. */
 export const clusterFlags = {
   url: { value: 'URL', help: 'any node of the cluster', schema: url, fallback: 'http://127.0.0.1:8080' },
   'admin-token-file': {

@@ -11,7 +11,7 @@ export type Answer = {
 /** One verb of `souk`. Its help, its completion and the parsing of its command line are made from this. */
 export type Verb<Flags extends FlagTable = FlagTable> = {
   readonly summary: string
-  /** What `souk help VERB` says beside the summary. */
+  /** `souk help VERB` prints this beside the summary. */
   readonly details?: string
   /** Command lines that work as they are. */
   readonly examples: readonly string[]

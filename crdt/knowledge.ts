@@ -200,7 +200,7 @@ export class Knowledge {
     return checkoutOf(this.visible())
   }
 
-  /** What each order took, until a rebase forgets it. */
+  /** The entries that each order took, until a rebase forgets them. */
   ordered(): Checkout[] {
     const taken = new Map<OrderId, Entry[]>()
     for (const entry of this.entries.values())

@@ -8,7 +8,7 @@ import { inTrace, newTrace, traceOf } from './kit/trace.ts'
 import type { Shop } from './shop.ts'
 import { packed } from './kit/compression.ts'
 
-/** What goes through the framework beside a request. */
+/** The data that travels through the framework beside a request. */
 type Passage = { readonly incoming?: Incoming; route?: Route }
 export type Answering = (request: Request, passage?: Passage) => Response | Promise<Response>
 

@@ -93,7 +93,7 @@ function themeIn(directory: string): Brand {
   }
 }
 
-/** What a node reads when it starts, and again on SIGHUP. */
+/** A node reads these when it starts, and again on SIGHUP. */
 type Files = {
   readonly keyring: Keyring
   readonly adminToken: string

@@ -23,7 +23,7 @@ type MetricsOptions = {
   backupAge: BackupSchedule['age']
 }
 
-/** What a node counts, times and knows of itself, for Prometheus. */
+/** A node's counters, timings and state, for Prometheus. */
 export class MetricsService implements MetricsReads {
   readonly #options: MetricsOptions
 

@@ -39,7 +39,7 @@ export class ReplicaNode {
   readonly #successions: Successions
   /** For tests and the simulator's checkers. */
   readonly parts: Parts
-  /** What `http/` may use. */
+  /** The part of the node that `http/` may use. */
   readonly api: Replica
   readonly #clock: NodeClock
 

@@ -1,4 +1,4 @@
-/** What a node is made of and with. */
+/** The ports and settings from which a node is built. */
 import type { ScheduleSettings } from './backup/schedule.ts'
 import type { Bounds } from './log/bounds.ts'
 import type { Stores } from './state/databases.ts'

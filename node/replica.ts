@@ -3,7 +3,7 @@ import { MetricsService } from './metrics.ts'
 import type { ReplicaOptions } from './options.ts'
 import type { Parts } from './wiring.ts'
 
-/** What `http/` sees of a node. */
+/** Builds the view that `http/` has of a node. */
 export function createApi(
   parts: Parts,
   {

@@ -125,7 +125,7 @@ function wireCatalog(cluster: ReturnType<typeof wireCluster>) {
   return { catalogFeed, catalog }
 }
 
-/** What shoppers have, at their homes and from everywhere. */
+/** The shoppers' data, at their homes and from any other node. */
 function wireShoppers(cluster: ReturnType<typeof wireCluster>, catalog: Catalog) {
   const homes = new Homes(cluster)
   const mover = new Mover(cluster, homes)
@@ -142,7 +142,7 @@ function wireShoppers(cluster: ReturnType<typeof wireCluster>, catalog: Catalog)
   return { homes, mover, homeClient, ...served }
 }
 
-/** What other programs hear of the shop. */
+/** The feed and the webhooks, for other programs. */
 function wirePrograms(cluster: ReturnType<typeof wireCluster>) {
   const feed = new ShopFeed(cluster)
   return { feed, webhooks: new WebhookService({ ...cluster, feed }) }
@@ -194,7 +194,7 @@ export function wire(options: Options) {
   const floor = [members, rendezvous, admission, presence, announcer, voting, consensus, duties, stateChecks]
   const events = [liveCarts, history, eventWatch, condition, programs.webhooks]
   const shop = [catalogFeed, pictures.pictureKeeping, homes, mover, carts, orders, users, ...events, schedule]
-  /** What works by itself, in the order in which it begins. */
+  /** The parts that run by themselves, in the order in which they start. */
   const lasting = [...floor, ...shop]
   return {
     ...cluster,

@@ -54,7 +54,7 @@ export function checkAddress(words: Words, typed: Typed): { address: Address; er
   return { address: Object.fromEntries(given), errors: Object.fromEntries(found) }
 }
 
-/** What the fields show for an address. */
+/** An address as the values of its form fields. */
 export function typedOf(address: Address): Typed {
   return withoutAbsent(address) as Typed
 }

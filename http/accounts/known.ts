@@ -1,4 +1,4 @@
-/** What is known of a shopper, so that nobody types it twice. */
+/** The known details of a shopper, so that nobody types them twice. */
 import { setTimeout } from 'node:timers/promises'
 import type { SavedAddress } from '../../node/accounts/account.ts'
 import { isFault } from '../../node/kit/faults.ts'

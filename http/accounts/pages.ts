@@ -92,7 +92,7 @@ function entryView(words: Words, kind: Kind, { typed, errors = {}, message = nul
   return { title, body }
 }
 
-/** What a new account lacks, beside the fields. */
+/** The errors of a new account, by field. */
 function accountErrors(words: Words, { email, password }: Typed): Errors {
   return errorsIn({ email: emailError(words, email), password: passwordError(words, password) })
 }

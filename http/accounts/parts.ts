@@ -1,4 +1,4 @@
-/** What the forms have in common that lead into an account. */
+/** The shared parts of the forms that lead into an account. */
 import type { Admitted } from '../../node/accounts/account.ts'
 import { numberCookie } from '../cart/number.ts'
 import { accountBody } from '../kit/schemas.ts'
@@ -47,7 +47,7 @@ export function errorsIn(found: { readonly [name: string]: string | null }): Err
   )
 }
 
-/** What is in the header of the next page: the cart of the guest came along. */
+/** The cookies for the header of the next page, which counts the guest's cart too. */
 export async function cookiesOf(
   { shop, context }: Visit,
   { user, sessionsSince }: Admitted,

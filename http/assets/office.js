@@ -1,4 +1,4 @@
-/* What makes the back office quicker. All of it works without this file, too. */
+/* Shortcuts for the back office. Every page works without this file, too. */
 
 // ---------------------------------------------------------------- ticking rows
 
@@ -49,7 +49,7 @@ for (const button of document.querySelectorAll('button.print')) {
 
 // ---------------------------------------------------------------- descriptions
 
-/** What the shop shows of a description (page/format.ts). */
+/** The tags that the shop keeps in a description (page/format.ts). */
 const shown = new Set(
   'P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV HR'.split(
     ' ',

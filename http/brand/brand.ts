@@ -1,4 +1,4 @@
-/** What makes a shop the merchant's own: name, logo, colours, footer, texts, and how money and dates are written. */
+/** The merchant's brand: name, logo, colours, footer, texts, and the formats of money and dates. */
 import { z } from '@hono/zod-openapi'
 import { withoutAbsent } from '../../node/kit/id-schemas.ts'
 import { isCleanText } from '../../node/kit/ids.ts'

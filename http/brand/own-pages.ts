@@ -127,7 +127,7 @@ function listView(shop: Shop, typed: Typed, message: Html | string | null = null
   const body = html`<a href="/admin/shop">Your shop</a>
     <h1>Your pages</h1>
     <p>
-      What shoppers want to know before they buy: shipping and returns, your imprint, how you treat their
+      Tell shoppers the essentials before they buy: shipping and returns, your imprint, how you treat their
       data. The footer of the shop leads to each.
     </p>
     ${alert(message)}

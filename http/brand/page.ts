@@ -28,7 +28,7 @@ type Typed = { readonly [name: string]: string }
 
 const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl', 'pl', 'sv', 'da'] as const
 type Subject = TextName extends `${infer Beginning}.${string}` ? Beginning : never
-/** What texts are about, by the beginning of their names. */
+/** The headings for groups of texts, by the prefix of their names. */
 const subjects: { readonly [subject in Subject]: string } = {
   frame: 'Around each page',
   problem: 'When something goes wrong',
@@ -49,7 +49,7 @@ const subjects: { readonly [subject in Subject]: string } = {
   shipment: 'Shipping',
 }
 
-/** What holds where the merchant sets nothing. */
+/** The brand that applies where the merchant sets nothing. */
 function inherited({ replica }: Shop): WholeBrand {
   return joined(replica.preferences.read(themePreference).value, {})
 }
@@ -154,14 +154,14 @@ function brandView(shop: Shop, typed: Typed, message: Html | string | null = nul
       </fieldset>
       <fieldset>
         <legend><h2>Footer</h2></legend>
-        ${area('footer', 'Text', 'Who you are, and your address. It also stands below invoices and packing slips.')}
+        ${area('footer', 'Text', 'Your name and address. They also appear on invoices and packing slips.')}
         ${area('links', 'Links', 'One a line: Write to us mailto:shop@example.org. Your own pages are in the footer anyway.')}
       </fieldset>
       <fieldset>
         <legend><h2>Texts</h2></legend>
         <p>
-          Say it in your own words. An empty field keeps the text above it. What stands in {braces} is filled
-          in.
+          Say it in your own words. An empty field keeps the text above it. The shop fills in the names in
+          {braces}.
         </p>
         ${textFields(typed, textsIn(inherited(shop).locale))}
       </fieldset>

@@ -1,4 +1,4 @@
-/** What a page shows after something was put into the cart, in the place of leaving it (assets/cart.js). */
+/** The notice that a page shows after an addition to the cart, so that the shopper can stay (assets/cart.js). */
 import { html } from 'hono/html'
 import type { CartView } from '../../node/carts/cart.ts'
 import type { Sku } from '../../node/kit/ids.ts'

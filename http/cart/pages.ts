@@ -33,7 +33,7 @@ const changeForm = addForm.extend({
     .transform((text) => Number(text))
     .optional(),
   remove: z.literal('true').optional(),
-  /** What the shopper saw, to say what has changed. */
+  /** The line as the shopper saw it, so that the answer can name the change. */
   title: z.string().max(1_100).default(''),
   was: z.string().max(9).default(''),
 })
@@ -144,9 +144,8 @@ function cartList(words: Words, { items, total, currency }: CartView): Html {
 }
 
 type Said = {
-  /** What went wrong. */
   readonly wrong?: Html | string
-  /** What was done, for people who don't see the cart. */
+  /** Announces the change to people who don't see the cart. */
   readonly done?: Html | string
 }
 

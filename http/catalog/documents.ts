@@ -1,4 +1,4 @@
-/** What searches and search boxes get. */
+/** The response documents for searches and search boxes. */
 import { z } from '@hono/zod-openapi'
 import { moneyDocument } from '../kit/documents.ts'
 

@@ -1,7 +1,7 @@
 /** One choice for each option of a product, and the variant that the choices lead to. */
 import type { Product, Variant } from '../../node/catalog/product.ts'
 
-/** What was chosen, in the order of the product's options. Undefined for an option without a choice. */
+/** The chosen values, in the order of the product's options. Undefined for an option without a choice. */
 type Wanted = readonly (string | undefined)[]
 type OptionValue = { readonly value: string; readonly isChosen: boolean; readonly isThere: boolean }
 export type OptionChoice = {

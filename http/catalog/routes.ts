@@ -96,7 +96,7 @@ export const catalogRoutes: readonly Endpoint[] = [
     handler: ({ shop, context }) => productAnswer(shop, context, activeProduct(shop, context)),
   }),
   anybody.get('/api/suggestions', {
-    summary: 'What fits while a shopper types: a few products and categories',
+    summary: 'A few products and categories that match while a shopper types',
     query: suggestionsQuery,
     answers: { 200: suggestionsDocument },
     handler: ({ shop, query }) =>

@@ -1,4 +1,4 @@
-/** What the shop offers while somebody types: as a document, and as a list below the search box (assets/search.js). */
+/** Suggestions while somebody types: as a document, and as a list below the search box (assets/search.js). */
 import { html } from 'hono/html'
 import type { CatalogReads } from '../../node/api.ts'
 import type { Product } from '../../node/catalog/product.ts'

@@ -19,7 +19,7 @@ type Chart = {
   readonly badFrom: number
 }
 
-/** What came in during the minute that ends with each value. */
+/** The increase during the minute that ends at each value. */
 function perMinute(series: Series, intervalMs: number): Series {
   const count = minuteMs / intervalMs
   return series.map((value, end) => {

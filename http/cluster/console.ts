@@ -78,7 +78,7 @@ function rolesOf(member: MemberView): Html[] {
     .map(([, role, title]) => html`<span class="badge ${role}" title="${title}">${role}</span> `)
 }
 
-/** What is wrong with it, with the remedy, and then what is only worth knowing. */
+/** The member's troubles with their remedies, then the notes that only inform. */
 function notesOf({ view }: Look, member: MemberView): Html[] {
   const wrong = member.troubles.map(
     ({ kind, sentence, remedy }) =>

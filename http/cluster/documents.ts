@@ -1,4 +1,4 @@
-/** What clients get to know of the cluster. */
+/** The documents that describe the cluster to clients. */
 import { z } from '@hono/zod-openapi'
 import { node, time } from '../kit/documents.ts'
 
@@ -48,7 +48,7 @@ const conditionDocument = z
       description: '`waiting`: no order can be decided now. `troubled`: orders go on, but something is wrong',
     }),
     sentence: z.string().openapi({ example: 'Orders are waiting: 1 of 3 voters is alive. Start n2 or n3.' }),
-    remedy: z.string().nullable().openapi({ description: 'What to do, if there is something' }),
+    remedy: z.string().nullable().openapi({ description: 'The action to take, if there is one' }),
     troubles: z.array(troubleDocument).openapi({ description: 'All that is wrong, the worst first' }),
   })
   .openapi('Condition', { description: 'How the cluster is, as this node knows it' })

@@ -1,4 +1,4 @@
-/** What happened in the cluster lately: as a list, and as a stream that goes on. */
+/** Recent cluster events, as a list and as a live stream. */
 import type { ClusterEvent } from '../../node/cluster/operators/event.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { anybody } from '../endpoint.ts'
@@ -14,7 +14,7 @@ function frameOf(event: ClusterEvent): Frame {
 
 export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
   summary:
-    'What happened in the cluster lately, and why, the newest last. With `Accept: text/event-stream` as server-sent events that go on',
+    'Recent cluster events with their causes, the newest last. With `Accept: text/event-stream` as server-sent events that go on',
   query: clusterEventsQuery,
   headers: streaming.headers,
   answers: { 200: { 'application/json': clusterEventList, ...streaming.answers[200] } },

@@ -9,7 +9,7 @@ import { orderDocumentOf } from '../kit/views.ts'
 const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
 const wanted: ReadonlySet<string> = new Set([...eventTypes, ...subjects])
 
-/** What a reader wants to hear of. A wrong word would wait for ever. */
+/** An event type that a reader asks for. With a misspelt type it would wait for ever. */
 export const wantedType = z
   .string()
   .refine((type) => wanted.has(type), `not one of ${[...wanted].join(', ')}`)

@@ -114,7 +114,7 @@ class Follower {
 export const feedRoutes: readonly Endpoint[] = [
   administrator.get('/api/admin/events', {
     summary:
-      'What happened to orders, accounts and products, once and in order. With `Accept: text/event-stream` as server-sent events that go on',
+      'The events of orders, accounts and products, each once and in order. With `Accept: text/event-stream` as server-sent events that go on',
     query: feedQuery,
     headers: streaming.headers,
     answers: {

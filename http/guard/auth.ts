@@ -99,7 +99,7 @@ export class Gate {
   }
 
   /**
-   * Who has this key; null for nobody. Many may share the administrator token, so `name` says who has it this time. Fault
+   * The holder of this key, or null. Many may share the administrator token, so `name` says who has it this time. Fault
    * `too-many-requests` for an address that has guessed too often, even if it is right now.
    */
   staffWith(context: Context, token: string, name: () => string | null): Staff | null {

@@ -25,7 +25,7 @@ export function staffName(raw: string | undefined): string | null {
   return namePattern.test(name) ? name : null
 }
 
-/** By the word of an address after `/api/`, `/admin/` or `/api/admin/`. What is not listed is for operators alone. */
+/** Patterns for the path segment after `/api/`, `/admin/` or `/api/admin/`. Only operators may use an unlisted one. */
 const parts = {
   catalog: /^(products|new|bulk|pictures|import|imports|export|history|synonyms|shop|pages|search)$/,
   // The first page of the back office has no such word.
@@ -46,7 +46,7 @@ const rights: {
 /** It is nothing but a form. */
 const formPath = '/admin/new'
 
-/** Who may use an endpoint, open a page or send its form. The one place that says so. */
+/** The roles that may use an endpoint, open a page or send its form. No other place decides this. */
 export function rolesFor(method: string, path: string): readonly Role[] {
   const word = /^(?:\/api)?(?:\/admin)?\/?([^/]*)/.exec(path)?.[1] ?? ''
   const part = (Object.keys(parts) as Part[]).find((name) => parts[name].test(word))

@@ -8,7 +8,7 @@ import { LruMap } from '../../node/kit/lru.ts'
 import { userIdSchema } from '../../node/kit/id-schemas.ts'
 import { sessionLifetimeMs } from '../kit/limits.ts'
 
-/** What tokens are for, each with the version that they begin with. */
+/** The purposes of tokens, each with its version prefix. */
 const versions = { session: 's1', payment: 'p1', password: 'w1' } as const
 type Label = keyof typeof versions
 

@@ -166,10 +166,7 @@ export const orderDocument = z
         status: z.string(),
         at: time,
         by: z.enum(['system', 'user', 'admin']),
-        name: z
-          .string()
-          .optional()
-          .openapi({ description: 'Who of the staff, or which key; not for shoppers' }),
+        name: z.string().optional().openapi({ description: 'The staff member or the key; not for shoppers' }),
         reference: z.string().optional().openapi({ description: 'Of a payment or refund; not for shoppers' }),
       }),
     ),

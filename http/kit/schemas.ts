@@ -99,7 +99,7 @@ export const productsQuery = pageQuery.extend({
     .openapi({ description: 'Default: relevance with `q`, else title. Prices: the lowest variant' }),
 })
 export const suggestionsQuery = z.object({
-  q: z.string().max(queryTextLengthMax).openapi({ description: 'What was typed so far' }),
+  q: z.string().max(queryTextLengthMax).openapi({ description: 'The text typed so far' }),
 })
 export const adminProductsQuery = productsQuery.extend({ status: productStatusSchema.optional() })
 export const ordersQuery = pageQuery.extend({ status: orderStatusSchema.optional() })
@@ -216,7 +216,7 @@ export const orderBody = z
       .max(shownCartLengthMax)
       .openapi({ description: 'The `hash` of the cart answer agreed to, as it is, or `*`' }),
     contact: contact.optional().openapi({
-      description: 'Who gets the order. The shop’s own checkout requires name, e-mail and address',
+      description: 'The order’s recipient. The shop’s own checkout requires name, e-mail and address',
     }),
     note: z.string().max(noteLengthMax).optional(),
   })

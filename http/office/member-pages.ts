@@ -1,4 +1,4 @@
-/** What an operator does to a member from the console. Each action is confirmed on a page that says what follows from it. */
+/** An operator's actions on a member, from the console. A confirmation page explains the consequences of each. */
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { ClusterControl } from '../../node/api.ts'

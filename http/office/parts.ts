@@ -66,7 +66,7 @@ const sentences: { readonly [code in FaultCode]?: string } = {
   'outcome-unknown': 'No answer came in time. It may have been done; look before you try again.',
 }
 
-/** What staff read of a failure. Throws what is no fault. */
+/** The text of a failure for staff. Rethrows an error that is not a fault. */
 export function failureText(error: unknown): string {
   if (!isFault(error)) throw error
   return sentences[error.code] ?? sentenceOf(error.message)

@@ -41,7 +41,7 @@ export function orderHistory(words: Words, { history }: OrderRecord): Html {
     </ol>`
 }
 
-/** Who gets it, and what was typed with it. */
+/** The recipient and the shopper's note. */
 export function orderContact(words: Words, { contact, note }: OrderRecord): Html {
   const { email, phone, ...address } = contact ?? {}
   const reached = [email, phone].filter((text) => text !== undefined)

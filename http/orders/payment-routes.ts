@@ -1,4 +1,4 @@
-/** What the program behind the payment page asks the shop. */
+/** The endpoints for the program behind the payment page. */
 import { z } from '@hono/zod-openapi'
 import { isUnpaid } from '../../node/orders/order.ts'
 import type { Endpoint } from '../endpoint.ts'
@@ -10,7 +10,7 @@ const known = orderDocument.pick({ number: true, status: true, lines: true, tota
 const paymentDocument = known
   .extend({
     order: z.string().openapi({ description: 'Its id, by which a payment program says that it is paid' }),
-    due: moneyDocument.openapi({ description: 'What is to be paid now: the total, or 0' }),
+    due: moneyDocument.openapi({ description: 'The amount to pay now: the total, or 0' }),
     paidUrl: z.string().openapi({ description: 'Where the shopper goes after a payment, heard of or not' }),
     unpaidUrl: z.string().openapi({ description: 'Where the shopper goes without one' }),
   })
@@ -18,7 +18,7 @@ const paymentDocument = known
 
 export const paymentRoutes: readonly Endpoint[] = [
   anybody.get('/api/payments/{reference}', {
-    summary: 'What the reference in the address of the payment page stands for',
+    summary: 'The payment behind the reference in the address of the payment page',
     answers: { 200: paymentDocument },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => {

@@ -1,4 +1,4 @@
-/** What a shopper reads of a parcel. */
+/** The details of a parcel, for the shopper. */
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../node/orders/order.ts'
 import { trackingUrl } from '../kit/carriers.ts'

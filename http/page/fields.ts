@@ -2,12 +2,12 @@
 import { html, raw } from 'hono/html'
 import type { Html } from './layout.ts'
 
-/** What was typed, by the names of the fields. */
+/** The typed values, by field name. */
 export type Typed = { readonly [name: string]: string }
-/** What is wrong with which field, in the shopper's words. */
+/** Error messages for the shopper, by field name. */
 export type Errors = { readonly [name: string]: string }
 
-/** What all fields of one form share. */
+/** The state that all fields of one form share. */
 export type Filled = {
   readonly typed: Typed
   readonly errors?: Errors
@@ -19,7 +19,7 @@ type Field = {
   readonly name: string
   readonly label: string
   readonly type?: 'text' | 'email' | 'tel' | 'password'
-  /** What browsers fill in (HTML, section 4.10.18.7). */
+  /** The autofill token for browsers (HTML, section 4.10.18.7). */
   readonly autocomplete?: string
   readonly lengthMax: number
   readonly isOptional?: boolean

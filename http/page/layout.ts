@@ -16,7 +16,7 @@ export type View = {
   readonly canonical?: string
   /** One or two sentences for search engines; the shop's own when absent. */
   readonly description?: string
-  /** What the page sells: search engines and messengers show it with picture and price. */
+  /** The product that the page sells: search engines and messengers show it with picture and price. */
   readonly product?: Product
   /** Words in the search box. */
   readonly q?: string
@@ -49,7 +49,7 @@ function head(shop: Shop, view: View, frame: Frame): Html {
   </head>`
 }
 
-/** What stands around a page: the shop's frame, or that of its staff. */
+/** The frame around a page: the shop's or the staff's. */
 export type Frame = {
   /** Behind the title of each page. */
   readonly name: string
@@ -57,7 +57,7 @@ export type Frame = {
   readonly language: string
   /** The first link of each page, for people who use the keyboard. */
   readonly skip: string
-  /** What search engines learn. */
+  /** The tags for search engines. */
   readonly head: (view: View) => Html
   readonly header: Html
   readonly footer: Html | ''

@@ -1,4 +1,4 @@
-/** What stands around the pages for the shop's staff: the back office, the console and the reference of the API. */
+/** The frame of the staff's pages: the back office, the console and the reference of the API. */
 import { html, raw } from 'hono/html'
 import { rolesFor } from '../guard/staff.ts'
 import type { Staff } from '../guard/staff.ts'
@@ -42,7 +42,7 @@ type Look = {
   readonly staff?: Staff | null
   /** Of the page, which the menu marks. */
   readonly path?: string
-  /** What stands in the search box. */
+  /** The text in the search box. */
   readonly q?: string
 }
 

@@ -1,4 +1,4 @@
-/** What a page says when it can't do what was asked. Shoppers learn what to do, and staff what happened. */
+/** The page for a failed request. Shoppers learn what to do, and staff learn what happened. */
 import { html } from 'hono/html'
 import { problemKinds } from '../kit/problems.ts'
 import type { Problem } from '../kit/problems.ts'

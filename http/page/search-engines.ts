@@ -1,4 +1,4 @@
-/** What search engines and messengers learn of a page. */
+/** The metadata of a page for search engines and messengers. */
 import { html, raw } from 'hono/html'
 import type { Product } from '../../node/catalog/product.ts'
 import { currencyDigits, formatPrice } from '../kit/price.ts'

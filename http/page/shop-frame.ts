@@ -1,4 +1,4 @@
-/** What stands around the pages that shoppers see. */
+/** The frame of the pages that shoppers see. */
 import { html } from 'hono/html'
 import { ownPageHref } from '../brand/own-page.ts'
 import { queryTextLengthMax } from '../kit/limits.ts'

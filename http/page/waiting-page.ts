@@ -1,4 +1,4 @@
-/** What the browser shows while no server answers. The worker keeps it, with its styles: nothing can be loaded then. */
+/** The browser shows this page while no server answers. The worker keeps it, with its styles: nothing can be loaded then. */
 import { darkPaper, paletteOf } from '../brand/colours.ts'
 import type { WholeBrand } from '../brand/brand.ts'
 import type { Words } from '../words/words.ts'

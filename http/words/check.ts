@@ -36,7 +36,7 @@ function partsOf(text: string): readonly Part[] {
   return new IntlMessageFormat(text, 'en', undefined, { ignoreTag: true }).getAst() as readonly Part[]
 }
 
-/** What is wrong with the text, as a sentence without its full stop; null when it can stand in the place of Souk's. */
+/** The text's problem, as a sentence without its full stop; null when the text can replace Souk's own. */
 export function textProblem(name: string, text: string): string | null {
   if (!isTextName(name)) return 'there is no text of this name'
   let uses: string[]

@@ -33,7 +33,7 @@ export type RevokedToken = z.infer<typeof revokedTokenSchema>
 export const revokedTokensMax = 100
 
 export const addressLengthMax = 1_000
-/** Who gets a parcel, and where. */
+/** The recipient of a parcel, with the address. */
 export const addressSchema = z.object({
   name: text().max(200).optional(),
   /** Street and number. From clients that send no other field, the whole address. */

@@ -24,7 +24,7 @@ export type Part = { readonly kind: PartKind; readonly bytes: Uint8Array }
 
 const count = z.int().min(0)
 
-/** What people want to know of a back-up. */
+/** The summary of a back-up, for people. */
 const summarySchema = shopContentsSchema.extend({
   /** Of the cluster that it was taken from. */
   cluster: clusterIdSchema,

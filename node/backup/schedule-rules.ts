@@ -1,6 +1,6 @@
 import type { MemberId } from '../kit/ids.ts'
 
-/** What a member with `--backup-every` says of its back-ups. */
+/** The back-up status that a member with `--backup-every` reports. */
 export type Keeping = {
   readonly state: 'ready' | 'taking' | 'failed'
   /** Of its newest back-up, by the log time; 0 when it has none. */

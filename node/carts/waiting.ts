@@ -1,4 +1,4 @@
-/** What a node remembers of carts that some member lacks, and what it tells operators of them. */
+/** A node's record of a cart that some member lacks. The figures for operators come from it. */
 export type Waiting = {
   /** The set has not heard of this content from its home, even if everybody has it. */
   isNews: boolean

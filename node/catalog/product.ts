@@ -136,10 +136,10 @@ export const productDefaults = {
   options: [],
 } as const
 
-/** What shops call the only variant of a product; it says nothing to a shopper. */
+/** The title that shops give a product's only variant; it says nothing to a shopper. */
 export const singleVariantTitle = 'Default Title'
 
-/** What carts and orders call a variant: its product, and itself where there is a choice. */
+/** A variant's title in carts and orders: the product's title, plus its own where there is a choice. */
 export function fullTitle({ title, variantTitle }: { title: string; variantTitle: string }): string {
   const isSingle = ['', singleVariantTitle, title].includes(variantTitle)
   return isSingle ? title : `${title} – ${variantTitle}`

@@ -19,7 +19,7 @@ export type ProductQuery = {
   limit: number
   cursor?: string
 }
-/** What was searched instead of words that no product has. `some`: what is found has only some of these words. */
+/** The query that ran instead of words that no product has. `some`: the results have only some of these words. */
 export type Nearest = { readonly q: string; readonly fits: 'all' | 'some' }
 /** `items` are the stored JSON texts of products, so that the hot path parses nothing. */
 export type ProductPage = {

@@ -34,7 +34,7 @@ export const memberRecordSchema = z.object({
   replaceable: z.literal(true).optional(),
 })
 export type MemberRecord = z.infer<typeof memberRecordSchema>
-/** What a node says about itself. */
+/** A node's description of itself. */
 export const memberJoinSchema = memberRecordSchema.omit({
   joinedIndex: true,
   draining: true,

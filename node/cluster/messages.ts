@@ -48,7 +48,7 @@ const memberListSchema = z.object({
 export type MemberList = z.infer<typeof memberListSchema>
 
 export const clusterRequests = {
-  /** What happened lately, as the member noticed it: for a node that was not there. */
+  /** The recent events that the member noticed, for a node that was away. */
   events: {
     asked: z.object({}),
     answer: z.object({

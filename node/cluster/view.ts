@@ -42,7 +42,7 @@ export type MemberView = {
   oldestUnderReplicatedMs: number
   loadPercent: number
   lastSeenMs: number
-  /** What is wrong with it, the worst first. */
+  /** Its troubles, the worst first. */
   troubles: readonly Trouble[]
 }
 

@@ -199,7 +199,7 @@ function removeWorst({ config, self, isUnfit, member, votersBeside }: View): Vot
     const rest = config.voters.filter((other) => other !== id)
     return rest.filter(canAnswer).length > rest.length / 2
   }
-  /** What speaks for the removal, the strongest reason first. */
+  /** The reasons to remove a voter, the strongest first. */
   const reasons = (id: MemberId): number[] => {
     const { alive = false, caughtUp = false, deadForMs = 0 } = member(id) ?? {}
     return [isSpared(id), isUnfit(id), !alive, deadForMs, votersBeside(id), !caughtUp].map(Number)

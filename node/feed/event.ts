@@ -1,4 +1,4 @@
-/** What happened in the shop, for programs that work with it. */
+/** The shop's events, for programs that work with it. */
 import { z } from 'zod'
 import { text, userIdSchema } from '../kit/id-schemas.ts'
 import { orderRecordSchema } from '../orders/order.ts'

@@ -29,7 +29,7 @@ export class EventTable {
     return this.#meta.get('feed_begun', false)
   }
 
-  /** What this voter has noted so far depends on when it got this release. */
+  /** Drops the earlier events, because they depend on when this voter got this release. */
   begin(): void {
     this.#connection.run('DELETE FROM shop_events')
     this.#put(1, 'shop.opened')

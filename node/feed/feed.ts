@@ -132,7 +132,7 @@ export class ShopFeed implements Feed {
     return { events, next, isEnd: next >= newest }
   }
 
-  /** What a row of this voter tells now. */
+  /** Builds the event from a row of this voter and the current data. */
   eventOf({ number, at_ms: atMs, type, subject, statuses }: EventRow): ShopEvent {
     const { orders, accounts, products } = this.#context.stores.shop
     const event = { number, at: instantText(atMs), type, subject }

@@ -40,7 +40,7 @@ export interface PasswordHasher {
 
 export type DiskSpace = { readonly freeBytes: number; readonly sizeBytes: number }
 
-/** What time it is for everything that expires. The same at all members, within seconds. */
+/** The time for everything that expires. The same at all members, within seconds. */
 export type LogTime = {
   /** Milliseconds since 1970. Never goes back. Stands still at a node that hears of no primary. */
   nowMs(): number

@@ -1,4 +1,4 @@
-/** What the parts of a node count and time, by name. `http/kit/metrics.ts` turns it into Prometheus text. */
+/** A node's counters and timings, by name. `http/kit/metrics.ts` turns them into Prometheus text. */
 import type { Clock } from './clock.ts'
 import { Durations, counter, histogram } from './metric.ts'
 import type { Metric } from './metric.ts'

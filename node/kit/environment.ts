@@ -3,7 +3,7 @@ import type { Counters } from './counters.ts'
 import type { MemberId } from './ids.ts'
 import type { Settings } from './settings.ts'
 
-/** What every part of a node may use. */
+/** Every part of a node may use these. */
 export type Environment = {
   readonly settings: Settings
   readonly selfId: MemberId

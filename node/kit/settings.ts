@@ -10,7 +10,7 @@ export type Settings = {
   /** May become a voter (only said when it joins; an operator can change it later). */
   readonly eligible: boolean
   readonly capacity: number
-  /** What this node shares its failures with; null: nobody said. */
+  /** The failure domain of this node; null when none was given. */
   readonly zone: string | null
   /** p2p addresses of all nodes; this one's own may be among them. */
   readonly join: readonly string[]

@@ -57,7 +57,7 @@ export type CommandRule<K extends CommandKind, Rows> = {
   readonly level: number
   readonly body: z.ZodType<Commands[K]>
   decide(rows: Rows, body: Commands[K], place: EntryPlace): ApplyOutcome
-  /** What was decided before, in rows that stay for ever; null for a new command. Then no result is kept beside them. */
+  /** The earlier decision, from rows that stay for ever, so no result is kept beside them; null for a new command. */
   decided?(rows: Rows, body: Commands[K]): unknown
   /** A client may repeat it for a day, with an Idempotency-Key. Only a node repeats other commands, for a minute. */
   readonly isRepeatableForDay?: true

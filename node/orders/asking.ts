@@ -28,7 +28,7 @@ export async function askLog(
   return { order: order as OrderRecord, tags }
 }
 
-/** What an attempt without a decision says: the log may have the order, could not be reached, or does not want it. */
+/** The reason why an attempt got no decision: the log may have the order, was unreachable, or refused it. */
 export function reasonOf(error: unknown): 'unknown' | 'unreachable' | 'refused' {
   if (!isFault(error) || error.code === 'outcome-unknown') return 'unknown'
   return error.code === 'no-primary' || error.code === 'disk-full' ? 'unreachable' : 'refused'

@@ -1,4 +1,4 @@
-/** What a cluster with programs of 0.3 is asked in the place of what it doesn’t know. */
+/** Translates newer commands and queries for a cluster that still has programs of 0.3. */
 import { Fault } from '../kit/faults.ts'
 import type { CommandBodyOf } from '../log/commands.ts'
 import type { OrderChange, OrderPageQuery, OrderRecord } from './order.ts'

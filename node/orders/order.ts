@@ -69,7 +69,7 @@ export const orderStatusSchema = z.enum([
   'refused',
 ])
 export type OrderStatus = z.infer<typeof orderStatusSchema>
-/** What may happen to an order after it was placed. */
+/** The steps that an order may take after it was placed. */
 export const orderStepSchema = orderStatusSchema.extract(['paid', 'shipped', 'cancelled', 'refunded'])
 export type OrderStep = z.infer<typeof orderStepSchema>
 /** `refund-due`: the shop has money that it must give back. */
@@ -117,7 +117,7 @@ export const orderRecordSchema = z.object({
   soldTags: z.record(text(), orderIdSchema).optional(),
   /** Absent while nothing was paid. */
   payment: orderPaymentSchema.optional(),
-  /** What happened, each as the status that it leads to. Its length is the order's revision. */
+  /** The order's steps, each as the status that it leads to. Their number is the order's revision. */
   history: z.array(
     z.object({
       status: orderStatusSchema,
@@ -202,7 +202,7 @@ export const orderSummarySchema = z.object({
   paid: z.int().default(0),
   refundDue: z.int().default(0),
   hours: z.array(orderHourSchema),
-  /** What sold best in the newest orders, and how many these were. */
+  /** The best sellers of the newest orders, and the number of those orders. */
   best: z.array(z.object({ sku: skuSchema, title: text(), quantity: z.int(), total: z.int() })),
   lookedAt: z.int(),
 })

@@ -1,4 +1,4 @@
-/** What everybody may know of a picture: its address says its name and its largest size. */
+/** The public facts of a picture: its address holds its name and its largest size. */
 import { z } from 'zod'
 import { text } from '../kit/id-schemas.ts'
 
@@ -16,7 +16,7 @@ export type PictureSize = { readonly width: number; readonly height: number; rea
 
 export type PictureAddress = { readonly name: PictureName; readonly width: number; readonly height: number }
 
-/** What a product has as `src`, relative to the address of the shop. */
+/** A product's `src`, relative to the address of the shop. */
 export function addressOf({ name, width, height }: PictureAddress): string {
   return `/pictures/${name}/${width}x${height}.webp`
 }

@@ -27,7 +27,7 @@ declare module '../log/outcome.ts' {
 
 type PreferenceSet = z.infer<(typeof bodies)['preference.set']>
 
-/** What is set already changes nothing, so a form that is sent again is no conflict with itself. Value: `{revision}`. */
+/** Setting the same value changes nothing, so a form that is sent again does not conflict with itself. Value: `{revision}`. */
 function applyPreferenceSet(
   { preferences }: Pick<PreferenceRows, 'preferences'>,
   { name, revision, json }: PreferenceSet,

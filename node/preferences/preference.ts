@@ -1,4 +1,4 @@
-/** What the merchant sets for the whole shop: documents with a name. The room that uses one gives its schema. */
+/** The merchant's shop-wide settings, as named documents. The room that uses one gives its schema. */
 import type { z } from 'zod'
 
 export type Preference<Value> = {

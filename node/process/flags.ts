@@ -264,7 +264,7 @@ export function parseFlags(
   return checkFlags(parseCommandLine({ flags: nodeFlags, operands: [] }, args, environment).flags, hostName)
 }
 
-/** What the flags mean together. Throws UsageError. */
+/** Checks the flags in combination. Throws UsageError. */
 export function checkFlags(given: Given, hostName = hostname()): NodeFlags {
   const settings = settingsOf(given, hostName)
   if (settings.electionTimeoutMaxMs < settings.electionTimeoutMinMs) {

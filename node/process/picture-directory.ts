@@ -46,7 +46,7 @@ export class PictureDirectory implements PictureDisk {
   constructor(path: string) {
     this.#path = path
     makeDirectory(path)
-    // What a crash left.
+    // A crash may have left partial files.
     for (const name of readdirSync(path)) if (name.endsWith(partEnding)) rmSync(join(path, name))
   }
 

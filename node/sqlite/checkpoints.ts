@@ -26,7 +26,7 @@ export class Checkpoints {
     return Atomics.load(this.#state, 0) === checkpointStates.idle
   }
 
-  /** What is on disk is not known any more. */
+  /** After a failure, the state of the disk is unknown. */
   get hasFailed(): boolean {
     return Atomics.load(this.#state, 0) === checkpointStates.failed
   }

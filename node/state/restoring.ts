@@ -13,7 +13,7 @@ import { ShopDatabase } from './shop.ts'
 export type RestoringStores = Stores & {
   /** The new cluster begins here, with a log that begins after `index`. */
   begin(clusterId: ClusterId, index: LogIndex): void
-  /** What a node in memory starts with. */
+  /** The images from which a node in memory starts. */
   images(): StoreImages
   /** `isDone`: a node may start here from now on. */
   close(isDone: boolean): void

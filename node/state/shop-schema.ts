@@ -34,7 +34,7 @@ export const shopSchema: Schema = {
     CREATE INDEX products_by_vendor_title ON products (vendor, status, title_key, handle);
     CREATE INDEX products_by_vendor_price ON products (vendor, status, price, handle);
     CREATE INDEX products_by_vendor_created ON products (vendor, status, created_version, handle);
-    -- What searches ask of each hit, without touching the wide rows.
+    -- The columns that searches read for each hit, without touching the wide rows.
     CREATE INDEX products_by_id ON products (id, status, category, vendor, handle, title_key, price, created_version);
 
     CREATE TABLE product_tags (
@@ -114,12 +114,12 @@ export const shopSchema: Schema = {
     CREATE INDEX erased_accounts_by_index ON erased_accounts (erased_index);
     `,
     `
-    -- What administrators look for. The texts are in the order itself, so nothing has to be written twice.
+    -- For the searches of administrators. The texts are in the order itself, so nothing has to be written twice.
     CREATE INDEX orders_by_number ON orders (json_extract(json, '$.number'));
     CREATE INDEX orders_by_created ON orders (json_extract(json, '$.createdAt'), id);
     `,
     `
-    -- Who changed which product. At voters: it comes with the log, the broadcast brings products alone.
+    -- The history of product changes. Only voters have it: the log carries it, and the broadcast carries only products.
     CREATE TABLE catalog_history (id INTEGER PRIMARY KEY, handle TEXT NOT NULL, json TEXT NOT NULL);
     CREATE INDEX catalog_history_by_handle ON catalog_history (handle, id);
     `,
@@ -156,7 +156,7 @@ export const shopSchema: Schema = {
     DROP INDEX products_by_id;
     ALTER TABLE products ADD COLUMN tags TEXT NOT NULL DEFAULT '[]';
     UPDATE products SET tags = json_extract(json, '$.tags');
-    -- What is in memory, without the wide rows. Later products go to its end.
+    -- The columns that are kept in memory, without the wide rows. Later products go to its end.
     CREATE INDEX products_by_id
       ON products (id, status, category, vendor, price, created_version, title_key, handle, tags);
     `,
@@ -192,7 +192,7 @@ export const shopSchema: Schema = {
     `,
     {
       additive: `
-    -- What the merchant sets for the whole shop. A revision is the log index of the change.
+    -- The merchant's shop-wide settings. A revision is the log index of the change.
     CREATE TABLE preferences (name TEXT PRIMARY KEY, revision INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
     `,
     },
@@ -233,7 +233,7 @@ export const shopSchema: Schema = {
       `,
     },
     {
-      // What happened, for other programs (node/feed/). Triggers tell what an earlier program writes, too.
+      // Events for other programs (node/feed/). Triggers also record the writes of an earlier program.
       additive: `
       CREATE TABLE shop_events (
         number INTEGER PRIMARY KEY,

@@ -1,4 +1,4 @@
-/** What a node sends to programs outside of the cluster. */
+/** A request from a node to a program outside the cluster. */
 export type OutgoingPost = {
   readonly url: string
   readonly headers: { readonly [name: string]: string }

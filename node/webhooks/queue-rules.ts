@@ -150,7 +150,7 @@ export class SendingQueue {
     return 'give-up'
   }
 
-  /** What failed only because nothing worked is due at once. */
+  /** Events that failed only because of the outage are due at once. */
   #works(): void {
     if (this.#failingSinceMs === 0) return
     for (const event of this.#open.values()) if (event.sinceMs >= this.#failingSinceMs) event.dueMs = 0

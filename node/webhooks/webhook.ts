@@ -50,7 +50,7 @@ const time = z.int().min(0)
 
 export const progressSchema = z.object({
   name: text().regex(webhookNamePattern),
-  /** Of the webhook's settings. What belongs to another run counts no more. */
+  /** The run in the webhook's settings. Progress from another run is ignored. */
   run: text().max(40),
   /** Through this event of the feed all were accepted or given up, but those in `open`. */
   place: z.int().min(0),
@@ -64,7 +64,7 @@ export const progressSchema = z.object({
 /** How far a webhook is. It goes through the log, so that the next primary goes on there. */
 export type Progress = z.infer<typeof progressSchema>
 
-/** What is wrong with an address, as a sentence; null when nothing is. */
+/** The problem with an address, as a sentence; null when there is none. */
 export function urlProblem(url: string): string | null {
   const parsed = URL.parse(url)
   if (parsed === null || !/^https?:$/.test(parsed.protocol))

@@ -168,7 +168,7 @@ export class WebhookService implements Webhooks {
     }
   }
 
-  /** What each member says that answers: the primary knows how they are, and earlier primaries what they sent. */
+  /** The reports of all members that answer: the primary knows the webhooks' state, and earlier primaries know what they sent. */
   async #ask(name: string | null): Promise<Report[]> {
     const { selfId, members, presence } = this.#context
     const others = members.list().filter(({ id }) => id !== selfId && presence.alive(id))

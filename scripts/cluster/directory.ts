@@ -18,7 +18,7 @@ import { makeDirectory } from '../../node/state/places.ts'
 import { codeOf, Failure, messageOf } from '../../command/failure.ts'
 import { nodeIndexMax } from './options.ts'
 
-/** What DIR remembers; the file cluster.json. */
+/** The content of cluster.json in DIR. */
 export type ClusterRecord = {
   readonly format: 'souk-cluster-1'
   readonly basePort: number

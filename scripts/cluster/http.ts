@@ -1,4 +1,4 @@
-/** What the launcher asks of running nodes, beside what `souk` can do. */
+/** The launcher's requests to running nodes, beyond those of `souk`. */
 import type { ClusterView } from '../../node/cluster/view.ts'
 import { ask, ClusterClient, viewAt } from '../../command/client.ts'
 import { filesOf, type NodePlace } from './directory.ts'

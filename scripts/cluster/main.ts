@@ -1,4 +1,4 @@
-/** What launch-cluster.sh runs once everything is installed: one verb, then the state of the cluster. */
+/** launch-cluster.sh runs this once everything is installed: one verb, then the state of the cluster. */
 import { filesOf, readRecord, resolveDirectory } from './directory.ts'
 import { explain, Failure } from '../../command/failure.ts'
 import { UsageError } from '../../node/process/command-line.ts'

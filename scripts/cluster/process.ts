@@ -19,7 +19,7 @@ type ProcessState =
 /** A signal is delivered at once; this covers a machine that is swapping. */
 const signalWaitMs = 10_000
 
-/** What the process with the pid file's number is now, if it is this node at all. */
+/** The state of the process that the pid file names, if that process is this node at all. */
 export function processState(place: NodePlace): ProcessState {
   const pid = readPid(place)
   if (pid === null) return { kind: 'stopped' }

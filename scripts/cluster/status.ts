@@ -1,4 +1,4 @@
-/** What state the cluster is in, and how it is shown: a table for people, JSON for programs. */
+/** The state of the cluster, as a table for people and as JSON for programs. */
 import { filesOf, placesOf, shopAddress, type ClusterRecord, type NodePlace } from './directory.ts'
 import type { ClusterView } from '../../node/cluster/view.ts'
 import { clusterView, isReady } from './http.ts'

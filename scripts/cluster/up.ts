@@ -94,7 +94,7 @@ async function deleteCluster(directory: string): Promise<void> {
   deleteData(directory)
 }
 
-/** What nodes have to agree on: members that live on gossip hear of the last new voter a moment after the others. */
+/** Nodes have to agree on this: members that live on gossip hear of the last new voter a moment after the others. */
 function beliefs({ term, primary, members }: ClusterView): string {
   const voters = members.filter(({ voter }) => voter).map(({ node }) => node)
   const names = members.map(({ node }) => node)

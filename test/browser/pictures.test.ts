@@ -65,7 +65,7 @@ describe.skipIf(!hasBrowser)('pictures in a browser', () => {
     await rows.nth(1).getByLabel('forward').focus()
     await page.keyboard.press('Enter')
     await page.keyboard.press('Tab')
-    await rows.first().getByPlaceholder('What it shows').fill('The lamp in blue')
+    await rows.first().getByPlaceholder('Alt text').fill('The lamp in blue')
     await shot(page, 'office-pictures')
     await page.getByRole('button', { name: 'Save' }).first().click()
     await page.locator('.pictures[data-next="2"]').waitFor()

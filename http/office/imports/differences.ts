@@ -1,4 +1,4 @@
-/** What an import or another change of many products would do, product by product. */
+/** The preview of an import or another bulk change, product by product. */
 import { html } from 'hono/html'
 import type { ImportAnswer } from '../../kit/documents.ts'
 import type { Html } from '../../page/layout.ts'

@@ -17,7 +17,7 @@ export type ImportWork = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   readonly run: (told: (progress: Progress) => void) => Promise<ImportAnswer>
   /** Forgets the file. */
   readonly drop: () => Promise<void>
-  /** What may follow a preview. */
+  /** The file of a preview, kept for the import that may follow. */
   readonly kept?: KeptFile
 }
 /** A file of which there is a preview. */

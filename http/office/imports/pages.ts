@@ -69,7 +69,7 @@ function productsText(count: number): string {
   return `${count.toLocaleString('en')} ${count === 1 ? 'product' : 'products'}`
 }
 
-/** What became of the file, in a sentence. */
+/** The result of the import, in a sentence. */
 function countsHtml({ created, updated, unchanged, rejectedLines, dryRun }: ImportJob): Html {
   const parts = [
     `${productsText(created)} ${dryRun ? 'would be new' : 'new'}`,
@@ -82,7 +82,7 @@ function countsHtml({ created, updated, unchanged, rejectedLines, dryRun }: Impo
   return html`<p class="counts">${parts.join(' · ')}</p>`
 }
 
-/** What follows a preview. */
+/** The next step after a preview. */
 function nextHtml({ id, dryRun, state, created, updated, rejectedLines, importedAs }: ImportJob): Html | '' {
   if (!dryRun || state !== 'done') return ''
   if (importedAs !== undefined) return html`<p>This is <a href="${importHref(importedAs)}">imported</a>.</p>`

@@ -65,7 +65,7 @@ function usedText({ keys }: Shop, key: Key): string {
 
 function roleFields({ role = 'reader', ends = '' }: Typed): Html {
   return html`<fieldset class="roles">
-      <legend>What it allows</legend>
+      <legend>Permissions</legend>
       ${roles.toReversed().map(
         (name) =>
           html`<label>

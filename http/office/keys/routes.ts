@@ -23,7 +23,7 @@ const keyFields = {
   role,
   ends,
   createdAt: z.iso.datetime(),
-  by: z.string().openapi({ description: 'Who made it' }),
+  by: z.string().openapi({ description: 'The name of its creator' }),
   lastUsedOn: z.iso.date().nullable().openapi({ description: 'The day in UTC; null: never' }),
 }
 const keyDocument = z.object(keyFields).openapi('Key')

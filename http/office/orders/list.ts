@@ -36,7 +36,7 @@ const listsOf = (shop: Shop): readonly (readonly [string, Filter])[] => [
   ['Refused', { status: 'refused' }],
   ['All', {}],
 ]
-/** What makes a list, beside what somebody looks for in it. */
+/** The parameters that select a list, apart from the search. */
 const listNames = ['status', 'payment', 'open'] as const
 
 /** An empty status stands for all, so it stays in the address. */
@@ -121,7 +121,7 @@ function listHtml(shop: Shop, found: OrderPage, filter: Filter): Html {
   </form>`
 }
 
-/** What was just done, said once on the list to which the visitor came back. */
+/** Confirms the shipment once, on the list to which the visitor came back. */
 function doneHtml(count: string | undefined): Html | '' {
   if (count === undefined || !/^\d{1,3}$/.test(count)) return ''
   return html`<p class="notice done" role="status">

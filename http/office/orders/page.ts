@@ -33,7 +33,7 @@ import {
 import { paymentCard } from './payment.ts'
 import { carrierField, shipmentOf } from './ship.ts'
 
-/** What happened, where a status says how it is. */
+/** The history names events, while a status names a state. */
 const events = { ...statusNames, pending: 'ordered', placed: 'accepted' } as const
 const people = { user: 'the shopper', admin: 'the shop', system: null } as const
 
@@ -138,7 +138,7 @@ function orderView(shop: Shop, found: OrderFound, message: string | null = null,
     >`
   const title = `Order ${numberOf(order)}`
   const cards = [shipForm(shop, order, typed), paymentCard(shop, order, typed.reference)]
-  // What is to be done next comes first.
+  // The card with the next task comes first.
   const toDo = isOpen(order) && !isToShip(shop, order) ? cards.toReversed() : cards
   const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="/admin/orders">Orders</a></nav>
     <header class="page-head">

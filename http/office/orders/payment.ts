@@ -1,4 +1,4 @@
-/** What staff note of an order's money. The shop moves none: a payment program or a bank does. */
+/** Staff record payments and refunds here. The shop moves no money: a payment program or a bank does. */
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { OrderRecord } from '../../../node/orders/order.ts'
@@ -42,7 +42,7 @@ const refunded: Note = {
 const paid: Note = {
   to: 'paid',
   button: 'Mark as paid',
-  hint: 'What the payment is called at your bank or provider.',
+  hint: 'The reference of the payment at your bank or provider.',
 }
 
 /** `reference`: one that was typed and could not be saved. */

@@ -16,7 +16,7 @@ import { addressHtml, numberOf, ordersOf } from './parts.ts'
 const sheetSchema = z.enum(['slip', 'invoice'])
 type Sheet = z.output<typeof sheetSchema>
 
-/** What is to be packed, with a box to tick for each item. */
+/** The items to pack, each with a box to tick. */
 function packing({ words }: Shop, { lines }: OrderRecord): Html {
   const rows = lines.map(({ title, sku, quantity }) => [html`${title}<small>${sku}</small>`, quantity, '☐'])
   const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => words.say(name))

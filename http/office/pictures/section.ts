@@ -19,8 +19,8 @@ export function pictureRow({ src, alt }: Image, index: number, remark = ''): Htm
         name="${name}.alt"
         value="${alt}"
         maxlength="500"
-        placeholder="What it shows"
-        aria-label="What picture ${number} shows"
+        placeholder="Alt text"
+        aria-label="Alt text of picture ${number}"
       />
       <div class="picture-tools">
         <label class="place"

@@ -17,7 +17,7 @@ import { combined } from './variants-rule.ts'
 
 /** The inputs by name, as a browser sends them. */
 export type Draft = { readonly [name: string]: string }
-/** What is wrong, by the name of the input. */
+/** Error messages, by the name of the input. */
 export type Errors = { readonly [name: string]: string }
 
 export const variantsMax = 500

@@ -20,13 +20,13 @@ type FormOptions = Fields & {
   /** Where the shop's page would be shown as the form has it. */
   readonly preview: string
   readonly categories: readonly string[]
-  /** What else belongs beside the fields. */
+  /** More content to show beside the fields. */
   readonly aside: Html | ''
 }
 
 type Notes = { readonly attributes: Html; readonly notes: Html }
 
-/** What is wrong with the input, and what helps to fill it in. Screen readers say both with it. */
+/** The error and the help text of an input. Screen readers read both with it. */
 function notesOf({ errors }: Fields, name: string, help = ''): Notes {
   const error = errors[name]
   const place = name.replaceAll('.', '-')

@@ -1,4 +1,4 @@
-/** Who changed which product and when, and the way back to an earlier version. */
+/** The history of product changes with their authors, and the way back to an earlier version. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry, Product } from '../../../node/catalog/product.ts'

@@ -43,7 +43,7 @@ function differences(draft: Draft, saved: Draft): Html {
   const names = new Set([...Object.keys(saved), ...Object.keys(draft)])
   for (const name of ['version', 'key', 'handle']) names.delete(name)
   const different = [...names].filter((name) => plainBreaks(draft[name]) !== plainBreaks(saved[name]))
-  if (different.length === 0) return html`<p>What is saved now is the same as this form.</p>`
+  if (different.length === 0) return html`<p>The saved product matches this form.</p>`
   const rows = different.map((name) => [name, saved[name] ?? '', draft[name] ?? ''])
   return table('striped', ['Field', 'Saved now', 'In this form'], rows)
 }

@@ -29,7 +29,7 @@ function suffixOf(values: readonly string[]): string {
     .join('')
 }
 
-/** What the SKUs of a product have in common, before the codes of the values. */
+/** The common prefix of a product's SKUs, before the codes of the values. */
 function stemOf(lines: readonly Line[], handle: string): string {
   for (const { sku, values } of lines) {
     const suffix = suffixOf(values)

@@ -72,7 +72,7 @@ function fieldsHtml({ url, events }: Form): Html {
         autocomplete="off"
       />
     </label>
-    <p>What it hears of. <small>With nothing ticked, of everything.</small></p>
+    <p>Choose its events. <small>With nothing ticked, it gets all of them.</small></p>
     ${eventsHtml(events)}`
 }
 
@@ -294,7 +294,7 @@ async function make({ shop, context }: OfficeVisit): Promise<View> {
   }
 }
 
-/** What a failed action says, above the page as it is. */
+/** Shows the error of a failed action above the unchanged page. */
 async function orSay(
   visit: OfficeVisit,
   work: () => Promise<View | Response>,

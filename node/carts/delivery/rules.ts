@@ -29,7 +29,7 @@ export function rankOf({ self, set, home }: Pick<Copy, 'self' | 'set' | 'home'>)
 }
 
 /**
- * What a node does about a cart, whatever has happened: nothing when nobody lacks it, else it sends the cart. A node
+ * A node sends a cart when somebody lacks it, and otherwise does nothing, whatever happened before. A node
  * outside the set forgets it once `wanted` disks and all live members of the set have it.
  */
 export function decideDelivery(

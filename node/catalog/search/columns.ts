@@ -63,7 +63,7 @@ export function statusCode(status: Product['status'] | undefined): number {
 }
 
 /**
- * What lists, searches and facets ask of products, in memory: 40 MB for 100,000 of them. The index is the id of the product's
+ * The product columns for lists, searches and facets, in memory: 40 MB for 100,000 of them. The index is the id of the product's
  * row. The tables stay the truth: only rows that were written are read again.
  */
 export class ProductColumns {

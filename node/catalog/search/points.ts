@@ -13,7 +13,7 @@ const rankedTermsMax = 5
 /** The mark of a product whose SKU or handle was typed. */
 export const exactMark = 255
 
-/** What a word gives to a product with each word of the glossary in its title, and with each vendor, category and tag. */
+/** The points that a word gives a product, by each glossary word in its title and by each vendor, category and tag. */
 class WordPoints {
   readonly #columns: ProductColumns
   readonly #title: Uint8Array

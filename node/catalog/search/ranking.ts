@@ -130,7 +130,7 @@ export class ProductRanking {
     return named
   }
 
-  /** What nearly has these words: other spellings of them, or only some of them. Null when nothing is near. */
+  /** Ranks near matches: other spellings of these words, or only some of them. Null when nothing is near. */
   #nearestTo(words: readonly Word[]): Ranking | null {
     const spelled = this.#spelled(words)
     const terms = this.#termsOf(spelled)

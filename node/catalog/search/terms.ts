@@ -1,4 +1,4 @@
-/** What a shopper typed, as words to look for. Every node reads it in the same way, whatever its language. */
+/** Turns a shopper's query into search words. Every node reads it in the same way, whatever its language. */
 import { stemmer as english } from '@orama/stemmers/english'
 import { stemmer as german } from '@orama/stemmers/german'
 import type { Synonyms } from '../synonyms.ts'
@@ -19,7 +19,7 @@ const wordPattern = /[\p{L}\p{N}\p{M}\p{Co}]+/gu
 /** Shorter words have no endings to take off. */
 const inflectedLengthMin = 3
 const stemmers = [english, german]
-/** What English and German nouns, adjectives and verbs end with. */
+/** The endings of English and German nouns, adjectives and verbs. */
 const endings = ['', 's', 'es', 'e', 'y', 'ies', 'n', 'en', 'er', 'ern', 'em', 'ing', 'ed'] as const
 
 /** Plurals that no ending makes: knives, shelves, women. */

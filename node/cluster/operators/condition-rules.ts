@@ -187,7 +187,7 @@ function isIn(
   return kind === 'overloaded' ? isOverloaded : trouble === kind
 }
 
-/** What is wrong with one member, whatever that means for the shop. */
+/** The troubles of one member, regardless of their effect on the shop. */
 export function troublesOf(member: MemberState): Trouble[] {
   return lesserTroubles({ members: [member], primary: null, voters: [] })
 }
@@ -210,7 +210,7 @@ function fewVoters({ voters, eligible }: Outlook): Trouble | null {
   return { kind: 'few-voters', nodes: [], sentence, remedy: 'The next node gets its vote by itself.' }
 }
 
-/** What an absent member means for the orders that still go on. */
+/** The effect of an absent member while orders still go on. */
 function outcomeOf(kind: LesserKind, nodes: readonly string[], { primary, voters }: Orders): string {
   const isAbsence = kind === 'dead' || kind === 'silent' || kind === 'stopped'
   if (!isAbsence || primary === null) return ''

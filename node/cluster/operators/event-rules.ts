@@ -1,4 +1,4 @@
-/** What is told of the cluster, and why it happened: sentences for operators. */
+/** The sentences that tell operators what happened in the cluster, and why. */
 import { durationText } from '../../kit/duration-text.ts'
 import type { MemberRecord } from '../member.ts'
 import type { Absence } from './condition-rules.ts'

@@ -1,4 +1,4 @@
-/** What nodes tell operators and each other of what happened. */
+/** The events that nodes report to operators and to each other. */
 import { z } from 'zod'
 import { text } from '../../kit/id-schemas.ts'
 
@@ -17,7 +17,7 @@ export type ClusterEvent = z.infer<typeof clusterEventSchema>
 
 const count = z.int().min(0)
 
-/** What a member says about itself with each presence message. A later version may know more troubles. */
+/** A member sends this about itself with each presence message. A later version may know more troubles. */
 export const selfReportSchema = z.object({
   /** Why it gives its shoppers to others by itself; null when it does not. */
   trouble: text().max(40).nullable(),

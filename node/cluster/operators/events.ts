@@ -1,4 +1,4 @@
-/** What happened in the cluster lately, as this node noticed it. */
+/** Recent cluster events, as this node noticed them. */
 import type { Environment } from '../../kit/environment.ts'
 import { instantText } from '../../log/outcome.ts'
 import { eventsMax } from './event.ts'
@@ -42,7 +42,7 @@ export class ClusterEvents {
     return this.#events.filter((event) => event.at > at)
   }
 
-  /** What another member has noticed before this node was there. */
+  /** Adds the events that another member noticed before this node started. */
   recall(events: readonly ClusterEvent[]): void {
     const [first] = this.#events
     // Both have noticed what happened since this node started.

@@ -93,7 +93,7 @@ export class History {
     return { intervalMs: sampleIntervalMs, orders: this.#orders.read(), members }
   }
 
-  /** What another member has heard before this node was there. */
+  /** Adds the samples that another member took before this node started. */
   recall({ intervalMs, orders, members }: VitalsHistory): void {
     if (intervalMs !== sampleIntervalMs) return
     this.#orders.fill(orders)

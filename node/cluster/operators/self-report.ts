@@ -1,4 +1,4 @@
-/** What a node says about itself with each presence message, so that all others can tell operators why something happened. */
+/** A node reports on itself in each presence message, so that the others can tell operators why something happened. */
 import type { Environment } from '../../kit/environment.ts'
 import type { Consensus } from '../../log/driver.ts'
 import type { Draining } from '../draining.ts'

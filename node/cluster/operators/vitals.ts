@@ -1,4 +1,4 @@
-/** What nodes tell each other and operators of how busy and how healthy they are. */
+/** The load and health figures that nodes report to each other and to operators. */
 import { z } from 'zod'
 import { text } from '../../kit/id-schemas.ts'
 

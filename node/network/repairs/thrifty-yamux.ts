@@ -6,9 +6,9 @@ import { StreamState, YamuxStream } from '@libp2p/yamux/stream'
 /** Yamux pings every peer by itself, but only to learn how fast windows should grow. */
 const roundTripIntervalMs = 10 * 60_000
 
-/** What the types hide of a stream: the whole window, and the part that the peer may still use. */
+/** The fields of a stream that the types hide: the whole window, and the part that the peer may still use. */
 type Window = { readonly recvWindow: number; readonly recvWindowCapacity: number }
-/** What they hide of a connection. */
+/** The field of a connection that the types hide. */
 type Multiplexed = { readonly muxer: { ping(): Promise<number> } }
 
 const updateWindow = Reflect.get(YamuxStream.prototype, 'sendWindowUpdate')

@@ -11,7 +11,7 @@ import { clusterMeta, clusterTables, votersOnlyMeta, votersOnlyTables } from '..
 import { ShopTables } from '../shop-tables.ts'
 import { catalogDigestOf } from '../../catalog/canonical.ts'
 
-/** What a member can take from another one. */
+/** The kinds of snapshot that a member can take from another one. */
 export type SnapshotKind = 'full' | 'catalog'
 export type CopyKind = SnapshotKind | 'backup'
 /** How far the rows of a copy, or of a node, go. */
@@ -20,7 +20,7 @@ type SnapshotState = {
   readonly catalog: CatalogState
   readonly membersVersion: LogIndex
 }
-/** What people want to know of a copy. */
+/** The summary of a copy, for people. */
 export type ShopContents = {
   readonly orders: number
   /** The number of the newest order; null when none was placed. */

@@ -1,4 +1,4 @@
-/** What all benchmarks together are written as: one table and one chart (bench/report.ts), and lines (bench/soak.ts). */
+/** The output of all benchmarks together: one table and one chart (bench/report.ts), and lines (bench/soak.ts). */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'

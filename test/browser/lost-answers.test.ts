@@ -72,7 +72,7 @@ describe.skipIf(!hasBrowser)('answers get lost', () => {
     await page.click('a[href^="/register"]')
     await fill({ name: 'Ada Lovelace', email: 'ada@example.org', password: 'correct horse' })
     await losing(page, 'POST /register', press('article form button'), '.who:has-text("Ada Lovelace")')
-    // What was typed before is still there, and so is the cart.
+    // The earlier input is still there, and so is the cart.
     expect(await page.inputValue('.checkout [name=city]')).toBe(ada.city)
     expect(await page.textContent('.summary')).toContain('3 × ')
     await losing(page, 'POST /checkout', press('#order'), '#order[data-status=placed]')

@@ -23,7 +23,7 @@ type Victim = (serving: string) => Promise<string>
 
 const theServing: Victim = async (serving) => serving
 
-/** What a shopper does, each with a request to the shop. */
+/** A shopper's steps, each with a request to the shop. */
 function purchase(page: Page, quantity: number): (() => Promise<void>)[] {
   const put = (word: string, rows: number) => [
     async () => {

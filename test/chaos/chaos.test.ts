@@ -12,7 +12,7 @@ const nodes = 5
 /** Twelve seconds: with start, healing and reckoning a minute on a machine of two slow cores. */
 const minutes = 0.2
 const shoppers = 6
-/** The machine of a test run has two cores and other work. What is asked of an idle one is asked by `npm run chaos`. */
+/** The machine of a test run has two cores and other work. `npm run chaos` applies the limits for an idle machine. */
 const patience = 4
 /** Some of each: a start and a leave alone take as long as ten of these. */
 const kinds = ['kill the primary', 'kill home and primary', 'pause', 'clean stop', 'kill all', 'hand-over']

@@ -108,7 +108,7 @@ async function noteStuck(cluster: ChaosCluster, work: () => Promise<void>): Prom
   }
 }
 
-/** What does not come to rest is recorded as stuck, and what can be told is told nevertheless. */
+/** Records a step that does not come to rest as stuck, and still records the rest of the final state. */
 export async function recordEnd(cluster: ChaosCluster, shoppers: readonly Shopper[]): Promise<void> {
   const { recorder } = cluster
   await noteStuck(cluster, () => cluster.whole())

@@ -1,5 +1,5 @@
 /**
- * What happened in a run, as JSON Lines: every request of every client with its call and return, what the nemesis did,
+ * The history of a run, as JSON Lines: every request of every client with its call and return, what the nemesis did,
  * how the nodes looked meanwhile, and what was found when everything had healed. Checkers read nothing else.
  */
 import { createWriteStream } from 'node:fs'
@@ -54,9 +54,9 @@ export type OrderSeen = {
 /** `version`: the catalog version that changed it last; `amount`: its price, of which each is asked for only once. */
 export type ProductSeen = { readonly handle: string; readonly version: number; readonly amount: number }
 
-/** What was asked for, as far as a checker needs it. */
+/** The request, as far as a checker needs it. */
 export type Asked = {
-  /** Who asks: the user of the session. */
+  /** The user of the session. */
   readonly user?: string
   readonly key?: string
   readonly sku?: string
@@ -77,7 +77,7 @@ export type Asked = {
   readonly what?: string
 }
 
-/** What was answered, as far as a checker needs it. */
+/** The answer, as far as a checker needs it. */
 export type Answered = {
   /** Souk-Catalog-Version of the answer. */
   readonly version?: number
@@ -100,7 +100,7 @@ export type Attempt = {
   /** Attempts of one operation share its number; they are the same request, at other nodes perhaps. */
   readonly operation: number
   readonly kind: Kind
-  /** The node that was asked. What belongs to a shopper's home is done there, which may be another one. */
+  /** The node that was asked. The shopper's home, which may be another node, does the work that belongs to it. */
   readonly node: string
   readonly calledMs: number
   readonly returnedMs: number
@@ -168,7 +168,7 @@ type ExitLine = {
 }
 /**
  * The machine had no processor to spare: the clients' own process stood still for so long before this moment, or the node
- * that waited most had to wait for so long to be run. What was slow then may not have been the cluster.
+ * that waited most had to wait for so long to be run. The cluster may not be the cause of slow answers in that time.
  */
 type StallLine = {
   readonly type: 'stall'
@@ -188,7 +188,7 @@ type RunLine = {
 }
 /** An event of the feed that another program heard of. */
 export type Heard = { readonly id: number; readonly order: string; readonly status: string }
-/** What is found once everything has healed. */
+/** The state after everything has healed. */
 type FinalLine =
   | { readonly type: 'final'; readonly of: 'views'; readonly views: readonly View[]; readonly atMs: number }
   | {
@@ -249,7 +249,7 @@ export type Operation = {
   readonly attempts: readonly Attempt[]
 }
 
-/** What several attempts of one thing come to: done by any of them is done; undone only if all are refused. */
+/** The outcome of several attempts: done if any of them did it; not done only if all were refused. */
 export function outcomeOf(attempts: readonly Attempt[]): Outcome {
   if (attempts.some(({ outcome }) => outcome === 'ok')) return 'ok'
   return attempts.every(({ outcome }) => outcome === 'fail') ? 'fail' : 'unknown'

@@ -1,4 +1,4 @@
-/** What a run did, and what it did to shoppers: numbers for people (Markdown) and programs (JSON). */
+/** The summary of a run and its effect on shoppers: numbers for people (Markdown) and programs (JSON). */
 import { cartChanges, lateOrders } from './checkers/availability.ts'
 import type { Violation } from './checkers/violation.ts'
 import type { Abilities } from './harness/abilities.ts'
@@ -6,7 +6,7 @@ import { cartChangeKinds } from './history.ts'
 import type { History, Operation } from './history.ts'
 import { Timeline } from './timeline.ts'
 
-/** What is asked for so long after a fault began may still feel it. */
+/** A fault may still affect requests for this long after it began. */
 const feltAfterMs = 3_000
 const violationsShown = 40
 

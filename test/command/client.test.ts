@@ -1,4 +1,4 @@
-/** What the client of `souk` does when nodes are gone, busy, or ask back: against small servers that stand for nodes. */
+/** The client of `souk` when nodes are gone, busy, or ask back. Small servers stand in for the nodes. */
 import { createServer } from 'node:http'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { once } from 'node:events'

@@ -51,7 +51,7 @@ describe('a command line', () => {
   })
 })
 
-/** What bash offers for the last word. */
+/** The completions that bash offers for the last word. */
 function offered(...words: string[]): string[] {
   // `souk completion nodes` stands for a cluster.
   const script = `${bashScript(verbs)}

@@ -24,7 +24,7 @@ test(
     const hash = doc.contentHash()
     const frames = framesOf(next)
     const counts = { refused: 0, needFull: 0, unchanged: 0, taken: 0 }
-    // What leaves it as it was leaves it for the next update: whatever one of them left behind would show later.
+    // The copy is reused while updates leave it unchanged, so any hidden damage shows later.
     let trial = CartDocument.load(state, { clientId: 8 })
     for (let round = 0; round < updates; round += 1) {
       const where = `round ${round}. ${replay}`
@@ -33,7 +33,7 @@ test(
         const result = trial.merge(bytes)
         if (result.kind === 'merged' && result.changed) {
           counts.taken += 1
-          // What still was a valid update (a flipped bit in a new quantity) added facts, and took nothing away.
+          // An update that stayed valid (a flipped bit in a new quantity) added facts, and took nothing away.
           const back = CartDocument.load(trial.encode(), { clientId: 9 })
           assert.equal(back.contentHash(), trial.contentHash(), `poisoned, ${where}`)
           assert.deepEqual(trial.intents()[0]?.tags, doc.intents()[0]?.tags, `intent, ${where}`)

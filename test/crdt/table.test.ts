@@ -1,5 +1,5 @@
 /**
- * What two homes may do to one cart, case by case. Each row is run for both orders of the Yjs client ids and
+ * Changes of one cart at two homes, case by case. Each row is run for both orders of the Yjs client ids and
  * with either node, both, or none having rebased its copy before they meet.
  */
 import { strict as assert } from 'node:assert'

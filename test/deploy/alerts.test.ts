@@ -118,7 +118,7 @@ const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
   SoukDiskAlmostFull: ({ cluster }) => cluster.host('n1').running.disk.fill(['log', 'shop', 'local']),
 }
 
-/** What raised each alert. Prometheus itself is asked about it, where it is installed. */
+/** The readings that raised each alert. Prometheus itself checks them, where it is installed. */
 const raised = new Map<Rule, Readings>()
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0
 

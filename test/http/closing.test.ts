@@ -1,4 +1,4 @@
-/** What clients on open connections see when a node closes. */
+/** A closing node, as clients on open connections see it. */
 import { once } from 'node:events'
 import { Agent, createServer, request } from 'node:http'
 import type { IncomingMessage, ServerResponse } from 'node:http'

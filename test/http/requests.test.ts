@@ -1,4 +1,4 @@
-/** What the log and the metrics say of each request. */
+/** The log line and the metrics of each request. */
 import { expect, test, vi } from 'vitest'
 import { Payments } from '../../http/orders/payments.ts'
 import type { OrderRecord } from '../../node/orders/order.ts'

@@ -39,7 +39,7 @@ async function machine(reusePort: boolean, nodes: number): Promise<Machine> {
   return { shop, doors: shop.doors, address, share }
 }
 
-/** Who answers a request on a connection of its own; the error's code when nobody does. */
+/** The server that answers a request on a new connection; the error's code when none does. */
 async function answering({ port }: Address): Promise<string> {
   const asked = request({ host: '127.0.0.1', port, path: '/healthz', agent: false }).end()
   try {

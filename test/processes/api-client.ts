@@ -120,7 +120,7 @@ export class ApiClient {
     }
   }
 
-  /** What several nodes answer, one outcome for each. */
+  /** Asks several nodes and returns one outcome for each. */
   async outcomes(path: string, ask: Ask = {}, nodes = this.nodes): Promise<string[]> {
     return await Promise.all(nodes.map(async (node) => outcome(await this.ask(node, path, ask))))
   }

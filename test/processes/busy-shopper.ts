@@ -145,7 +145,7 @@ export class BusyShopper {
     this.#expected.set(sku, before + quantity)
     this.changes += 1
     if (this.#isRight(`${method} ${sku}`, status, body as unknown as Cart)) return
-    // What an incomplete cart did not show was not removed by it: once more when it is whole.
+    // A removal misses the entries that an incomplete cart did not show, so repeat it when the cart is whole.
     this.incomplete += 1
     if (method === 'POST') return await this.check()
     await this.#untilComplete(() => undefined)

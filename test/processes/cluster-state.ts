@@ -1,4 +1,4 @@
-/** What the nodes of a test cluster say of themselves, and the products that its shoppers buy. */
+/** The state that the nodes of a test cluster report, and the products that its shoppers buy. */
 import type { ClusterView } from '../../node/cluster/view.ts'
 import { until } from '../worlds/real-cluster.ts'
 import type { TestCluster } from '../worlds/real-cluster.ts'

@@ -83,7 +83,7 @@ describe('homes', () => {
         const { status } = await api.ask('n1', `/api/admin/cluster/members/${node}`, ask)
         expect(status).toBe(200)
       }
-      // What a node says about itself is not a second old, as what others say about it.
+      // A node's own row is current, while the others' view of it may be a second old.
       const rowOf = async (node: string): Promise<MemberView> =>
         (await viewOf(cluster, node)).members.find((row) => row.node === node) as MemberView
       const options = { shoppers: 4, seed: 100, isStrict: true, pauseMs: 30 }

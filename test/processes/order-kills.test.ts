@@ -31,7 +31,7 @@ type Ordered = {
   id: string
   number: string | null
 }
-/** What shoppers were told. */
+/** The answers that shoppers got. */
 class Ledger {
   readonly orders: Ordered[] = []
   /** Keys whose outcome nobody was told. */
@@ -86,7 +86,7 @@ async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: Shopp
   await until('both are back', async () => await viewsOf(cluster, [...dying]), patienceMs)
 }
 
-/** What was told and what is kept, where they differ. */
+/** The differences between the answers and the stored orders. */
 function differences(ledger: Ledger, kept: Map<string, OrderAnswer>): string[] {
   const askedFor = (one: { key: string; shopper: Shopper }): string =>
     orderIdOf(one.shopper.user as UserId, one.key)

@@ -1,4 +1,4 @@
-/** What ends a node and what does not: a terminal that closes, a log that can't be written. And what SIGHUP reads again. */
+/** A node under signals, a closed terminal and an unwritable log. SIGHUP makes it read its files again. */
 import { spawn, spawnSync } from 'node:child_process'
 import type { ChildProcess, StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,7 +13,7 @@ import { root } from '../repository/sources.ts'
 const hasTerminals = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0
 
 type Alone = {
-  /** What starts the node in a shell. */
+  /** The shell command that starts the node. */
   readonly command: string
   readonly log: string
   /** Of the cluster secret, the administrator token and the log level. */

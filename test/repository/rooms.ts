@@ -47,7 +47,7 @@ const rooms: readonly Room[] = [
   { name: 'node/kit', files: /^node\/kit\// },
 ]
 
-/** What rooms say things in: values with their schemas, and no behaviour. */
+/** The vocabulary that rooms share: values with their schemas, and no behaviour. */
 const values =
   /^node\/(catalog\/(product|queries|synonyms)|carts\/cart|orders\/order|feed\/event|webhooks\/webhook|pictures\/picture|accounts\/account|preferences\/preference|cluster\/(member|view|user-events|operators\/(event|vitals)))\.ts$/
 /** All that http/ knows of a node. */
@@ -58,7 +58,7 @@ const knownToCommand = /^node\/(kit\/|process\/(command-line|flag-values|flags)\
 const isProgramOf = (path: string, target: string): boolean =>
   target === 'node/main.ts' && path.startsWith('command/verbs/')
 
-/** What the simulator replaces is reached through ports; only these use it as it is. */
+/** Rooms reach the parts that the simulator replaces through ports; only these files use them directly. */
 const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] = [
   {
     files: /^node\/network\/(?!(port|messages|peers|frames|hello)\.ts$)/,
@@ -82,7 +82,7 @@ const worldlyUse =
 const worldlyImport = /^(random.+|getRandomValues|webcrypto|\*)$/
 const hashing = /^(hash|createHash|createHmac|timingSafeEqual|Hash|Hmac)$/
 
-/** What the file does that its room forbids, each as `file:line what`. */
+/** The file's violations of its room's rules, each as `file:line what`. */
 export function violations(path: string, facts: Facts): string[] {
   const floor = rooms.findIndex(({ files }) => files.test(path))
   const found: string[] = []

@@ -1,7 +1,7 @@
-/** What the broken variants put in the place of working parts. */
+/** The broken variants' replacements for working parts. */
 import type { Clock } from '../../node/kit/clock.ts'
 
-/** What a module exports, and what takes the place of some of it. `file` is below the repository's root. */
+/** Replaces some of a module's exports. `file` is below the repository's root. */
 export type Replacement = { readonly file: string; readonly change: (real: object) => object }
 
 export type Variant = {

@@ -1,17 +1,17 @@
 /**
- * What must have happened in a run that is large enough to tell: a fault that never struck, or a rule of consensus that
+ * These events must happen in a run that is large enough to tell: a fault that never struck, or a rule of consensus that
  * never came to be needed, was not tested, whatever the checkers say (TigerBeetle's coverage marks are the model).
  */
 
 /** In so many worlds everything below happens many times over; a run of fewer is only looked at. */
 const coverageSeedsMin = 50
-/** What comes up in one world of thirty. */
+/** A rare event comes up in one world of thirty. */
 const rareSeedsMin = 500
 const rare = ['orders decided refused already-sold']
 
 type Totals = { readonly [name: string]: number }
 
-/** What nodes count (node/kit/counters.ts). */
+/** The counters of nodes (node/kit/counters.ts). */
 const counted = [
   'elections_started_total',
   'terms_won_total',
@@ -39,7 +39,7 @@ const counted = [
   'webhook_attempts_failed_total',
 ]
 
-/** What the checkers saw of consensus and disks. */
+/** The events of consensus and disks that the checkers saw. */
 const seen = [
   'conflicts truncated',
   'logs cut',
@@ -58,7 +58,7 @@ const seen = [
   'back-ups taken',
 ]
 
-/** What clients were answered. */
+/** The answers that clients got. */
 const met = [
   'incomplete carts',
   'under-replicated answers',
@@ -83,7 +83,7 @@ const met = [
 
 type Sums = { faults: Totals; seen: Totals; totals: Totals; tally: Totals }
 
-/** What never happened although it should have; `faults` are the names of everything that may go wrong. */
+/** The expected events that never happened; `faults` are the names of everything that may go wrong. */
 export function neverHappened(sums: Sums, faults: readonly string[], seeds: number): string[] {
   if (seeds < coverageSeedsMin) return []
   const missing = (names: readonly string[], totals: Totals): string[] =>

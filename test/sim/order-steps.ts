@@ -23,7 +23,7 @@ import { undecided, unequalCarts, unsettled, voters } from './checkers/settled.t
 const victims = ['home', 'primary', 'both', 'home and primary in one'] as const
 type Victim = (typeof victims)[number]
 
-/** What had happened by the time of the crash, each step implying those before it. */
+/** The progress at the time of the crash; each step implies those before it. */
 const steps = {
   direct: ['nothing', 'in the log of the primary', 'decided at the primary', 'over'],
   frozen: [

@@ -30,7 +30,7 @@ import { productionBounds } from '../../node/log/bounds.ts'
 /** Virtual time in which things go wrong; longer where it takes longer to do enough. */
 const troubleMs = 40_000
 const troubleMaxMs = 150_000
-/** What makes a world worth the name. */
+/** A world must reach these minimums to count. */
 const worldMin = { virtualMs: 60_000, operations: 200, faults: 20 }
 const bootLimitMs = 30_000
 /** Elections, redials (up to 12 s), catching up and delivery: by then a healed cluster has settled. */
@@ -51,7 +51,7 @@ export type WorldResult = {
   faults: { [name: string]: number }
   tally: { [what: string]: number }
   totals: { [counter: string]: number }
-  /** What consensus, disks and machines did. */
+  /** Counts the events of consensus, disks and machines. */
   seen: { [what: string]: number }
   virtualMs: number
   operations: number
@@ -72,7 +72,7 @@ type WorldOptions = {
   endsAtViolation?: boolean
 }
 
-/** What differs from world to world, so that each combination comes up. */
+/** The settings that differ from world to world, so that each combination comes up. */
 function settingsOf(seed: number): Omit<ClusterOptions, 'seed' | 'trace' | 'endsAtViolation'> {
   const random = seededRandom(seed).fork('settings')
   const drawn = random.pick([3, 3, 4, 5, 5, 6, 7])
@@ -163,7 +163,7 @@ class World {
     checkOrderPrices(cluster)
     await this.#checkPrograms()
     await this.#lastOrder()
-    // What was healed stays so.
+    // The healed cluster must stay healthy.
     await cluster.runFor(Math.max(0, worldMin.virtualMs - cluster.nowMs))
     this.#checkSize()
   }

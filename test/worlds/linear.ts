@@ -13,7 +13,7 @@ const processorTickMs = 10
 const runsMax = 30
 const patienceMs = 8_000
 
-/** What has made text rules slow: each is repeated until the text is full. */
+/** These pieces have made text rules slow. Each is repeated until the text is full. */
 const worstPieces = [
   '<',
   '<a',
@@ -79,7 +79,7 @@ async function timeOf(work: Work, text: string): Promise<number> {
   return Math.min(performance.now() - startMs, (user + system) / 1_000 + processorTickMs)
 }
 
-/** What is too slow, with its times; null when the work is linear in the length of the text. */
+/** Describes the slow case with its times; null when the work is linear in the length of the text. */
 async function slowness(work: Work, piece: string): Promise<string | null> {
   const [short, long] = lengths.map((length) => filled(piece, length)) as [string, string]
   let [shortMs, longMs] = [Infinity, Infinity]

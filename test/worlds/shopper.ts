@@ -16,7 +16,7 @@ function attribute(element: string, name: string): string {
     .replaceAll('&amp;', '&')
 }
 
-/** What a browser would send, apart from buttons. */
+/** The fields that a browser would send, apart from buttons. */
 export function fieldsOf(form: string): Fields {
   const inputs = [...form.matchAll(/<input[^>]*>/g)].flatMap(([input]) => {
     const isOff = /type="(radio|checkbox)"/.test(input) && !/\schecked/.test(input)

@@ -18,14 +18,14 @@ import type { Host } from '../sim/machines/host.ts'
 import { replace, variant } from './store-world.ts'
 import { wallStartMs } from '../sim/machines/scheduler.ts'
 
-/** What a test waits for at most, in virtual milliseconds. */
+/** The longest that a test waits, in virtual milliseconds. */
 export const patienceMs = 60_000
 
 /** A request from one node to another. */
 export type Sent = { readonly from: MemberId; readonly to: MemberId; readonly request: PeerRequest }
 
 export class SimulatedCluster extends Cluster {
-  /** What nodes ask each other. */
+  /** The requests between nodes. */
   readonly sent: Sent[] = []
   /** Errors that the test brings about. */
   mayLog = /^$/
@@ -65,7 +65,7 @@ export class SimulatedCluster extends Cluster {
     return this.hosts.filter(({ isUp }) => isUp)
   }
 
-  /** Who acts as primary now. */
+  /** The host that acts as primary now. */
   get primary(): Host | null {
     return this.up.find(({ parts }) => parts.consensus.isPrimary()) ?? null
   }
@@ -137,7 +137,7 @@ export class SimulatedCluster extends Cluster {
     )
   }
 
-  /** What time the log says it is, against the real one. */
+  /** Sets the log time this far ahead of the real time. */
   setLogTime(aheadMs: number): void {
     this.#logTimeAheadMs = aheadMs
     const nowMs = (): number => this.#logTimeMs()
@@ -165,7 +165,7 @@ export class SimulatedCluster extends Cluster {
     this.network.heal()
   }
 
-  /** What one node asks another, as its rooms do. */
+  /** Sends a request from one node to another, as its rooms do. */
   ask<K extends PeerRequestKind>(
     from: Host,
     to: Host,

@@ -1,5 +1,5 @@
 /**
- * What shoppers may count on while things break (issue "chaos"): reads of the catalog at a live node never fail, cart
+ * The promises to shoppers while things break (issue "chaos"): reads of the catalog at a live node never fail, cart
  * changes succeed within two seconds of retries while the set has two live members, and orders are accepted again within
  * two seconds of a majority of the voters being alive and in touch.
  */
@@ -112,11 +112,11 @@ function cartsInTime(history: History, timeline: Timeline): Violation[] {
   return [{ promise: 'progress', text, atMs: late[0]?.returnedMs ?? 0 }]
 }
 
-/** What is told of a cart once all of it is known: it is empty, not the one agreed to, or costs something else. */
+/** The refusals that need the whole cart: it is empty, not the one agreed to, or costs something else. */
 const cartRefusals: ReadonlySet<string | null> = new Set(['cart-changed', 'empty-cart', 'price-changed'])
 
 /**
- * When it was answered. Who orders what is not in the cart is refused only when nothing of it can be missing; until then
+ * When it was answered. An order for items not in the cart is refused only when the whole cart is known; until then
  * the home says so, and whoever has the rest may be down: no order that could have been accepted.
  */
 function answeredMs({ last, attempts, returnedMs }: Operation): number {

@@ -14,7 +14,7 @@ import type { Checker, Violation } from './violation.ts'
 
 /**
  * A home that was silent for a while may go on serving until it hears that there is another one (two homes at once are
- * harmless). What one of them acknowledged in that time the other learns by the next sync.
+ * harmless). The next sync tells each of them what the other acknowledged in that time.
  */
 const twoHomesMs = 15_000
 
@@ -275,7 +275,7 @@ class Replay {
 
 function check(history: History, timeline: Timeline): Violation[] {
   const kept = finalOrders(history)
-  // What only one disk had may be lost with it.
+  // Data on only one disk may be lost with it.
   const losses = history.nodes.filter(({ condition }) => condition === 'wiped' || condition === 'removed')
   const ends = new Map(history.final('cart').map((line) => [line.process, line]))
   const found: Violation[] = []

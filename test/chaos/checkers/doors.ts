@@ -1,5 +1,5 @@
 /**
- * What comes in and what goes out (P9, P10): bad and unauthorized requests are refused with a clear error, nobody sees
+ * Input and output (P9, P10): bad and unauthorized requests are refused with a clear error, nobody sees
  * another's cart or orders, and a token that was logged off is refused everywhere a second later.
  */
 import type { Attempt, History } from '../history.ts'

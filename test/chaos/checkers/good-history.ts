@@ -1,6 +1,6 @@
 /**
  * Histories of chaos runs without a cluster: a shop that keeps every promise, driven by a seed, with answers that are
- * lost now and then and nodes that die. What its checkers find in it would be a false alarm.
+ * lost now and then and nodes that die. Any violation that the checkers find here is a false alarm.
  */
 import { cartHash } from '../../../node/carts/rules.ts'
 import type { UserId } from '../../../node/kit/ids.ts'

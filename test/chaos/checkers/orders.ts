@@ -17,7 +17,7 @@ export function orderOf({ asked }: Pick<Operation, 'asked'>): string {
   return orderIdOf((asked.user ?? '') as UserId, asked.key ?? '')
 }
 
-/** What the voters have in the end: of the first one, since all must have the same. */
+/** The final orders of the first voter, since all voters must have the same. */
 export function finalOrders(history: History): Map<string, OrderSeen> {
   const [first] = history.final('orders')
   return new Map(first?.orders.map((order) => [order.id, order]))
@@ -28,7 +28,7 @@ function linesOf(lines: readonly Line[]): string {
   return texts.sort().join(', ')
 }
 
-/** What a decision fixed for ever. Being shipped or cancelled later does not touch it. */
+/** The facts that a decision fixed for ever. Shipping or cancelling later does not change them. */
 function factsOf(order: OrderSeen): string {
   const { number, reason, total, lines } = order
   return JSON.stringify([number, reason, total, linesOf(lines)])

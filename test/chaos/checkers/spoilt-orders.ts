@@ -153,7 +153,7 @@ export const orderFaults: Bad[] = [
   },
 ]
 
-/** What a removal took is there nevertheless; `where` says in which answer. */
+/** A removed item shows up nevertheless; `where` says in which answer. */
 const spoilRemoval =
   (where: (removal: Attempt, attempts: readonly Attempt[]) => Attempt | undefined): Spoil =>
   (lines) => {
@@ -162,7 +162,7 @@ const spoilRemoval =
       const earlier = attempts.filter(
         ({ process, calledMs }) => process === removal.process && calledMs < removal.calledMs,
       )
-      // What was never answered may be in the cart or not.
+      // An unanswered change may be in the cart or not.
       if (earlier.some(({ outcome }) => outcome === 'unknown')) continue
       const before = earlier.findLast(({ answered }) => answered.cart !== undefined)?.answered.cart
       const shown = where(removal, attempts)

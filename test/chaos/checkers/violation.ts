@@ -1,4 +1,4 @@
-/** What a checker found, and what a checker is. */
+/** The types of a checker and of its findings. */
 import type { History } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 

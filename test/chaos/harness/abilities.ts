@@ -1,4 +1,4 @@
-/** What this machine lets a run do to nodes beyond signals: each is tried once at the start, and the summary says so. */
+/** The faults beyond signals that this machine allows. A run tries each once at the start, and the summary lists them. */
 import { execFile, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { once } from 'node:events'
@@ -104,7 +104,7 @@ async function tryFsync(): Promise<string> {
   return 'strace'
 }
 
-/** What makes every fsync of a running process fail. */
+/** The strace arguments that make every fsync of a running process fail. */
 export function fsyncArguments(pid: number): string[] {
   const calls = 'fsync,fdatasync'
   return ['-f', '-p', String(pid), '-e', `trace=${calls}`, '-e', `inject=${calls}:error=EIO`]

@@ -10,7 +10,7 @@ export type Spot = {
   readonly host: string
   readonly httpPort: number
   readonly p2pPort: number
-  /** What a command line begins with that is to run there. */
+  /** The prefix for a command line that must run there. */
   readonly prefix: readonly string[]
 }
 export type Pair = readonly [from: string, to: string]
@@ -135,7 +135,7 @@ async function namespaces(): Promise<string[]> {
   return text.split('\n').flatMap((line) => line.split(' ')[0] || [])
 }
 
-/** What runs left behind that were killed. */
+/** Removes the namespaces that killed runs left behind. */
 async function removeLeftovers(): Promise<void> {
   const pids = (await namespaces()).flatMap((name) =>
     name.startsWith(marker) ? [Number(name.slice(marker.length).split('-')[0])] : [],

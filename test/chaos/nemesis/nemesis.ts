@@ -1,5 +1,5 @@
 /**
- * What goes wrong, by the seed. One node at a time is hurt, so that a majority of the voters and two members of each
+ * The seed chooses the faults. One node at a time is hurt, so that a majority of the voters and two members of each
  * server set stay; home and primary together, a minority of two and all nodes at once are the
  * exceptions. Beside it leases are handed over and clocks jump, which hurts nobody.
  */

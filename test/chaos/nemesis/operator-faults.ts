@@ -1,4 +1,4 @@
-/** What an operator does to a cluster that is busy: replaces disks and nodes, drains, hands the lease over. */
+/** An operator's actions on a busy cluster: replacing disks and nodes, draining, handing the lease over. */
 import { ask } from '../workload/http.ts'
 import { until } from '../harness/cluster.ts'
 import type { Fault, Scene } from './scene.ts'

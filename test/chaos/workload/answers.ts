@@ -78,7 +78,7 @@ function contents(json: unknown, reading: Reading): Answered {
   }
 }
 
-/** What every answer says, and what this one shows. */
+/** The fields that every answer has, and the content of this one. */
 export function answeredOf({ status, headers, json, detail }: Answer, reading: Reading): Answered {
   if (status === null) return detail === null ? {} : { detail }
   const version = Number(headers['souk-catalog-version'] ?? Number.NaN)

@@ -48,7 +48,7 @@ export type ClientOptions = {
   readonly isOver: () => boolean
 }
 
-/** What never reached a node did not happen. */
+/** A request that never reached a node had no effect. */
 function outcomeBy({ status, isUnsent }: Answer): Outcome {
   if (status === null) return isUnsent ? 'fail' : 'unknown'
   if (status < 300) return 'ok'

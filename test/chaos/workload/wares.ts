@@ -1,4 +1,4 @@
-/** What is for sale: products of one variant each, whose prices name the change that set them. */
+/** The goods for sale: products of one variant each, whose prices name the change that set them. */
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { Client } from './client.ts'
 

@@ -20,7 +20,7 @@ async function forget(door: Door, email = account.email, from?: string): Promise
   return (await ask(door, '/api/password-resets', { json: { email }, ...origin })).status
 }
 
-/** What a mailer gets. */
+/** The events that a mailer gets. */
 async function told(door: Door): Promise<readonly Json[]> {
   return (await ask(door, eventsPath, { headers: asAdmin })).json['items']!
 }

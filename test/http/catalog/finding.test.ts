@@ -1,4 +1,4 @@
-/** What shoppers type, and what they choose, leads to the product that they mean. */
+/** A shopper's words and choices lead to the product that they mean. */
 import { expect, test } from 'vitest'
 import { filledIn } from '../../../http/catalog/filters.ts'
 import { chosenOf, pictureOf } from '../../../http/catalog/options.ts'

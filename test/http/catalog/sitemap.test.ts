@@ -1,4 +1,4 @@
-/** What search engines find. */
+/** The shop as search engines find it. */
 import { expect, test } from 'vitest'
 import { ask, stockedShop } from '../../worlds/shop.ts'
 

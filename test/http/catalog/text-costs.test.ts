@@ -1,4 +1,4 @@
-/** What a node does with texts that come in takes time in proportion to their length, also when it refuses them. */
+/** A node handles incoming texts in time proportional to their length, even when it refuses them. */
 import { html } from 'hono/html'
 import { describe, expect, test } from 'vitest'
 import type { Product } from '../../../node/catalog/product.ts'

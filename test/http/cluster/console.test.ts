@@ -9,7 +9,7 @@ async function page(door: Door, path = '/cluster', cookie = ''): Promise<string>
   return (await ask(door, path, { headers: { ...browser, cookie } })).text
 }
 
-/** What a member's card says. */
+/** The HTML of a member's card. */
 function card(text: string, node: string): string {
   return text.split('<article').find((part) => part.includes(`data-member="${node}"`)) ?? ''
 }

@@ -1,4 +1,4 @@
-/** Who a client is: by its connection, or by what a trusted proxy says. */
+/** A node identifies a client by its connection, or by the header of a trusted proxy. */
 import { BlockList } from 'node:net'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -51,7 +51,7 @@ describe('the address of a client', () => {
   const proxies = trustedProxies.parse('10.0.0.0/8, fd00::/8')
   test.each([
     ['192.0.2.7', '192.0.2.7'],
-    // What the client itself had sent stands before what the proxy appended.
+    // The client's own entries come before those that the proxy appended.
     ['1.1.1.1, 192.0.2.7', '192.0.2.7'],
     ['1.1.1.1, 192.0.2.7, 10.3.3.3, fd00::5', '192.0.2.7'],
     ['10.3.3.3, 10.3.3.4', '10.3.3.3'],

@@ -1,4 +1,4 @@
-/** What a node refuses when more comes than it can do (http/guard/load-shedder.ts), and what it never refuses. */
+/** An overloaded node refuses some requests (http/guard/load-shedder.ts), and never refuses others. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'

@@ -1,4 +1,4 @@
-/** What each role may do, for every endpoint and page. Whoever adds one says here who may use it. */
+/** The rights of each role, for every endpoint and page. List each new one here with its roles. */
 import { expect, test } from 'vitest'
 import { ownPageOfficePages } from '../../../http/brand/own-pages.ts'
 import { brandPages } from '../../../http/brand/page.ts'

@@ -20,7 +20,7 @@ beforeEach(async () => {
   while (home !== 'n2') ({ token, user, home } = await guest(n1))
 })
 
-/** What each node answers, each checked for the node that answered and the shopper's home. */
+/** The answer of each node, checked for the node that answered and the shopper's home. */
 async function atEachNode(path: string, options: Ask = {}): Promise<Answered[]> {
   const answers: Answered[] = []
   for (const door of shop.doors) {

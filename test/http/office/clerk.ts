@@ -51,7 +51,7 @@ function plain(raw: string): string {
     .replaceAll('&amp;', '&')
 }
 
-/** What a browser would send of the form with this class: entities resolved, CR LF in text areas, ticked boxes alone. */
+/** The fields a browser would send for the form with this class: entities resolved, CR LF in text areas, ticked boxes alone. */
 export function fieldsOf(text: string, name: string): { [name: string]: string } {
   const form = new RegExp(`<form[^>]*class="${name}"[\\s\\S]*?</form>`).exec(text)?.[0] ?? ''
   const fields: { [name: string]: string } = {}

@@ -1,4 +1,4 @@
-/** What a first visit costs, over a real connection. */
+/** The cost of a first visit, over a real connection. */
 import { readFileSync } from 'node:fs'
 import { request } from 'node:http'
 import type { IncomingHttpHeaders } from 'node:http'

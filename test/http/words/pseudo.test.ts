@@ -40,7 +40,7 @@ const shirt = {
   })),
 }
 
-/** What a shopper sees or hears outside brackets, apart from what was searched for and their own address. */
+/** The texts that a shopper sees or hears outside brackets, apart from the search words and their own address. */
 function foreignTexts(page: string): string[] {
   // The names of countries are those of the browser's own lists.
   const body = page

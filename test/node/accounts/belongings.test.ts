@@ -1,4 +1,4 @@
-/** What belongs to an account beside itself: its address book, and the orders of the guest that it was. */
+/** An account's belongings: its address book, and the orders of the guest that it was. */
 import { describe, expect, test } from 'vitest'
 import type { Address } from '../../../node/accounts/account.ts'
 import { addressesMax } from '../../../node/accounts/account.ts'

@@ -1,4 +1,4 @@
-/** What a node says of a change of an account is what became of it. */
+/** A node reports the true outcome of a change to an account. */
 import { expect, test } from 'vitest'
 import { dayMs } from '../../../node/kit/ids.ts'
 import type { UserId } from '../../../node/kit/ids.ts'

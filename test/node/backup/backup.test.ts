@@ -10,7 +10,7 @@ import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
 
 const password = 'correct horse'
 
-/** What is in the cart as its shopper sees it, at any node. */
+/** The lines of the cart as its shopper sees them, at any node. */
 async function linesOf(cluster: SimulatedCluster, user: UserId): Promise<string[]> {
   const cart = await cluster.run((cluster.up.at(-1) as Host).api.carts.view(user))
   return cart.items.map(({ sku, quantity }) => `${quantity} ${sku}`)

@@ -154,7 +154,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
     if (cartAcks < 3) cluster.silence(next)
     if (cartAcks < 2) cluster.silence(third)
     expect((await cluster.add(user, node)).acks).toBe(cartAcks)
-    // What was sent without waiting for it is lost as well.
+    // Messages that were sent without waiting are lost as well.
     await cluster.runFor(20)
     node.kill()
     cluster.heal()

@@ -1,4 +1,4 @@
-/** What a damaged `local.db` costs: the carts that can't be read, until other members bring them. */
+/** A damaged `local.db` costs only the unreadable carts, until other members bring them. */
 import { expect, test } from 'vitest'
 import type { CartContent, CartHead } from '../../../node/carts/carts-table.ts'
 import type { Sku } from '../../../node/kit/ids.ts'

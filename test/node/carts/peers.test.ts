@@ -21,7 +21,7 @@ function itemOf(user: UserId, bytes: Uint8Array, hash: string, before: string | 
   return { user, record: null, bytes: Buffer.from(bytes).toString('base64'), hash, before, holders: [] }
 }
 
-/** What is stored: what matters after a crash. */
+/** The stored cart, which is the one that matters after a crash. */
 const stored = (node: Host, user: UserId): Buffer =>
   Buffer.from(storedCart(node.stores.local, user)?.encode() ?? [])
 

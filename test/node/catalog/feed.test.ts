@@ -1,4 +1,4 @@
-/** What becomes of a broadcast or pulled catalog version (P7). */
+/** A node's handling of a broadcast or pulled catalog version (P7). */
 import { describe, expect, test } from 'vitest'
 import { CatalogDivergence, applyVersion, decideFeed } from '../../../node/catalog/versions-rule.ts'
 import type { FeedDecision } from '../../../node/catalog/versions-rule.ts'

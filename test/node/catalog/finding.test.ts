@@ -1,4 +1,4 @@
-/** What shoppers type finds what they mean, by the same rules at every node. */
+/** A search finds the products that shoppers mean, by the same rules at every node. */
 import { expect, test } from 'vitest'
 import type { Nearest, ProductQuery } from '../../../node/catalog/queries.ts'
 import type { Product } from '../../../node/catalog/product.ts'

@@ -1,4 +1,4 @@
-/** What an import writes, in numbers that don't depend on the machine. */
+/** The writes of an import, in numbers that don't depend on the machine. */
 import { expect, test } from 'vitest'
 import type { ProductChange } from '../../../node/catalog/product.ts'
 import { Applying, memoryStores, merge, remove, variant } from '../../worlds/store-world.ts'

@@ -1,4 +1,4 @@
-/** What a voter does with a product while it applies the log takes time in proportion to the product's length. */
+/** A voter applies a product from the log in time proportional to the product's length. */
 import { parseCommand } from '../../../node/state/commands.ts'
 import { describe, expect, test } from 'vitest'
 import type { CommandBody } from '../../../node/log/commands.ts'

@@ -25,7 +25,7 @@ async function addAt(cluster: SimulatedCluster, host: Host, user: UserId, sku: S
   return acks
 }
 
-/** What whoever is home shows, found through `asked`; null while there is no home or something may be missing. */
+/** The item count at the current home, found through `asked`; null while there is no home or something may be missing. */
 async function shownThrough(cluster: SimulatedCluster, asked: Host, user: UserId): Promise<number | null> {
   try {
     const view = await cluster.run(asked.api.carts.view(user))

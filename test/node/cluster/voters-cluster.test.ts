@@ -1,4 +1,4 @@
-/** Who votes as members come, die and are removed, with whole nodes in virtual time. */
+/** The choice of voters as members come, die and are removed, with whole nodes in virtual time. */
 import { expect, test } from 'vitest'
 import { Fault } from '../../../node/kit/faults.ts'
 import type { Host } from '../../sim/machines/host.ts'

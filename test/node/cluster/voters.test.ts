@@ -1,4 +1,4 @@
-/** Who votes: one test per rule, and random histories against the promises. */
+/** The choice of voters: one test per rule, and random histories against the promises. */
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
 import { isAllowedChange } from '../../../node/raft/config.ts'

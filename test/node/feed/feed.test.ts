@@ -93,7 +93,7 @@ test('orders, accounts and products, with what they were then, from any node', a
     'account.password-changed',
   ])
 
-  // What is erased is in no event any more.
+  // Erased data disappears from every event.
   await cluster.run(api.users.deleteAccount({ user: ada, password: next }))
   const after = await readAll(cluster, start.next)
   expect(after.at(-1)?.type).toBe('account.deleted')

@@ -76,7 +76,7 @@ describe.each([
 })
 
 describe('a member that was drained and is back', () => {
-  /** What the cluster test has: three homes, 79 users, of whom four go on shopping. */
+  /** The cluster test has three homes and 79 users, of whom four go on shopping. */
   const usersCount = 79
   const shoppersCount = 4
   const namesOf = (user: UserId): string =>

@@ -1,4 +1,4 @@
-/** Who serves a user: the pure decision, and nodes that ask each other. */
+/** The choice of a user's home: the pure decision, and nodes that ask each other. */
 import { describe, expect, test } from 'vitest'
 import { compareRecords, decideHome, higherRecord, isTakeoverComplete } from '../../../node/homes/decide.ts'
 import type { HomeAnswer, HomeBelief } from '../../../node/homes/decide.ts'

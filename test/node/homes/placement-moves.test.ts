@@ -14,7 +14,7 @@ const user = fc
   .uint8Array({ minLength: 12, maxLength: 12 })
   .map((bytes) => `g20000-${Buffer.from(bytes).toString('hex')}` as UserId)
 
-/** What is in both lists is in the order of the first one in both. */
+/** The members that both lists share come in the same order. */
 function isSameOrder(one: readonly MemberId[], other: readonly MemberId[]): boolean {
   const common = one.filter((id) => other.includes(id))
   return common.join() === other.filter((id) => one.includes(id)).join()

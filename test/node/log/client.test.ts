@@ -1,4 +1,4 @@
-/** What a command that could not be run means for its caller. */
+/** The outcome for the caller when a command could not run. */
 import { Signal } from '../../../node/kit/signal.ts'
 import { describe, expect, test } from 'vitest'
 import type { CommandBody } from '../../../node/log/commands.ts'

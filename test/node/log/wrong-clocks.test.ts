@@ -37,7 +37,7 @@ async function guestWithCart(cluster: SimulatedCluster, host: Host): Promise<Gue
   return guest
 }
 
-/** What each node says to the session of this guest. */
+/** The status with which each node answers this guest's session. */
 async function statuses(cluster: SimulatedCluster, { token }: Guest): Promise<number[]> {
   const answers: number[] = []
   for (const host of cluster.hosts)

@@ -1,4 +1,4 @@
-/** What a message between two nodes must not cost: it is most of what the log spends on the network. */
+/** Limits on the cost of a message between two nodes: it is most of what the log spends on the network. */
 import crypto from 'node:crypto'
 import { Socket } from 'node:net'
 import { YamuxStream } from '@libp2p/yamux/stream'

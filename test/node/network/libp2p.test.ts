@@ -1,4 +1,4 @@
-/** What only the real transport can show: secrets, hostile bytes, slow readers, killed processes, many nodes. */
+/** Cases that need the real transport: secrets, hostile bytes, slow readers, killed processes, many nodes. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { Stream } from '@libp2p/interface'

@@ -1,4 +1,4 @@
-/** What proves that a process is gone, and what does not. */
+/** Some signs prove that a process is gone, and others do not. */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'

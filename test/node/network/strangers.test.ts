@@ -1,4 +1,4 @@
-/** What somebody without the cluster secret gets from a node: nothing, and never for long. */
+/** Somebody without the cluster secret gets nothing from a node, and can't stay connected for long. */
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import { noise } from '@libp2p/noise'

@@ -1,4 +1,4 @@
-/** What the contract tests of the Transport port need of the world that they run in, and one node of it. */
+/** The world that the contract tests of the Transport port run in, and one node of it. */
 import { requests, topics } from '../../../node/messages.ts'
 import { Fault } from '../../../node/kit/faults.ts'
 import { lifeId, parseClusterId } from '../../../node/kit/ids.ts'
@@ -19,7 +19,7 @@ import type { Logger } from '../../../node/kit/clock.ts'
 export const clusterA = parseClusterId('a'.repeat(32))
 export const clusterB = parseClusterId('b'.repeat(32))
 
-/** What a node of a test says of itself; a new field of the hello gets its value here. */
+/** The hello of a test node; a new field gets its value here. */
 export function helloOf(node: string, said: Partial<Hello> = {}): Hello {
   const starts = said.starts ?? 1
   const life = lifeId(Buffer.from(`${node} ${starts}`.padEnd(16)))

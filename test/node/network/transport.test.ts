@@ -1,4 +1,4 @@
-/** What every Transport promises: the same tests on loopback and on the simulated network. */
+/** The contract of every Transport: the same tests on loopback and on the simulated network. */
 import { afterEach, describe, expect, test } from 'vitest'
 import { Fault, isFault } from '../../../node/kit/faults.ts'
 import type { FaultCode } from '../../../node/kit/faults.ts'
@@ -229,7 +229,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
       expect(handlers.gossiped.splice(0)).toEqual([{ topic: 'revocations', message: small, from: author.id }])
     const large = largeGossip('t', 1)
     let round = 0
-    // What is published before the others' subscriptions are known is gone: nothing is delivered later.
+    // A message published before the others' subscriptions are known is lost: nothing is delivered later.
     await world.until(() => {
       round += 1
       if (round % 20 === 1) author.transport.publish('revocations', large)

@@ -1,4 +1,4 @@
-/** What may happen to an order after it was placed: `order.change` applied. Money is never lost, and nothing is done twice. */
+/** `order.change` applied to a placed order. Money is never lost, and nothing is done twice. */
 import { describe, expect, test } from 'vitest'
 import { ordersDigestOf } from '../../../node/orders/digest.ts'
 import { earlierCommand, earlierQuery } from '../../../node/orders/earlier-rules.ts'

@@ -45,7 +45,7 @@ export class Customer {
     return await this.cluster.run(this.order(key, more, at))
   }
 
-  /** What is in the cart, by SKU. */
+  /** The quantities in the cart, by SKU. */
   items(at = this.home): { [sku: string]: number } {
     const lines = at.parts.carts.peek(this.user)?.contents().lines ?? []
     return Object.fromEntries(lines.map(({ sku, quantity }) => [sku, quantity]))
@@ -55,7 +55,7 @@ export class Customer {
     return at.stores.local.outbox.all().map(({ order }) => order)
   }
 
-  /** What the log has decided, newest first. */
+  /** The orders that the log has decided, newest first. */
   decided(): OrderRecord[] {
     const known = this.voters.map(({ stores }) => stores.shop.orders.page({ limit: 100 }).items)
     return known.toSorted((one, other) => other.length - one.length)[0] ?? []
@@ -78,7 +78,7 @@ export class Customer {
     return [one, other]
   }
 
-  /** What this customer hears of orders at the node. */
+  /** Collects the order events that this customer gets at the node. */
   listen(at = this.home): OrderRecord[] {
     const told: OrderRecord[] = []
     at.api.onUserEvent(this.user, (event) => event.kind === 'order' && told.push(event.data))

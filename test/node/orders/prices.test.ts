@@ -1,4 +1,4 @@
-/** What a shopper agreed to: prices that move, wherever the order arrives; money that is exact; entries that were sold. */
+/** The agreed terms: prices that move, wherever the order arrives; money that is exact; entries that were sold. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { priceAmountMax } from '../../../node/kit/money.ts'
@@ -144,7 +144,7 @@ describe('entries that were sold', () => {
     const second = await customer.place('two', {}, two)
     expect(first.order).toMatchObject({ status: 'placed', total: 1_000 })
     expect(second.order).toMatchObject({ reason: 'already-sold', soldTo: first.order.id })
-    // What nobody bought is there to be ordered; what was sold is not.
+    // The unsold item can still be ordered; the sold one can't.
     expect(customer.items(two)).toEqual({ SHADE: 1 })
   })
 })

@@ -1,4 +1,4 @@
-/** What the merchant sets reaches every node, and nobody overwrites what they have not seen. */
+/** The merchant's settings reach every node, and nobody overwrites a change that they have not seen. */
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Preference } from '../../../node/preferences/preference.ts'

@@ -33,7 +33,7 @@ test('a file has its name only when it is whole, and is for its owner', async ()
   expect(names).toEqual(['shop-20260131T120000Z.backup', 'unfinished-n2.part'])
   expect(readFileSync(join(path, 'shop-20260131T120000Z.backup'), 'utf8')).toBe('abc')
   expect(statSync(join(path, 'shop-20260131T120000Z.backup')).mode & 0o777).toBe(0o600)
-  // What a crash left is in nobody's way, and other files are not touched.
+  // A file left by a crash does no harm, and other files are not touched.
   writeFileSync(join(path, 'unfinished-n1.part'), 'x')
   writeFileSync(join(path, 'notes.txt'), 'x')
   await expect(one.write(noon + 2_000, pieces('e', new Error('no space')))).rejects.toThrow('no space')

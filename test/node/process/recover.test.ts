@@ -37,7 +37,7 @@ const ports = { random, logger, sign }
 const recovered = '07'.repeat(16) as ClusterId
 const confirmation = clusterId.slice(0, 8)
 
-/** What the cluster decided while it lived: the last order was not known to be committed at the survivor. */
+/** The commands that the cluster decided while it lived. The survivor did not know that the last order was committed. */
 const bodies = (self: MemberId): CommandBody[] => [
   { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1', self) },
   { kind: 'member.join', member: memberJoin('n2') },

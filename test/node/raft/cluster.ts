@@ -17,7 +17,7 @@ import type {
 import type { LogIndex, MemberId, Term } from '../../../node/kit/ids.ts'
 import { RaftChecks } from './checks.ts'
 
-/** What a member's `log.db` holds. */
+/** The content of a member's `log.db`. */
 export class MemoryLog implements LogReader {
   #entries: LogEntry[] = []
   #base: { index: LogIndex; term: Term; config: RaftConfig }
@@ -238,7 +238,7 @@ export class RaftCluster {
     for (const entry of effects.append) disk.log.append(entry)
   }
 
-  /** What a snapshot of `node` made now would say, and its log shortened accordingly. */
+  /** Shortens the log of `node` as a snapshot made now would. */
   compact(node: ClusterNode, index: LogIndex): void {
     node.disk.log.compact(Math.min(index, node.disk.applied))
   }

@@ -1,4 +1,4 @@
-/** Elections, one test per claim. What takes several members is in golden/. */
+/** Elections, one test per claim. Cases with several members are in golden/. */
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
 import { termsAheadMax } from '../../../node/raft/types.ts'

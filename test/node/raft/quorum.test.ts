@@ -16,7 +16,7 @@ const runs = { numRuns: 2_000 }
 const indexMax = 6
 const member = fc.integer({ min: 1, max: 9 }).map((number) => memberId(`n${number}`))
 const voterList = fc.uniqueArray(member, { maxLength: 7 })
-/** What each member has reached; of some nothing is known, and some are no voters. */
+/** The index that each member has reached; it is unknown for some, and some are not voters. */
 const reached = fc.dictionary(member, fc.nat({ max: indexMax }))
 const answers = fc.dictionary(member, fc.boolean())
 

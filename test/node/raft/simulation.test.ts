@@ -14,7 +14,7 @@ const seedsToFind = 150
 
 const only = process.env['RAFT_SEED']
 
-/** What must happen at least once in the whole run, else the run proves little. */
+/** Each of these must happen at least once in the whole run, or the run proves little. */
 const mustHappen = [
   'elections',
   'reads confirmed',

@@ -1,4 +1,4 @@
-/** What the stores make of SQLite's errors: the policy after them is the driver's. */
+/** The stores classify SQLite's errors; the driver decides what follows. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'

@@ -4,7 +4,7 @@ import { Counters } from '../../../node/kit/counters.ts'
 import { Fault } from '../../../node/kit/faults.ts'
 import { GroupCommit } from '../../../node/sqlite/group-commit.ts'
 
-/** What happened in each transaction; timers and turns end when the test says so. */
+/** Records the writes of each transaction; timers and turns end when the test says so. */
 function newWorld() {
   const turns: (() => void)[] = []
   const timers = new Set<() => void>()

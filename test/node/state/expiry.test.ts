@@ -1,4 +1,4 @@
-/** What `shop.db` keeps until the log time says that it is over: one suite over files and memory. */
+/** The rows that `shop.db` keeps until they expire by the log time: one suite over files and memory. */
 import { describe, expect, test } from 'vitest'
 import type { AccountRecord } from '../../../node/accounts/account.ts'
 import type { CommandId, UserId } from '../../../node/kit/ids.ts'

@@ -13,7 +13,7 @@ import {
   temporaryDirectory,
 } from '../../worlds/store-world.ts'
 
-/** What a kill at this moment would leave on the disk. Files may vanish while they are copied, as they do in a crash. */
+/** Copies the disk as a kill at this moment would leave it. Files may vanish while they are copied, as they do in a crash. */
 function imageOf(directory: string): string {
   const image = join(temporaryDirectory(), 'image')
   cpSync(directory, image, {

@@ -368,7 +368,7 @@ describe.each(worlds)('ShopStore tables in %s', (_kind, makeWorld) => {
       false,
       true,
     ])
-    // What is heard again later takes nothing back.
+    // A later repeat takes nothing back.
     for (const index of [60, 50]) again.endedSessions.endBefore(otherUser, index)
     expect([isOver('x', otherUser, 59), isOver('x', otherUser, 60)]).toEqual([true, false])
   })

@@ -33,7 +33,7 @@ export class ScriptedNodes {
     return this.#servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`)
   }
 
-  /** What happens to the next requests; all others are answered 200. */
+  /** Scripts the next requests; all others are answered 200. */
   expect(...steps: readonly Step[]): void {
     this.#steps = [...steps]
     this.received.length = 0

@@ -95,7 +95,7 @@ async function run(
   return { address: { name: program, host, port, certificate }, plain, close }
 }
 
-/** What Debian's own nginx.conf says around a file of sites-enabled, in a directory of its own. */
+/** The frame that Debian's own nginx.conf puts around a file of sites-enabled, in a directory of its own. */
 function nginxFrame(directory: string): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (kind) => `  ${kind}_temp_path ${directory}/${kind};\n`,

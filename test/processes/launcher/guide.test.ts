@@ -1,4 +1,4 @@
-/** What docs/operating.md tells an operator to type works, and its events go on when the node that tells them dies. */
+/** The commands in docs/operating.md work, and its events go on when the node that streams them dies. */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -13,7 +13,7 @@ type Seen = {
   hardState: HardState | null
   /** By index, as on this machine's disk; what a snapshot covers is missing. */
   readonly log: Map<number, LogEntry>
-  /** What a power cut takes back: the newest write, which is not flushed, with what it took the place of. */
+  /** A power cut takes this back: the newest write, which is not flushed, with the entries that it replaced. */
   unflushed: {
     readonly hardState: HardState | null
     readonly write: LogWrite
@@ -60,7 +60,7 @@ export class Watch implements Observer {
   #config: { index: number; config: RaftConfig } | null = null
   /** How many voted before the newest of them came. */
   #votersBefore = 0
-  /** What consensus did. */
+  /** Counts the events of consensus. */
   readonly tally: Tally = {}
   highestCommitted = 0
 
@@ -159,7 +159,7 @@ export class Watch implements Observer {
     this.#checkFlushed(host)
   }
 
-  /** What the log loses must be in rows that survive a power cut. */
+  /** Entries cut from the log must be in rows that survive a power cut. */
   #checkFlushed({ name, life }: Host): void {
     if (life === null) return
     const { disk, stores } = life
@@ -201,7 +201,7 @@ export class Watch implements Observer {
     return known
   }
 
-  /** What a write returned from is what the next life finds: votes and acknowledgements rest on it. */
+  /** The next life must find every write that returned: votes and acknowledgements rest on it. */
   #lookAtDisk(host: Host, { stores }: Life): void {
     const { hardState, log } = this.#of(host)
     const found = stores.log.hardState()

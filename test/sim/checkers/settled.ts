@@ -1,4 +1,4 @@
-/** What must hold when everything has healed: progress, equal copies everywhere, nothing lost and nothing twice. */
+/** These must hold when everything has healed: progress, equal copies everywhere, nothing lost and nothing twice. */
 import type { OrderRecord } from '../../../node/orders/order.ts'
 import type { OrderId, Sku, UserId } from '../../../node/kit/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'

@@ -10,7 +10,7 @@ import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import { wallStartMs } from '../machines/scheduler.ts'
 
-/** What ended it: an entry of the log, or a log-off that is on this disk until the log has it. */
+/** The cause of a session's end: an entry of the log, or a log-off that is on this disk until the log has it. */
 type End = 'log' | { readonly host: Host; readonly disk: MemberId }
 type Session = {
   readonly id: string

@@ -1,11 +1,11 @@
 /**
- * What a shopper may see in a cart, given what the cluster answered. Every addition is an entry; every removal and
+ * The bounds of a shopper's cart, given the cluster's answers. Every addition is an entry; every removal and
  * order may end entries. From an answer follows what must be there (P5) and what must not (P6) at any later home
  * that has to know of it; what is not known for sure only widens the bounds.
  */
 import type { NodeName, OrderId, Sku } from '../../../node/kit/ids.ts'
 
-/** Who served. `began` tells when a disk first held the record of a home. */
+/** The home that served. `began` tells when a disk first held the record of a home. */
 export type Served = { epoch: number; node: NodeName }
 export type Stamp = Served & { atMs: number; /** On enough disks to survive the home. */ strong: boolean }
 
@@ -129,7 +129,7 @@ export class CartModel {
     }
   }
 
-  /** What only one disk had may be lost with it (P5 is about two): additions, and removals too. */
+  /** Changes on only one disk may be lost with it (P5 is about two): additions, and removals too. */
   loseWeak(): void {
     for (const entry of this.entries) {
       if (entry.stamp?.strong === false) entry.stamp = null
@@ -143,7 +143,7 @@ export class CartModel {
     return [...new Set(this.entries.map(({ sku }) => sku))]
   }
 
-  /** What a view may show of a SKU. `view` null: everything has settled, so everything answered must be known. */
+  /** The quantities of a SKU that a view may show. `view` null: everything has settled, so everything answered must be known. */
   bounds(sku: Sku, view: View | null): Bounds {
     const known = (stamp: Stamp | null): boolean =>
       stamp !== null &&

@@ -14,7 +14,7 @@ import type { SeededRandom } from '../machines/random.ts'
 /** A client that waits longer has given up. */
 const requestTimeoutMs = 8_000
 const retriesMax = 6
-/** What a node passed on may reach a paused or cut-off home until their connection is closed. */
+/** A forwarded request may reach a paused or cut-off home until their connection is closed. */
 const passedOnLifeMs = silentCloseMs + 3_000
 
 /** `refused` says that it did not and will not happen. */
@@ -26,7 +26,7 @@ export type Operation<T> = {
   outcome: Outcome<T>
   /** No attempt of it runs at any server any more, nor ever will. */
   ended: () => boolean
-  /** What was answered was done by the answering attempt, not by an earlier one elsewhere. */
+  /** The attempt that answered also did the work; no earlier attempt did it elsewhere. */
   sole: boolean
 }
 
@@ -34,7 +34,7 @@ type Attempt = { running: boolean }
 /** The home that did it, if that is certain. */
 export type ServedBy = { node: NodeName; epoch: number } | null
 
-/** What an API call at one server came to. */
+/** The result of an API call at one server. */
 type Answer<T> =
   { kind: 'answer'; value: T } | { kind: 'fault'; fault: Fault } | { kind: 'lost'; reason: string }
 
@@ -55,7 +55,7 @@ export class Client {
   readonly #cluster: Cluster
   readonly #random: SeededRandom
   readonly tally: Tally
-  /** What shoppers and administrators asked for, each with all its attempts. */
+  /** Counts the operations of shoppers and administrators; all attempts of one count once. */
   operations = 0
 
   constructor(cluster: Cluster, random: SeededRandom, tally: Tally) {
@@ -99,7 +99,7 @@ export class Client {
     return { outcome: last, ended: () => attempts.every(({ running }) => !running), sole: sent === 1 }
   }
 
-  /** What belongs to the user's home, asked of any node. */
+  /** Asks any node for work that belongs to the user's home. */
   async atHome<T>(
     user: UserId,
     work: (api: Replica) => Promise<T>,

@@ -1,4 +1,4 @@
-/** What one shopper knows of the orders that it asked for: one key, one order, one decision, for ever (P2, P3, P4, P7). */
+/** One shopper's record of its orders: one key, one order, one decision, for ever (P2, P3, P4, P7). */
 import type { OrderRecord, OrderRequest } from '../../../node/orders/order.ts'
 import type { CartView } from '../../../node/carts/cart.ts'
 import type { NodeName, OrderId, Sku, UserId } from '../../../node/kit/ids.ts'

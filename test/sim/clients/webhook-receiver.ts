@@ -19,7 +19,7 @@ export class WebhookReceiver {
   /** Of so many requests one fails; 0: none. */
   failsEvery = 0
   isDead = false
-  /** What it answers in the place of 200. */
+  /** Chooses the status that it answers instead of 200. */
   answers: (event: Heard) => number = () => 200
 
   constructor(cluster: Cluster, random: SeededRandom, url = 'https://receiver.test/') {

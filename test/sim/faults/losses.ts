@@ -1,5 +1,5 @@
 /**
- * What the cluster can afford to lose for good. The promises are about disks that come back, or about one that does not:
+ * The permanent losses that the cluster can afford. The promises are about disks that come back, or about one that does not:
  * a majority of the voters' disks, or the last copy of a cart, may not go.
  */
 import type { CartDocument } from '../../../crdt/cart.ts'

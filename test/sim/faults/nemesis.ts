@@ -1,4 +1,4 @@
-/** What goes wrong, by the seed: each world has its own mix of faults and operations. Everything heals in the end. */
+/** The seed chooses the faults: each world has its own mix of faults and operations. Everything heals in the end. */
 import type { Tally } from '../clients/client.ts'
 import type { Host } from '../machines/host.ts'
 import { networkFaults } from './network-faults.ts'

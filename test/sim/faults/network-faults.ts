@@ -1,4 +1,4 @@
-/** What happens between machines: splits of any shape, cuts in one direction, links that come and go, loss, slowness. */
+/** Faults between machines: splits of any shape, cuts in one direction, links that come and go, loss, slowness. */
 import type { MemberId } from '../../../node/kit/ids.ts'
 import type { Host } from '../machines/host.ts'
 import { calmNetwork } from '../machines/network.ts'

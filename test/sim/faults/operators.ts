@@ -1,5 +1,5 @@
 /**
- * What people do to a running cluster: hand-over, drain, eligibility, new machines, removals, disks replaced. They look
+ * Operators act on a running cluster: hand-over, drain, eligibility, new machines, removals, disks replaced. They look
  * before they act (a majority stays, no cart is lost), and ask again until they know what became of it.
  */
 import { isFault } from '../../../node/kit/faults.ts'
@@ -213,7 +213,7 @@ export class Operators {
     while (!this.#isListed(host) && !host.isRemoved) {
       const asked = this.#scene.anybody()
       const isAllowed = asked === null || asked === host ? false : await this.#allow(asked, host)
-      // What the lost node had asked for before may still take the permission back.
+      // An earlier request of the lost node may still take the permission back.
       await cluster.sleep(isAllowed ? allowAgainMs : askAgainMs)
     }
   }

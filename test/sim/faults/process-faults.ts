@@ -1,4 +1,4 @@
-/** What happens to single machines: their processes are killed, stopped or held up, their disks fail or fill. */
+/** Faults of single machines: their processes are killed, stopped or held up, their disks fail or fill. */
 import { dayMs } from '../../../node/kit/ids.ts'
 import type { Blow, StoreName } from '../machines/disk.ts'
 import type { Host } from '../machines/host.ts'

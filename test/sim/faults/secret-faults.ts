@@ -1,4 +1,4 @@
-/** What happens around the cluster secret: it is changed one node at a time, and somebody has it who is no member. */
+/** Faults around the cluster secret: it changes one node at a time, and somebody who is not a member has it. */
 import { Intruder } from './intruder.ts'
 import type { Action, Scene } from './scene.ts'
 

@@ -172,7 +172,7 @@ export class Cluster {
     return this.inService.filter((other) => other !== host).map(({ settings }) => settings.p2p)
   }
 
-  /** What happened so far, over all lives of all nodes. */
+  /** The counters so far, summed over all lives of all nodes. */
   totals(): Map<CounterName, number> {
     const sums = new Map(this.#totals)
     for (const { life } of this.lives()) addCounters(sums, life)
@@ -270,7 +270,7 @@ export class Cluster {
   }
 }
 
-/** What an operator must see, and is told because the simulation did it. */
+/** An operator must see these messages, and the simulation itself caused them. */
 function isExpected(host: Host, text: string): boolean {
   if (text.startsWith('Orders are waiting')) return true
   if (/the disk (of this node )?is full/.test(text)) return host.life?.disk.wasFull === true

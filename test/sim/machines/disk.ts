@@ -23,7 +23,7 @@ import { localSchema } from '../../../node/state/local-schema.ts'
 import { shopSchema } from '../../../node/state/shop-schema.ts'
 import type { FlushTimes } from './flush-times.ts'
 
-/** What code of a killed process runs into: it must not go on. */
+/** Stops the code of a killed process, which must not go on. */
 export class Killed extends Error {
   override readonly name = 'Killed'
 }
@@ -65,7 +65,7 @@ type DiskOptions = {
   readonly clock: Clock
   /** Null: flushes take no time. */
   readonly flushTimes: FlushTimes | null
-  /** What the process before this one did not flush is still in the memory of the machine. */
+  /** The unflushed writes of the previous process are still in the memory of the machine. */
   readonly flushed: FlushedStores
 }
 
@@ -146,7 +146,7 @@ export class FaultyDisk {
     this.#frozen = true
   }
 
-  /** Only after `freeze`. What was not flushed is gone; returns what is left. */
+  /** Only after `freeze`. Drops unflushed writes and returns the remaining stores. */
   losePower(): OpenedStores {
     const { connections } = this.#real
     for (const [name, { image }] of this.#flushed) {
@@ -240,7 +240,7 @@ export class FaultyDisk {
     return version > newest - this.#options.catalogVersionsMax || version > needed
   }
 
-  /** All that was written. What came after a flush began may be on disk as well. */
+  /** Counts all writes as flushed: those made after a flush began may be on disk as well. */
   #isFlushed(store: StoreName): void {
     this.#flushed.delete(store)
     if (store === 'log') this.#hooks.logFlushed()
@@ -337,7 +337,7 @@ export class FaultyDisk {
   }
 }
 
-/** What a store has in it beside its connection: its tables. */
+/** Tells a store's tables from its other fields. */
 function isTable(value: unknown): value is object {
   const isOther = value instanceof Connection || value instanceof Meta || value instanceof Signal
   return typeof value === 'object' && value !== null && !isOther

@@ -23,13 +23,13 @@ import type { SimClockOptions } from './scheduler.ts'
 import type { Logger, PasswordHasher } from '../../../node/kit/clock.ts'
 import type { Bounds } from '../../../node/log/bounds.ts'
 
-/** What a machine reports to its cluster. */
+/** The events that a machine reports to its cluster. */
 export type HostEvents = Omit<DiskHooks, 'killed' | 'failed'> & {
   /** The disk failed and the process ended itself because of it. */
   diskFailed: () => void
   /** The process ended because its directory must not be used any more. */
   superseded: (reason: string) => void
-  /** What was not flushed is gone. */
+  /** Unflushed writes are gone. */
   lostPower: () => void
   /** The disk was replaced by an empty one. */
   wiped: () => void
@@ -137,7 +137,7 @@ export class Host {
   isRetired = false
   /** An operator asked to remove this member. */
   isRemoved = false
-  /** What its secret file holds. */
+  /** The keys in its secret file. */
   keys: readonly string[]
   /** Of its process. */
   #keyring = new SimKeyring()
@@ -145,7 +145,7 @@ export class Host {
   isOldCopy = false
   /** Back-ups that its next process takes by itself. */
   schedule: ScheduleSettings | null = null
-  /** What its processor is said to be busy with. */
+  /** The processor load that it reports. */
   loadPercent = 5
   #disks = 1
   /** A clean stop is under way; a start that is asked for meanwhile follows it. */
@@ -332,7 +332,7 @@ export class Host {
     return this.life !== null || this.#remains !== null
   }
 
-  /** What the databases say: of the running process, or of the one that ended. */
+  /** The databases of the running process, or of the one that ended. */
   get stores(): OpenedStores {
     const stores = this.life?.stores ?? this.#remains
     if (stores === null) throw new Error(`${this.name} has no data yet`)

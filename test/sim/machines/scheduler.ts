@@ -145,8 +145,8 @@ export class Scheduler {
   }
 
   /**
-   * Calls `turn` in one macrotask after the other, whatever was started before the first one, until it says `done`. Who
-   * runs the world while somebody else does (a test that waits for a helper that waits) shares it with him turn by turn.
+   * Calls `turn` in one macrotask after the other, whatever was started before the first one, until it says `done`. Two
+   * callers that run the world at once (a test that waits for a helper that waits) share it turn by turn.
    */
   #pump(turn: () => 'more' | 'done'): Promise<void> {
     this.#pumps += 1

@@ -131,7 +131,7 @@ test('two administrators at two nodes can’t overwrite each other unseen', asyn
   expect(late.text).toContain('somebody else changed this product')
   expect(late.text).toContain('<td>Lamp of one</td>')
   expect(await product('lamp')).toMatchObject({ title: 'Lamp of one', vendor: '' })
-  // What was typed is still there, and saving again is a decision now.
+  // The input is still there, and saving again is now a deliberate choice.
   const again = fieldsOf(late.text)
   expect(again).toMatchObject({ vendor: 'Other', title: 'Brass Lamp', version: '4' })
   expect((await post('/admin/products/lamp', again, other)).status).toBe(303)

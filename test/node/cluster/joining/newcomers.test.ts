@@ -1,4 +1,4 @@
-/** What a node must know or must not forget although it has only just come. */
+/** The facts that a node must know or keep although it has only just joined. */
 import { expect, test } from 'vitest'
 import { Fault } from '../../../../node/kit/faults.ts'
 import { dayMs } from '../../../../node/kit/ids.ts'

@@ -1,4 +1,4 @@
-/** What people are told of the cluster: one row for each situation. */
+/** The cluster's condition as people read it: one row for each situation. */
 import { describe, expect, test } from 'vitest'
 import { conditionOf } from '../../../../node/cluster/operators/condition-rules.ts'
 import type { MemberState, Outlook, Voter } from '../../../../node/cluster/operators/condition-rules.ts'

@@ -137,7 +137,7 @@ export class GoldenCluster {
     this.#input(name, { kind: 'change-config', ref: 0, config: configOf(words) })
   }
 
-  /** What covers the beginning of its log reaches the other's disk whole, or not at all; the sender hears how it went. */
+  /** The snapshot of its log reaches the other's disk whole, or not at all; the sender hears how it went. */
   #snapshot(name: string, to: string, isLost: boolean): void {
     const { log } = this.#node(name).disk
     const index = log.snapshotIndex()
@@ -208,7 +208,7 @@ export class GoldenCluster {
   }
 
   /**
-   * The terms of the log, as the paper draws it; what is known to be committed stands before the bar. What a snapshot
+   * The terms of the log, as the paper draws it; entries known to be committed come before the bar. The part that a snapshot
    * covers is one word in parentheses, its last index and term.
    */
   #show(names: string[]): void {

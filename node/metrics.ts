@@ -22,7 +22,7 @@ type MetricsOptions = {
   backupAge: BackupSchedule['age']
 }
 
-/** What a node counts, times and knows of itself, for Prometheus. */
+/** A node's counters, timings and state, for Prometheus. */
 export class MetricsService {
   readonly #options: MetricsOptions
 

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { TestCluster } from '../test/worlds/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
-import { Shopper } from '../test/processes/shopper.ts'
+import { ApiShopper } from '../test/processes/shopper.ts'
 import { benchmark, onCluster, putLamp, repeat, skus } from './kit.ts'
 import type { Benchmark } from './kit.ts'
 
@@ -33,7 +33,7 @@ export async function without<T>(
 }
 
 /** Tries to place the order at one node until it answers 201; resolves with the time that took. */
-async function timeToOrder(shopper: Shopper, node: string): Promise<number> {
+async function timeToOrder(shopper: ApiShopper, node: string): Promise<number> {
   const startedMs = performance.now()
   const order = { method: 'POST', json: { hash: '*' }, key: randomUUID() }
   while (performance.now() - startedMs < giveUpMs) {
@@ -48,9 +48,9 @@ async function timeToOrder(shopper: Shopper, node: string): Promise<number> {
 }
 
 /** With something in the cart, and a home that is not the primary: only the failover is measured. */
-async function shopperAwayFrom(primary: string, api: ApiClient): Promise<Shopper> {
+async function shopperAwayFrom(primary: string, api: ApiClient): Promise<ApiShopper> {
   for (;;) {
-    const shopper = await Shopper.arrive(api)
+    const shopper = await ApiShopper.arrive(api)
     if ((await shopper.cart()).home.node === primary) continue
     await shopper.add(skus[0] as string, 1)
     return shopper

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { seededRandom } from '../test/sim/machines/random.ts'
 import type { TestCluster } from '../test/worlds/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
-import { Shopper } from '../test/processes/shopper.ts'
+import { ApiShopper } from '../test/processes/shopper.ts'
 import { benchmark, getJson, onCluster, watch } from './kit.ts'
 import { quantile } from './report.ts'
 
@@ -48,7 +48,7 @@ export async function visit(
   /** One visit after the other, each of a new guest. */
   const shop = async (): Promise<void> => {
     while (performance.now() < endsAtMs) {
-      const shopper = await Shopper.arrive(api)
+      const shopper = await ApiShopper.arrive(api)
       const post = (path: string, json: object) =>
         shopper.at(random.pick(nodes), path, { method: 'POST', json, key: randomUUID() })
       for (let page = 0; page < pagesAVisit; page += 1) {

@@ -1,7 +1,7 @@
 import { until } from '../test/worlds/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
 import { allAlive } from '../test/processes/cluster-state.ts'
-import { Shopper } from '../test/processes/shopper.ts'
+import { ApiShopper } from '../test/processes/shopper.ts'
 import type { CartAnswer } from '../test/processes/shopper.ts'
 import { without } from './failover.ts'
 import type { Signal } from './failover.ts'
@@ -14,7 +14,7 @@ const quantity = 3
 const aims = { SIGKILL: [{ below: 100 }, { below: 300 }], SIGSTOP: [undefined, { below: 1_500 }] } as const
 
 /** Milliseconds from now to the answer with the cart, from another home than before. The node is asked once. */
-async function timeToCart(shopper: Shopper, node: string, before: string): Promise<number> {
+async function timeToCart(shopper: ApiShopper, node: string, before: string): Promise<number> {
   const startedMs = performance.now()
   const { status, json, text } = await shopper.at(node, '/api/cart')
   const tookMs = performance.now() - startedMs
@@ -37,7 +37,7 @@ export function takeoverAfter(signal: Signal): Benchmark {
         return await repeat(runs, async () => {
           // The next round must find a whole cluster.
           await until('all nodes know each other', () => allAlive(cluster, names))
-          const shopper = await Shopper.arrive(api)
+          const shopper = await ApiShopper.arrive(api)
           await shopper.add(skus[0] as string, quantity)
           const { home } = await shopper.cart()
           const other = names.find((name) => name !== home.node) as string

@@ -6,7 +6,7 @@ import type { CartSeen, OrderSeen, View } from './history.ts'
 import { cartSeen, orderSeen, productSeen } from './workload/answers.ts'
 import type { CartDocument, OrderDocument, SessionDocument } from './workload/answers.ts'
 import { ask } from './workload/http.ts'
-import type { Shopper } from './workload/shopper.ts'
+import type { ChaosShopper } from './workload/shopper.ts'
 
 /** Carts travel every two seconds; anything that is undecided is decided as soon as there is a primary. */
 const settleTimeoutMs = 60_000
@@ -109,7 +109,7 @@ async function noteStuck(cluster: ChaosCluster, work: () => Promise<void>): Prom
 }
 
 /** What does not come to rest is recorded as stuck, and what can be told is told nevertheless. */
-export async function recordEnd(cluster: ChaosCluster, shoppers: readonly Shopper[]): Promise<void> {
+export async function recordEnd(cluster: ChaosCluster, shoppers: readonly ChaosShopper[]): Promise<void> {
   const { recorder } = cluster
   await noteStuck(cluster, () => cluster.whole())
   await noteStuck(cluster, () =>

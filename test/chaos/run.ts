@@ -20,7 +20,7 @@ import { Administrator } from './workload/administrator.ts'
 import { Client } from './workload/client.ts'
 import { intrude } from './workload/intruder.ts'
 import { Programs } from './workload/programs.ts'
-import { Shopper } from './workload/shopper.ts'
+import { ChaosShopper } from './workload/shopper.ts'
 import { Wares } from './workload/wares.ts'
 
 type RunOptions = {
@@ -53,7 +53,7 @@ class Run {
   readonly #options: RunOptions
   readonly #cluster: ChaosCluster
   readonly #random
-  readonly #shoppers: Shopper[] = []
+  readonly #shoppers: ChaosShopper[] = []
   readonly #wares = new Wares()
   readonly #programs: Programs
   #isOver = false
@@ -96,7 +96,7 @@ class Run {
       const random = this.#random.fork(name)
       const hasAccount = index % 3 === 0
       const [client, wares, isOver] = [this.#client(name), this.#wares, this.#over]
-      this.#shoppers.push(new Shopper({ name, client, random, wares, hasAccount, patience, isOver }))
+      this.#shoppers.push(new ChaosShopper({ name, client, random, wares, hasAccount, patience, isOver }))
     }
   }
 

@@ -11,7 +11,7 @@ import { until, withCluster } from '../worlds/real-cluster.ts'
 import type { TestCluster } from '../worlds/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { ordersOf, primaryOf, settled, viewsOf, votersOf } from './cluster-state.ts'
-import { Shopper, quantities } from './shopper.ts'
+import { ApiShopper, quantities } from './shopper.ts'
 import type { OrderAnswer } from './shopper.ts'
 
 /** In the normal run, which should not take a quarter of an hour; SOUK_KILLS=20 for the long one. */
@@ -25,7 +25,7 @@ const sku = 'LAMP'
 
 type Ordered = {
   key: string
-  shopper: Shopper
+  shopper: ApiShopper
   hash: string
   status: number
   id: string
@@ -35,15 +35,15 @@ type Ordered = {
 class Ledger {
   readonly orders: Ordered[] = []
   /** Keys whose outcome nobody was told. */
-  readonly unknown: { key: string; shopper: Shopper }[] = []
-  readonly acknowledged = new Map<Shopper, number>()
+  readonly unknown: { key: string; shopper: ApiShopper }[] = []
+  readonly acknowledged = new Map<ApiShopper, number>()
   /** Additions of which nothing was heard: done, or not. */
-  readonly doubtful = new Map<Shopper, number>()
+  readonly doubtful = new Map<ApiShopper, number>()
   placed = 0
   goesOn = true
 
   /** One lamp into the cart, and an order of it, again and again. */
-  async shop(shopper: Shopper): Promise<void> {
+  async shop(shopper: ApiShopper): Promise<void> {
     for (let turn = 0; this.goesOn; turn += 1) {
       if (!(await this.#add(shopper, turn))) continue
       const key = randomUUID()
@@ -58,8 +58,8 @@ class Ledger {
     }
   }
 
-  async #add(shopper: Shopper, turn: number): Promise<boolean> {
-    const count = (counts: Map<Shopper, number>): void =>
+  async #add(shopper: ApiShopper, turn: number): Promise<boolean> {
+    const count = (counts: Map<ApiShopper, number>): void =>
       void counts.set(shopper, (counts.get(shopper) ?? 0) + 1)
     try {
       const { status } = await shopper.add(sku, 1, turn)
@@ -73,7 +73,7 @@ class Ledger {
 }
 
 /** kill -9 of both in one moment; then orders go on, then both are back. */
-async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: Shopper): Promise<void> {
+async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: ApiShopper): Promise<void> {
   const primary = await primaryOf(cluster, nodes)
   const home = (await shopper.cart()).home.node
   const { nodes: states } = await cluster.status()
@@ -88,7 +88,7 @@ async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: Shopp
 
 /** What was told and what is kept, where they differ. */
 function differences(ledger: Ledger, kept: Map<string, OrderAnswer>): string[] {
-  const askedFor = (one: { key: string; shopper: Shopper }): string =>
+  const askedFor = (one: { key: string; shopper: ApiShopper }): string =>
     orderIdOf(one.shopper.user as UserId, one.key)
   const asked = new Set([...ledger.unknown, ...ledger.orders].map(askedFor))
   // A refusal names its reason, not the order.
@@ -111,7 +111,7 @@ function differences(ledger: Ledger, kept: Map<string, OrderAnswer>): string[] {
 /** Sold once or still in the cart: nothing lost, nothing doubled. */
 async function checkConservation(
   ledger: Ledger,
-  shopper: Shopper,
+  shopper: ApiShopper,
   kept: Map<string, OrderAnswer>,
 ): Promise<void> {
   const mine = [...kept.values()].filter((order) => order.user === shopper.user && order.status === 'placed')
@@ -129,11 +129,11 @@ test(
       const api = new ApiClient(cluster, nodes)
       await api.putProduct('n1', sku.toLowerCase(), 1_000)
       const ledger = new Ledger()
-      const shoppers: Shopper[] = []
-      for (let count = 0; count < shoppersCount; count += 1) shoppers.push(await Shopper.arrive(api))
+      const shoppers: ApiShopper[] = []
+      for (let count = 0; count < shoppersCount; count += 1) shoppers.push(await ApiShopper.arrive(api))
       const shopping = shoppers.map((shopper) => ledger.shop(shopper))
       for (let kill = 0; kill < killsWanted; kill += 1)
-        await killTogether(cluster, ledger, shoppers[kill % shoppersCount] as Shopper)
+        await killTogether(cluster, ledger, shoppers[kill % shoppersCount] as ApiShopper)
       ledger.goesOn = false
       await Promise.all(shopping)
       const [view] = await settled(cluster, nodes)

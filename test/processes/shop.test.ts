@@ -7,7 +7,7 @@ import { withCluster } from '../worlds/real-cluster.ts'
 import type { TestCluster } from '../worlds/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { ordersOf, primaryOf, settled, viewOf, votersOf } from './cluster-state.ts'
-import { Shopper, quantities } from './shopper.ts'
+import { ApiShopper, quantities } from './shopper.ts'
 import { root } from '../repository/sources.ts'
 
 async function importSample(cluster: TestCluster, node: string): Promise<void> {
@@ -32,7 +32,7 @@ async function walk(cluster: TestCluster, nodes: readonly string[], together: bo
   await importSample(cluster, nodes.at(-1) as string)
   await settled(cluster, nodes)
   const [first, second, third] = (await someSkus(cluster, 'n1')) as [string, string, string]
-  const shopper = await Shopper.arrive(new ApiClient(cluster, nodes))
+  const shopper = await ApiShopper.arrive(new ApiClient(cluster, nodes))
   expect((await shopper.add(first, 2, 0)).status).toBe(200)
   const added = await shopper.add(second, 1, 1)
   expect(added.headers.get('souk-cart-acks')).toBe('2/2')

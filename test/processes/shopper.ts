@@ -7,7 +7,7 @@ import type { ApiAnswer, ApiClient, Ask } from './api-client.ts'
 export type CartAnswer = z.infer<typeof cartDocument>
 export type OrderAnswer = z.infer<typeof orderDocument>
 
-export class Shopper {
+export class ApiShopper {
   readonly user: string
   readonly #token: string
   readonly #api: ApiClient
@@ -18,9 +18,9 @@ export class Shopper {
     this.user = user
   }
 
-  static async arrive(api: ApiClient): Promise<Shopper> {
+  static async arrive(api: ApiClient): Promise<ApiShopper> {
     const { token, user } = await api.guest(api.nodes[0] as string)
-    return new Shopper(api, token, user)
+    return new ApiShopper(api, token, user)
   }
 
   /** One attempt at one node. */

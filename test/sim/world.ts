@@ -24,7 +24,7 @@ import { seededRandom } from './machines/random.ts'
 import { Programs } from './clients/programs.ts'
 import { Scene } from './faults/scene.ts'
 import { Shop } from './clients/shop.ts'
-import { Shopper } from './clients/shopper.ts'
+import { SimShopper } from './clients/shopper.ts'
 import { productionBounds } from '../../node/log/bounds.ts'
 
 /** Virtual time in which things go wrong; longer where it takes longer to do enough. */
@@ -100,7 +100,7 @@ class World {
   readonly faults: Tally = {}
   readonly client: Client
   readonly shop: Shop
-  readonly shoppers: Shopper[]
+  readonly shoppers: SimShopper[]
   readonly owner: AccountOwner
   readonly archivist: Archivist
   readonly programs: Programs
@@ -244,7 +244,7 @@ class World {
     }
   }
 
-  async #lookUntilSeen(shopper: Shopper): ReturnType<Shopper['look']> {
+  async #lookUntilSeen(shopper: SimShopper): ReturnType<SimShopper['look']> {
     for (let look = 1; ; look += 1) {
       const seen = await shopper.look()
       if (seen !== null || look >= completeLooks) return seen
@@ -312,7 +312,7 @@ class World {
     programs.check()
   }
 
-  async #lookUntilComplete(shopper: Shopper): ReturnType<Shopper['look']> {
+  async #lookUntilComplete(shopper: SimShopper): ReturnType<SimShopper['look']> {
     for (let look = 1; ; look += 1) {
       const seen = await shopper.look()
       const isGood = seen?.cart.complete === true && shopper.settledProblems(seen.cart).length === 0
@@ -342,9 +342,9 @@ class World {
     return (result as { value: T } | null)?.value ?? null
   }
 
-  #shopper(name: string, hasAccount: boolean): Shopper {
+  #shopper(name: string, hasAccount: boolean): SimShopper {
     const { cluster, client, shop } = this
-    return new Shopper({ name, cluster, client, shop, random: cluster.random.fork(name), hasAccount })
+    return new SimShopper({ name, cluster, client, shop, random: cluster.random.fork(name), hasAccount })
   }
 
   result(): WorldResult {

@@ -25,7 +25,7 @@ const logOffHeardMs = 1_100
 const quantityMax = 3
 const ordersRemembered = 20
 
-export type ShopperOptions = {
+export type ChaosShopperOptions = {
   readonly name: string
   readonly client: Client
   readonly random: SeededRandom
@@ -46,8 +46,8 @@ const habits = [
 ] as const
 type Habit = (typeof habits)[number]
 
-export class Shopper {
-  readonly #options: ShopperOptions
+export class ChaosShopper {
+  readonly #options: ChaosShopperOptions
   #identities = 0
   #keys = 0
   #token: string | null = null
@@ -62,7 +62,7 @@ export class Shopper {
   /** Something was never answered: who knows what this client did? Another one takes its place. */
   #isLost = false
 
-  constructor(options: ShopperOptions) {
+  constructor(options: ChaosShopperOptions) {
     this.#options = options
   }
 

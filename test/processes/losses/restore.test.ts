@@ -5,7 +5,7 @@ import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ApiClient } from '../api-client.ts'
-import { Shopper, quantities } from '../shopper.ts'
+import { ApiShopper, quantities } from '../shopper.ts'
 import { until, withCluster } from '../../worlds/real-cluster.ts'
 import type { TestCluster } from '../../worlds/real-cluster.ts'
 import { souk } from '../../worlds/souk.ts'
@@ -19,12 +19,12 @@ type Order = { readonly id: string; readonly number: string; readonly user: stri
 
 /** Adds a lamp and orders it, again and again. */
 class Buyer {
-  readonly shopper: Shopper
+  readonly shopper: ApiShopper
   readonly placed: Order[] = []
   added = 0
   hasLeft = false
 
-  constructor(shopper: Shopper) {
+  constructor(shopper: ApiShopper) {
     this.shopper = shopper
   }
 
@@ -88,10 +88,10 @@ test('a cluster loses all disks under load: every order up to the back-up is the
     const { json: session } = await api.ask('n1', '/api/accounts', { method: 'POST', json: account })
     const token = session['token'] as string
     await api.add('n2', token, 'LAMP', 7)
-    const quiet = await Shopper.arrive(api)
+    const quiet = await ApiShopper.arrive(api)
     await quiet.add('LAMP', 5)
     const buyers = await Promise.all(
-      Array.from({ length: shoppersCount }, async () => new Buyer(await Shopper.arrive(api))),
+      Array.from({ length: shoppersCount }, async () => new Buyer(await ApiShopper.arrive(api))),
     )
     const buying = buyers.map((buyer) => buyer.buy())
     await until('something was sold', () => buyers.every(({ placed }) => placed.length > 2))

@@ -4,7 +4,7 @@ import type { OrderId, Sku, UserId } from '../../../node/kit/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host, Life } from '../machines/host.ts'
 import { wasPlaced } from '../clients/order-book.ts'
-import type { Shopper } from '../clients/shopper.ts'
+import type { SimShopper } from '../clients/shopper.ts'
 
 type Up = { host: Host; life: Life }
 
@@ -93,7 +93,7 @@ export function unequalCarts(cluster: Cluster, users: readonly UserId[]): string
 }
 
 /** P2 and P4: every voter has the same orders, among them all that were answered, and none that nobody asked for. */
-export function checkOrders(cluster: Cluster, shoppers: readonly Shopper[]): void {
+export function checkOrders(cluster: Cluster, shoppers: readonly SimShopper[]): void {
   const all = voters(cluster.lives())
   const tables = all.map(({ host, life }) => ({ host, orders: allOrders(life) }))
   const reference = tables[0]?.orders ?? new Map<OrderId, OrderRecord>()
@@ -152,7 +152,7 @@ export function allOrders(life: Life): Map<OrderId, OrderRecord> {
  */
 export function checkConservation(
   cluster: Cluster,
-  shopper: Shopper,
+  shopper: SimShopper,
   left: readonly { sku: Sku; quantity: number }[],
 ): void {
   const first = voters(cluster.lives())[0]

@@ -12,7 +12,7 @@ import type { SeededRandom } from '../machines/random.ts'
 import { wallStartMs } from '../machines/scheduler.ts'
 import type { PlacedOrder } from './order-book.ts'
 import { wasPlaced } from './order-book.ts'
-import type { Shopper } from './shopper.ts'
+import type { SimShopper } from './shopper.ts'
 
 /** Between two back-ups. Restoring one takes as long as a virtual second or two. */
 const [pauseMinMs, pauseMaxMs] = [8_000, 20_000]
@@ -20,9 +20,9 @@ const [pauseMinMs, pauseMaxMs] = [8_000, 20_000]
 export class Archivist {
   readonly #cluster: Cluster
   readonly #random: SeededRandom
-  readonly #shoppers: readonly Shopper[]
+  readonly #shoppers: readonly SimShopper[]
 
-  constructor(cluster: Cluster, random: SeededRandom, shoppers: readonly Shopper[]) {
+  constructor(cluster: Cluster, random: SeededRandom, shoppers: readonly SimShopper[]) {
     this.#cluster = cluster
     this.#random = random
     this.#shoppers = shoppers

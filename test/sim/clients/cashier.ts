@@ -6,7 +6,7 @@ import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client, Outcome } from './client.ts'
 import { wasPlaced } from './order-book.ts'
-import type { Shopper } from './shopper.ts'
+import type { SimShopper } from './shopper.ts'
 
 type Told = {
   readonly order: OrderId
@@ -22,10 +22,10 @@ export class Cashier {
   readonly #cluster: Cluster
   readonly #client: Client
   readonly #random: SeededRandom
-  readonly #shoppers: readonly Shopper[]
+  readonly #shoppers: readonly SimShopper[]
   readonly #told: Told[] = []
 
-  constructor(cluster: Cluster, client: Client, random: SeededRandom, shoppers: readonly Shopper[]) {
+  constructor(cluster: Cluster, client: Client, random: SeededRandom, shoppers: readonly SimShopper[]) {
     this.#cluster = cluster
     this.#client = client
     this.#random = random

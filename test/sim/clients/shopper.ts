@@ -12,7 +12,7 @@ import type { PlacedOrder } from './order-book.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Shop } from './shop.ts'
 
-export type ShopperOptions = {
+export type SimShopperOptions = {
   name: string
   cluster: Cluster
   client: Client
@@ -27,9 +27,9 @@ const buyingAttemptsMax = 5
 /** Half a second apart: longer than a member holds its catalog for a full copy (state/snapshots/transfer.ts). */
 const oldPricesMax = 20
 
-export class Shopper {
+export class SimShopper {
   readonly name: string
-  readonly #options: ShopperOptions
+  readonly #options: SimShopperOptions
   user: UserId | null = null
   /** All that it ever was: a guest, then an account. */
   readonly users: UserId[] = []
@@ -38,7 +38,7 @@ export class Shopper {
   #keys = 0
   isAccount = false
 
-  constructor(options: ShopperOptions) {
+  constructor(options: SimShopperOptions) {
     this.#options = options
     this.name = options.name
     this.model = this.#newModel()

@@ -2,7 +2,7 @@
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
-import type { Shopper } from '../clients/shopper.ts'
+import type { SimShopper } from '../clients/shopper.ts'
 
 /** One thing that may go wrong. `perform` says whether it was possible at this moment. */
 export type Action = { readonly name: string; readonly weight: number; readonly perform: () => boolean }
@@ -10,13 +10,13 @@ export type Action = { readonly name: string; readonly weight: number; readonly 
 export class Scene {
   readonly cluster: Cluster
   readonly random: SeededRandom
-  readonly shoppers: readonly Shopper[]
+  readonly shoppers: readonly SimShopper[]
   /** Everything heals from now on: what was planned for later does not happen any more. */
   isOver = false
   /** Nothing new goes wrong until then. */
   quietUntilMs = 0
 
-  constructor(cluster: Cluster, random: SeededRandom, shoppers: readonly Shopper[]) {
+  constructor(cluster: Cluster, random: SeededRandom, shoppers: readonly SimShopper[]) {
     this.cluster = cluster
     this.random = random
     this.shoppers = shoppers

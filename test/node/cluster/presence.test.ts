@@ -33,7 +33,9 @@ class View {
   readonly disconnected = new Signal<[peer: MemberId]>()
   judge: (message: GossipMessage<'presence'>, from: MemberId) => string = () => 'ignore'
 
-  constructor() {
+  published = 0
+
+  constructor(members = 1) {
     const record = { id: other, p2p: '127.0.0.1:1' }
     this.presence = new Presence({
       selfId: 'me',
@@ -41,12 +43,12 @@ class View {
       lives: { growOlder: () => undefined, heard: () => undefined },
       clock: new SimClock(this.scheduler),
       logger: { debug: () => undefined },
-      transport: { publish: () => undefined, connected: () => [], probe: async () => 'refused' },
+      transport: { publish: () => (this.published += 1), connected: () => [], probe: async () => 'refused' },
       members: {
         selfIsMember: () => true,
         isRemoved: () => false,
         get: () => record,
-        list: () => [record],
+        list: () => Array.from({ length: members }, () => record),
         version: () => 1,
       },
       peers: {
@@ -116,4 +118,15 @@ test('what a member brought to its place stays so in its next life, which has no
   view.say({ starts: 1, sequence: 2, placedVersion: 7, settledVersion: 5 })
   view.say({ starts: 2, sequence: 1, placedVersion: 0, settledVersion: 0 })
   expect(view.presence.get(other)).toMatchObject({ placedVersion: 7, settledVersion: 5 })
+})
+
+test('presence costs a node no more among 20 members than among 10', async () => {
+  // Every member hears each message, and speaks as often.
+  const messagesAMinute = async (members: number): Promise<number> => {
+    const view = new View(members)
+    view.published = 0
+    await view.scheduler.runFor(60_100)
+    return view.published * members
+  }
+  expect([await messagesAMinute(10), await messagesAMinute(20)]).toEqual([600, 600])
 })

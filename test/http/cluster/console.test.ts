@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { adminToken, ask, startShop } from '../../worlds/shop.ts'
 import type { Answered, Door } from '../../worlds/shop.ts'
+import { patienceMs } from '../../worlds/simulated-cluster.ts'
 
 const browser = { accept: 'text/html' }
 const form = 'application/x-www-form-urlencoded'
@@ -12,6 +13,11 @@ async function page(door: Door, path = '/cluster', cookie = ''): Promise<string>
 /** What a member's card says. */
 function card(text: string, node: string): string {
   return text.split('<article').find((part) => part.includes(`data-member="${node}"`)) ?? ''
+}
+
+function chart(text: string, title: string): string {
+  const figures = text.match(/<figure[^]*?<\/figure>/g) ?? []
+  return figures.find((figure) => figure.includes(`aria-label="${title}, the last hour"`)) ?? ''
 }
 
 async function operator(door: Door): Promise<{
@@ -38,6 +44,42 @@ test('says what is wrong first, then at the node itself, with the remedy, and in
     expect(card(text, 'n2')).not.toContain('class="wrong"')
     expect(text).toMatch(/<ol id="events"[^]*n3 was killed or crashed\./)
   })
+})
+
+test('the charts draw the last hour of every member, and name the one that stands out', async () => {
+  const { cluster, door } = await startShop({ nodes: 2 })
+  const load = async (shown: RegExp): Promise<string> =>
+    await vi.waitFor(async () => {
+      const figure = chart(await page(door), 'Load')
+      expect(figure).toMatch(shown)
+      return figure
+    }, patienceMs)
+  // The scale is 40 high, and counts from the top.
+  const peak = /<path class="worst" d="[^"]*[ML]\d+ 2(?![\d.])[^"]*">\s*<title>n2</
+  cluster.host('n2').loadPercent = 95
+  const busy = await load(/<strong>95<small> %[^]* at n2</)
+  expect(busy).toContain('class="chart bad"')
+  expect(busy).toMatch(peak)
+  expect(busy).toMatch(/<path class="" d="M[^"]+">\s*<title>n1</)
+  cluster.host('n2').loadPercent = 60
+  const calm = await load(/<strong>60<small> %/)
+  expect(calm).not.toContain('class="chart bad"')
+  expect(calm).toMatch(peak)
+})
+
+test('an operator makes another member the primary, after a confirmation', async () => {
+  const { cluster, door } = await startShop({ nodes: 3 })
+  const { cookie, post } = await operator(door)
+  const before = cluster.primary?.name
+  const next = before === 'n3' ? 'n2' : 'n3'
+  const path = `/admin/cluster/${next}/primary`
+  expect(card(await page(door, '/cluster', cookie), next)).toContain(`href="${path}"`)
+  const question = await page(door, path, cookie)
+  expect(question).toContain(`<h1>Make ${next} the primary?</h1>`)
+  expect(question).toContain(`<form method="post" action="${path}">`)
+  expect(cluster.primary?.name).toBe(before)
+  expect((await post(path)).headers.get('location')).toBe('/cluster')
+  await vi.waitFor(() => expect(cluster.primary?.name).toBe(next), patienceMs)
 })
 
 test('an operator acts on a member after a confirmation, and only with the token', async () => {

@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { root } from '../repository/sources.ts'
 import { ask, guest, stockedShop } from '../worlds/shop.ts'
-import { select, selectorsOf, seriesOf } from './prometheus.ts'
+import { isTrue, select, selectorsOf, seriesOf } from './prometheus.ts'
+import type { Series } from './prometheus.ts'
 
 type Panel = {
   readonly id: number
@@ -38,4 +39,20 @@ test('deploy/grafana.json shows metrics that a node has, by labels that they hav
   expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length)
   const rows = panels.filter(({ type }) => type === 'row').map(({ title }) => title)
   expect(rows).toEqual(['Shoppers', 'Orders', 'Log', 'Carts', 'Catalog', 'Machines'])
+})
+
+test('a cart change and an order are timed: their commits, their flushes and the applying', async () => {
+  const { door } = await stockedShop()
+  const { token } = await guest(door)
+  const read = async (): Promise<Series[]> => seriesOf((await ask(door, '/metrics')).text)
+  // The start of the node was timed too, so only an increase tells.
+  const before = await read()
+  await ask(door, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+  const headers = { 'idempotency-key': 'key-1' }
+  expect((await ask(door, '/api/orders', { token, headers, json: { hash: '*' } })).status).toBe(201)
+  const readings = { before, now: await read() }
+  const untimed = ['log_commit', 'log_flush', 'local_flush', 'apply'].filter(
+    (name) => !isTrue(`increase(souk_${name}_duration_seconds_count[1m]) > 0`, readings),
+  )
+  expect(untimed).toEqual([])
 })

@@ -5,14 +5,16 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Failure } from '../../command/failure.ts'
 import type { Answer } from '../../command/verb.ts'
 import { saveFile } from '../../command/files.ts'
 import { loadVerb, loadVerbs } from '../../command/verbs.ts'
 import { parseCommandLine } from '../../node/process/command-line.ts'
-import { adminToken, openShop, stock } from '../worlds/shop.ts'
+import { adminToken, openShop, startShop, stock } from '../worlds/shop.ts'
 import type { Shop } from '../worlds/shop.ts'
+import { patienceMs } from '../worlds/simulated-cluster.ts'
+import { souk as program } from '../worlds/souk.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'souk-verbs-'))
 const file = (name: string): string => join(directory, name)
@@ -41,6 +43,21 @@ async function souk(name: string, ...args: string[]): Promise<Answer> {
 test('status begins with the sentence, and events tell the reason of the primary', async () => {
   expect((await souk('status', '--wait', '10s')).text).toMatch(/^All is well\.\n\nNODE {2}ROLE/)
   expect((await souk('events')).text).toMatch(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d {2}n1 is the primary\.$/m)
+})
+
+test('with --json the program prints JSON, and nothing else', async () => {
+  const { code, stdout } = await program('status', '--json', '--url', url)
+  expect(code).toBe(0)
+  expect(JSON.parse(stdout)).toMatchObject({ primary: { node: 'n1' }, members: [{ node: 'n1' }] })
+})
+
+test('the node that is named becomes the primary', async () => {
+  const { cluster, door } = await startShop({ nodes: 3 })
+  const there = `http://127.0.0.1:${(await door.door.listen('127.0.0.1', 0)).port}`
+  for (const node of ['n3', 'n2']) {
+    expect((await souk('primary', node, '--url', there)).text).toBe(`${node} is the primary.`)
+    await vi.waitFor(() => expect(cluster.primary?.name).toBe(node), patienceMs)
+  }
 })
 
 test('the catalog goes out and comes back; a dry run tells each difference', async () => {

@@ -28,6 +28,27 @@ describe('news of orders', () => {
     expect(statuses(told)).toEqual(['placed', 'shipped'])
   })
 
+  test('a shopper who listens at a node without the cart is told, also after the home has died', async () => {
+    const customer = await newCustomer(5)
+    const { cluster, user, homes } = customer
+    const door = homes.find((host) => !cluster.serverSet(user).includes(host)) as Host
+    const { home } = await cluster.add(user, cluster.serverSet(user)[0] as Host)
+    expect(home).not.toBe(door)
+    const told = customer.listen(door)
+    await customer.place('key-1', {}, home)
+    await cluster.waitFor('the order is told', () => told.length > 0)
+    home.kill()
+    const next = (): Host | undefined => cluster.up.find(({ parts }) => parts.homes.isHome(user))
+    await cluster.waitFor('there is another home', () => next() !== undefined)
+    await cluster.run((next() as Host).api.orders.cancel(user, (told[0] as OrderRecord).id))
+    await cluster.waitFor('its end is told', () => told.length > 1)
+    await customer.add('LAMP', 1, next())
+    await customer.place('key-2', { note: 'again' }, next())
+    await cluster.waitFor('the next order is told', () => told.length > 2)
+    expect(statuses(told)).toEqual(['placed', 'cancelled', 'placed'])
+    expect(told.at(-1)).toMatchObject({ note: 'again' })
+  })
+
   test('nothing is read for who is not here', async () => {
     const customer = await newCustomer(2)
     await customer.add()

@@ -33,7 +33,13 @@ import { withLock } from '../../scripts/cluster/lock.ts'
 import { parseOptions } from '../../scripts/cluster/options.ts'
 import { processState } from '../../scripts/cluster/process.ts'
 import { nodeArguments } from '../../scripts/cluster/start.ts'
-import { judge, statusJson, type NodeStatus, type StateWord } from '../../scripts/cluster/status.ts'
+import {
+  judge,
+  statusJson,
+  statusTable,
+  type NodeStatus,
+  type StateWord,
+} from '../../scripts/cluster/status.ts'
 
 const fresh = newRecord({ basePort: null, eligible: null, sample: true })
 let directory = ''
@@ -243,8 +249,9 @@ describe('the status', () => {
     expect(judge([node(1, 'dead', null)])).toEqual({ view: null, primary: null })
   })
 
-  test('is for programs what docs/operating.md promises', () => {
+  test('begins with the shop’s address for people, and is for programs what docs/operating.md promises', () => {
     const status = { nodes: [node(1, 'ready', view(1, 'n1'))], view: view(1, 'n1'), primary: 'n1' }
+    expect(statusTable('/somewhere', fresh, status)).toMatch(/^http:\/\/127\.0\.0\.1:8080 is the shop/)
     expect(JSON.parse(statusJson('/somewhere', fresh, status))).toEqual({
       shop: 'http://127.0.0.1:8080',
       nodes: [{ node: 'n1', url: 'http://127.0.0.1:8081', pid: 1, state: 'ready' }],

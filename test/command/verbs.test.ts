@@ -11,7 +11,7 @@ import type { Answer } from '../../command/verb.ts'
 import { saveFile } from '../../command/files.ts'
 import { loadVerb, loadVerbs } from '../../command/verbs.ts'
 import { parseCommandLine } from '../../node/process/command-line.ts'
-import { adminToken, openShop, startShop, stock } from '../worlds/shop.ts'
+import { adminToken, asAdmin, ask, openShop, startShop, stock } from '../worlds/shop.ts'
 import type { Shop } from '../worlds/shop.ts'
 import { patienceMs } from '../worlds/simulated-cluster.ts'
 import { souk as program } from '../worlds/souk.ts'
@@ -60,8 +60,26 @@ test('the node that is named becomes the primary', async () => {
   }
 })
 
+test('the log level of a node is changed through another one, and no other node gets it instead', async () => {
+  const { cluster, door } = await startShop({ nodes: 3 })
+  const there = ['--url', `http://127.0.0.1:${(await door.door.listen('127.0.0.1', 0)).port}`]
+  const asked: string[] = []
+  for (const { name, api } of cluster.hosts)
+    api.cluster.logLevelAsked.on((level) => asked.push(`${name} ${level}`))
+  expect((await souk('log-level', 'n2', 'debug', ...there)).text).toBe('n2 logs at level debug.')
+  cluster.host('n3').kill()
+  await expect(souk('log-level', 'n3', 'warn', ...there)).rejects.toThrow('n3 is not alive')
+  await expect(souk('log-level', 'n9', 'warn', ...there)).rejects.toThrow('no member is called n9')
+  expect(asked).toEqual(['n2 debug'])
+  const level = await ask(door, '/api/admin/log-level', { headers: asAdmin })
+  // The doors of this shop share one log.
+  expect(level.json).toEqual({ level: 'debug' })
+})
+
 test('the catalog goes out and comes back; a dry run tells each difference', async () => {
-  await souk('export', '--to', file('all.csv'))
+  await expect(souk('export', '--json')).rejects.toThrow('--json needs --to FILE')
+  const exported = await souk('export', '--to', file('all.csv'), '--json')
+  expect(exported.json).toEqual({ file: file('all.csv'), stale: false })
   expect(statSync(file('all.csv')).mode & 0o777).toBe(0o600)
   writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
   const dry = await souk('import', file('new.csv'), '--dry-run')

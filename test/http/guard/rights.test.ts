@@ -68,8 +68,8 @@ test('the OpenAPI document names the roles of each endpoint, and the gate keeps 
     o--- GET /api/admin/backup
     o--- POST /api/admin/cluster/primary
     o--- PATCH /api/admin/cluster/members/{node}
-    o--- PUT /api/admin/cluster/members/{node}/log-level
     o--- DELETE /api/admin/cluster/members/{node}
+    o--- PUT /api/admin/cluster/members/{node}/log-level
     o--- GET /api/admin/log-level
     o--- PUT /api/admin/log-level"
   `)

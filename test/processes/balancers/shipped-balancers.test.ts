@@ -71,13 +71,7 @@ for (const shipped of shippedBalancers) {
 
     test('shoppers get neither metrics nor the console, however they write the address', async () => {
       const plain = ['/metrics', '/cluster', '/api/cluster', '/api/cluster/events?after=1']
-      const disguised = [
-        '/%6detrics',
-        '/api/../metrics',
-        '/./metrics',
-        '/api/%2e%2e/metrics',
-        '/%63luster/',
-      ]
+      const disguised = ['/%6detrics', '/api/../metrics', '/./metrics', '/api/%2e%2e/metrics', '/%63luster/']
       for (const path of [...plain, ...disguised]) {
         nodes.expect()
         const { status } = await client.ask(path)

@@ -97,7 +97,7 @@ export class BackupSchedule {
   #look(schedule: ScheduleSettings): void {
     const { selfId, presence, clock } = this.#context
     // Before that this node has not heard of the back-ups of others.
-    if (this.#isTaking || !presence.isSettled()) return
+    if (this.#isTaking || !presence.hasHeardAll()) return
     const nowMs = clock.monotonicMs()
     const isDue = this.#ageMs() >= schedule.everyMs
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? nowMs) : null

@@ -188,7 +188,7 @@ export class Catalog {
     return value
   }
 
-  /** What the changes would do now, at this node's copy; nothing is changed. */
+  /** Tries the changes on this node's copy, and changes nothing. */
   preview(changes: readonly ProductChange[]): CatalogPreview {
     const { shop, clock } = this.#options
     const id = this.#options.log.freshCommandId()
@@ -205,7 +205,7 @@ export class Catalog {
     return { ...(result.value as CatalogChangeResult), history }
   }
 
-  /** Who changed what, newest first, as a voter knows it. Faults `no-primary`, `invalid-request`. */
+  /** The changes with their authors, newest first, as a voter knows it. Faults `no-primary`, `invalid-request`. */
   async history(query: CatalogHistoryQuery): Promise<CatalogHistoryPage> {
     const { log } = this.#options
     const asked = { kind: 'catalog-history', ...query } as const

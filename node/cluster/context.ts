@@ -38,7 +38,7 @@ export type Context<Stores> = Environment & {
     | 'learn'
     | 'version'
   >
-  readonly presence: Pick<Presence, 'alive' | 'announce' | 'changed' | 'get' | 'isSettled' | 'says'>
+  readonly presence: Pick<Presence, 'alive' | 'announce' | 'changed' | 'get' | 'hasHeardAll' | 'says'>
   readonly draining: Pick<Draining, 'foundNoSpace' | 'isDraining' | 'isTaking' | 'shouldYield'>
   readonly log: Pick<
     LogClient,

@@ -22,7 +22,7 @@ const membersAtFullRate = 10
 /** Missed heartbeats after which a silent member counts as dead: three, so that one lost message is no death. */
 const missedBeatsMax = 3.2
 /** After this long a node that has started has heard of every live member, so silence means death. */
-const settledAfterMs = 5_000
+const allHeardAfterMs = 5_000
 /** The wait before a port that did not refuse is asked again. */
 const probeAgainDelayMs = 500
 
@@ -145,12 +145,12 @@ export class Presence {
     const seen = this.#seen.get(id)
     if (seen?.stopping === true) return 'stopped'
     if (seen?.isGone === true) return 'dead'
-    return (seen?.starts ?? 0) > 0 || this.isSettled() ? 'silent' : null
+    return (seen?.starts ?? 0) > 0 || this.hasHeardAll() ? 'silent' : null
   }
 
   /** This node has been up for long enough to have heard of every live member. */
-  isSettled(): boolean {
-    return this.#options.clock.monotonicMs() - this.#startedAtMs > settledAfterMs
+  hasHeardAll(): boolean {
+    return this.#options.clock.monotonicMs() - this.#startedAtMs > allHeardAfterMs
   }
 
   get(id: MemberId): PresenceInfo | null {

@@ -170,7 +170,7 @@ export class Homes {
     const order = home !== undefined && set.includes(home) ? [home, ...set] : set
     // Just after its start a node has not heard of everybody who lives.
     const mayLive = (member: MemberId): boolean =>
-      presence.alive(member) || (presence.get(member) === null && !presence.isSettled())
+      presence.alive(member) || (presence.get(member) === null && !presence.hasHeardAll())
     return order.find(mayLive) === selfId
   }
 

@@ -13,12 +13,10 @@ export class PeerConnection {
   isProved = false
   /** One side did not accept the other's proof or hello. */
   refusal: Fault | null = null
-  /** Resolves `dial`: settled when the hellos are through or the connection is gone. */
-  readonly settled: Promise<PeerInfo>
-  readonly settle: { resolve: (peer: PeerInfo) => void; reject: (error: unknown) => void }
+  /** Resolves when the hellos are through; rejects when the connection is gone. */
+  readonly greeted = Promise.withResolvers<PeerInfo>()
   /** Resolves when the peer is of this cluster and open on both lanes; rejects when the connection is gone. */
-  readonly opened: Promise<void>
-  readonly settleOpened: { resolve: () => void; reject: (error: unknown) => void }
+  readonly opened = Promise.withResolvers<void>()
   cancelTimer: CancelTimer = () => undefined
   /** In one cluster and open on both lanes: counted as connected. Never so with a peer that was removed. */
   open = false
@@ -31,15 +29,8 @@ export class PeerConnection {
   constructor(peer: MemberId, close: (reason: string) => void) {
     this.peer = peer
     this.close = close
-    const { promise, resolve, reject } = Promise.withResolvers<PeerInfo>()
-    this.settled = promise
-    this.settle = { resolve, reject }
-    // Only dials wait for it; nobody needs to for the connections that peers open.
-    promise.catch(() => undefined)
-    const opened = Promise.withResolvers<void>()
-    this.opened = opened.promise
-    this.settleOpened = { resolve: opened.resolve, reject: opened.reject }
-    opened.promise.catch(() => undefined)
+    // Only dials wait for these, and nobody dialled the connections that peers open.
+    for (const { promise } of [this.greeted, this.opened]) promise.catch(() => undefined)
   }
 
   get ready(): boolean {

@@ -193,8 +193,8 @@ export class PeerTable implements LinkHost {
     for (const link of connection.links.values()) link.closed()
     const reason =
       connection.refusal ?? notSent('internal', 'the connection closed before the hellos went through')
-    connection.settle.reject(reason)
-    connection.settleOpened.reject(reason)
+    connection.greeted.reject(reason)
+    connection.opened.reject(reason)
     if (!left.some((other) => other.open) && this.#connected.delete(peer))
       this.#handlers?.peerDisconnected(peer)
     if (left.length === 0) this.#options.onGone(peer, connection.refusal !== null)
@@ -248,10 +248,10 @@ export class PeerTable implements LinkHost {
     const hello = connection.hello as Hello
     this.#refusals.delete(link.peer)
     this.#options.onReady?.(connection)
-    connection.settle.resolve({ id: link.peer, hello })
+    connection.greeted.resolve({ id: link.peer, hello })
     if (connection.open || this.#removed.has(link.peer) || !this.sameCluster(hello)) return
     connection.open = true
-    connection.settleOpened.resolve()
+    connection.opened.resolve()
     this.#options.onOpen?.(connection)
     const known = this.#connected.get(link.peer)
     // A second connection to the same life of the peer is no news; a newer life is.

@@ -220,7 +220,7 @@ class Libp2pTransport implements Transport {
     const cancel = this.#options.clock.timer(timeoutMs, () =>
       late.reject(notSent('internal', `no hello from ${p2p} in time`)),
     )
-    return Promise.race([connection.settled, late.promise]).finally(cancel)
+    return Promise.race([connection.greeted.promise, late.promise]).finally(cancel)
   }
 
   // ---------------------------------------------------------------- dialling
@@ -276,7 +276,7 @@ class Libp2pTransport implements Transport {
   async #letIn(connection: Connection): Promise<void> {
     const entry = this.#connections.entryOf(connection)
     if (entry?.isProved !== true) throw new Error('nothing is served before the proof')
-    await entry.opened
+    await entry.opened.promise
   }
 
   /** Gossipsub opens its stream to a peer once; when only that breaks, it must hear of the peer again. */

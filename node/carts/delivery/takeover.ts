@@ -72,7 +72,7 @@ export class Takeover {
       look()
       timers.push(
         clock.timer(deadWaitMs, () => {
-          if (!isOver && this.#context.presence.isSettled() && this.#allDead(missing())) end()
+          if (!isOver && this.#context.presence.hasHeardAll() && this.#allDead(missing())) end()
         }),
       )
       const ask = (member: MemberId): void => {

@@ -57,7 +57,7 @@ export class Formation {
   }
 
   /** This node begins or joins a cluster, so it agrees to no other one. */
-  settled(): void {
+  end(): void {
     this.#hasData = true
     this.#attempt = null
   }

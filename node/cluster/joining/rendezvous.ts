@@ -89,7 +89,7 @@ export class Rendezvous {
     this.#wordDueMs = this.#options.clock.monotonicMs() + firstWordAfterMs
     // After a start this node dials the addresses in its member list first. These are for when no member answers there.
     if (this.#hasData) {
-      this.#formation.settled()
+      this.#formation.end()
       this.#roundIn(reunionIntervalMs)
     } else this.#round()
   }
@@ -215,7 +215,7 @@ export class Rendezvous {
     const cluster = Buffer.from(random.bytes(clusterIdSizeBytes)).toString('hex') as ClusterId
     const isOnDisk = whileThereIsSpace(logger, 'no cluster begins', () => stores.log.begin(cluster))
     if (!isOnDisk) return this.#formation.abandon(attempt)
-    this.#formation.settled()
+    this.#formation.end()
     logger.info({ cluster }, 'this node begins a new cluster')
     this.#complete(() => stores.shop.replaced.tell('full'))
   }
@@ -252,7 +252,7 @@ export class Rendezvous {
     const list = await peers.ask(through, { kind: 'join', member }, { timeoutMs: joinTimeoutMs })
     if (this.#options.clock.isStopped || this.#hasData) return
     stores.log.setClusterId(list.clusterId)
-    this.#formation.settled()
+    this.#formation.end()
     this.#complete(() => members.take(list))
     logger.info({ cluster: list.clusterId, through }, 'joined the cluster')
   }

@@ -27,7 +27,7 @@ type EventWatchOptions = Environment & {
   readonly events: ClusterEvents
   readonly history: History
   readonly members: Pick<Members, 'changed' | 'get' | 'list' | 'selfIsMember'>
-  readonly presence: Pick<Presence, 'absence' | 'alive' | 'changed' | 'heard' | 'isSettled' | 'lastSaid'>
+  readonly presence: Pick<Presence, 'absence' | 'alive' | 'changed' | 'heard' | 'hasHeardAll' | 'lastSaid'>
   readonly peers: Pick<Peers, 'answer' | 'ask'>
 }
 
@@ -133,7 +133,7 @@ export class EventWatch {
   /** Some were away already when this node started. */
   #noticeAbsent(): void {
     const { clock, members, presence } = this.#options
-    if (!presence.isSettled()) return
+    if (!presence.hasHeardAll()) return
     for (const { id } of members.list())
       if (!presence.alive(id) && !this.#awaySinceMs.has(id)) this.#awaySinceMs.set(id, clock.monotonicMs())
   }

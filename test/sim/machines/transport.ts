@@ -135,7 +135,7 @@ export class SimTransport implements Transport {
     const known = this.table.readyAt(p2p)
     if (known !== null) return known
     const connection = await this.#connect(p2p, null, timeoutMs)
-    return withTimeout(this.clock, connection.settled, timeoutMs, `no hello from ${p2p}`)
+    return withTimeout(this.clock, connection.greeted.promise, timeoutMs, `no hello from ${p2p}`)
   }
 
   async probe(p2p: string): Promise<ProbeResult> {

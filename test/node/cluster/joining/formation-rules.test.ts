@@ -99,7 +99,7 @@ class Machine {
 
   start(): void {
     this.life = new Formation({ self: this.id, expect: 3, eligible: true, currency: 'USD' })
-    if (this.cluster !== null) this.life.settled()
+    if (this.cluster !== null) this.life.end()
   }
 }
 
@@ -158,7 +158,7 @@ class World {
     if (member === undefined || member.life === null || this.#isCut(from, member)) return
     if (member.cluster === null) return
     from.cluster = member.cluster
-    from.life?.settled()
+    from.life?.end()
   }
 
   /** Any message arrives next, however long ago it was sent, or is lost. */
@@ -178,7 +178,7 @@ class World {
     if (from.agreed.size < proposal.nodes.length - 1) return
     this.begun += 1
     from.cluster = `cluster ${this.begun}`
-    from.life.settled()
+    from.life.end()
   }
 
   happen(what: number, one: number, other: number): void {

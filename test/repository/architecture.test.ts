@@ -42,11 +42,11 @@ test('its table has every room', () => {
   expect([...rooms].filter((room) => !page.includes(`| [${room}](${room}/README.md) |`))).toEqual([])
 })
 
-test('its last table says what each package is for', () => {
+test('CONTRIBUTING.md says what each package is for', () => {
   const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     dependencies: { [name: string]: string }
   }
-  const table = page.split('\n## Dependencies\n')[1] ?? ''
+  const table = readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8').split('\n## Dependencies\n')[1] ?? ''
   const isThere = (name: string): boolean =>
     table.includes(`\`${name}\``) || table.includes(`\`${name.split('/')[0]}/*\``)
   expect(Object.keys(dependencies).filter((name) => !isThere(name))).toEqual([])

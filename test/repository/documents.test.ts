@@ -61,6 +61,11 @@ test.each(documents)('every section that %s links to exists', (document) => {
   expect(broken.map(([link]) => link)).toEqual([])
 })
 
+test('the README of a room has 80 lines at most', () => {
+  const ofRooms = documents.filter((path) => /^(command|crdt|http|node)\/.*README\.md$/.test(path))
+  expect(ofRooms.filter((path) => read(path).trimEnd().split('\n').length > 80)).toEqual([])
+})
+
 test('docs/operating.md names every flag of a node', () => {
   const guide = read('docs/operating.md')
   const flags = Object.keys(nodeFlags).map((flag) => `--${flag}`)

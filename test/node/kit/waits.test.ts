@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Clock } from '../../../node/kit/clock.ts'
-import { untilBeatMs } from '../../../node/kit/waits.ts'
+import { Watermark, untilBeatMs } from '../../../node/kit/waits.ts'
 
 const wall = fc.integer({ min: 0, max: 10 ** 13 })
 const clockAt = (wallMs: number): Clock => ({ wallMs: () => wallMs }) as Clock
@@ -22,4 +22,21 @@ test('what is repeated more often than that keeps its own time', () => {
       expect(untilBeatMs(clockAt(wallMs), intervalMs)).toBe(intervalMs)
     }),
   )
+})
+
+test('a wait for a number ends when it is reached or the time is over, and leaves nothing behind', async () => {
+  const timers = new Set<() => void>()
+  const timer = (_delayMs: number, fire: () => void) => {
+    timers.add(fire)
+    return () => void timers.delete(fire)
+  }
+  let value = 1
+  const watermark = new Watermark({ ...clockAt(0), timer }, () => value)
+  const waits = [1, 2, 3].map((least) => watermark.reached(least, 1_000))
+  value = 2
+  watermark.moved()
+  expect([watermark.waiterCount, timers.size]).toEqual([1, 1])
+  for (const fire of timers) fire()
+  expect(await Promise.all(waits)).toEqual([true, true, false])
+  expect(watermark.waiterCount).toBe(0)
 })

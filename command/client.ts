@@ -158,6 +158,10 @@ export class ClusterClient {
         throw refusal(answer.status, await problemOf(answer))
       }
       await answer?.body?.cancel()
+      if (answer?.status === 403)
+        throw new Failure(
+          `a proxy at ${this.url} refuses ${path}; let this machine through there, or name a node with --url`,
+        )
       this.askNext()
     }
     throw this.silence()

@@ -170,7 +170,7 @@ export class UserService {
     return parseUserId((value as { user: unknown }).user)
   }
 
-  /** Fault `unauthorized`, with one message for a wrong address and a wrong password. */
+  /** Merges the cart of `guest`. Fault `unauthorized`, with one message for a wrong address and a wrong password. */
   async logOn(input: Credentials): Promise<Admitted> {
     const { hasher } = this.#context
     const account = await this.#accountByEmail(normalEmail(input.email))

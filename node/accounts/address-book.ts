@@ -16,6 +16,7 @@ declare module '../log/reads.ts' {
   }
 }
 
+/** Each method may fail with `no-primary` and `outcome-unknown`. */
 export class AddressBook {
   readonly #context: AccountContext
 

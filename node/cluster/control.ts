@@ -139,12 +139,17 @@ export class ClusterControlService {
     return view
   }
 
-  /** Faults `not-found`, `conflict` when the member is not there to be asked, and `outcome-unknown`. */
+  /** Faults `not-found`, `outcome-unknown`, and `conflict` when the member can't be asked. */
   async setLogLevel(node: NodeName, level: LogLevel): Promise<void> {
-    const { peers, reads } = this.#options
     const id = this.#memberId(node)
-    if (reads.member(id)?.alive !== true) throw new Fault('conflict', `${node} is not alive`)
-    await peers.ask(id, { kind: 'log-level', level }, { timeoutMs: logLevelTimeoutMs })
+    try {
+      await this.#options.peers.ask(id, { kind: 'log-level', level }, { timeoutMs: logLevelTimeoutMs })
+    } catch (error) {
+      if (!isFault(error)) throw error
+      if (error.data['notSent'] === true) throw new Fault('conflict', `${node} can't be reached`)
+      if (error.code !== 'invalid-request') throw error
+      throw new Fault('conflict', `${node} runs an earlier release; PUT /api/admin/log-level there does it`)
+    }
   }
 
   /** Only a member that is down can have lost its disk. After a kill the cluster needs a moment to see that. */

@@ -68,7 +68,7 @@ test('the log level of a node is changed through another one, and no other node 
     api.cluster.logLevelAsked.on((level) => asked.push(`${name} ${level}`))
   expect((await souk('log-level', 'n2', 'debug', ...there)).text).toBe('n2 logs at level debug.')
   cluster.host('n3').kill()
-  await expect(souk('log-level', 'n3', 'warn', ...there)).rejects.toThrow('n3 is not alive')
+  await expect(souk('log-level', 'n3', 'warn', ...there)).rejects.toThrow("n3 can't be reached")
   await expect(souk('log-level', 'n9', 'warn', ...there)).rejects.toThrow('no member is called n9')
   expect(asked).toEqual(['n2 debug'])
   const level = await ask(door, '/api/admin/log-level', { headers: asAdmin })
@@ -132,6 +132,14 @@ test('another program at the address gets no token, and is no node', async () =>
   for (const [name = '', ...args] of calls)
     await expect(souk(name, ...args, ...there)).rejects.toBeInstanceOf(Failure)
   expect(tokens.filter((token) => token !== undefined)).toEqual([])
+})
+
+test('a balancer that lets only operators through is not taken for a dead node', async () => {
+  const balancer = createServer((_request, response) => response.writeHead(403).end()).listen(0, '127.0.0.1')
+  onTestFinished(() => void balancer.close())
+  await once(balancer, 'listening')
+  const there = `http://127.0.0.1:${(balancer.address() as AddressInfo).port}`
+  await expect(souk('primary', '--url', there)).rejects.toThrow('let this machine through there')
 })
 
 test('a key is made, used in the place of the token as far as its role goes, and revoked', async () => {

@@ -72,7 +72,8 @@ for (const shipped of shippedBalancers) {
     test('shoppers get neither metrics nor the console, however they write the address', async () => {
       const plain = ['/metrics', '/cluster', '/api/cluster', '/api/cluster/events?after=1']
       const disguised = ['/%6detrics', '/api/../metrics', '/./metrics', '/api/%2e%2e/metrics', '/%63luster/']
-      for (const path of [...plain, ...disguised]) {
+      const readOtherwise = ['/a%2Fb/../metrics', '/api/cluster//../history', '/metrics#x']
+      for (const path of [...plain, ...disguised, ...readOtherwise]) {
         nodes.expect()
         const { status } = await client.ask(path)
         expect([path, [400, 403].includes(status), nodes.received]).toEqual([path, true, []])

@@ -59,6 +59,8 @@ export class CatalogAudit {
   #isSound = false
   /** Another node had a different digest since the last audit. */
   #isSuspected = false
+  /** A copy has replaced wrong rows since this audit began. */
+  #isOvertaken = false
   #endedAtMs = Number.NEGATIVE_INFINITY
   #repairedAtMs = Number.NEGATIVE_INFINITY
   #retryDelayMs = retryDelayMinMs
@@ -67,6 +69,7 @@ export class CatalogAudit {
 
   constructor(options: CatalogAuditOptions) {
     this.#options = options
+    options.shop.replaced.on(() => this.#replaced())
     options.peers.answer({
       'catalog-digest': async (_from, { version }) => ({
         digest: this.#digestAt(version),
@@ -94,6 +97,15 @@ export class CatalogAudit {
     }
   }
 
+  /** The repair counts from here, however long the copy took. It is audited too. */
+  #replaced(): void {
+    if (this.#problem === null) return
+    this.#repairedAtMs = this.#options.clock.monotonicMs()
+    this.#options.counters.add('catalog_repairs_total')
+    this.#isOvertaken = true
+    this.#later(0)
+  }
+
   #later(delayMs: number): void {
     this.#cancel?.()
     if (this.#hasAlarm) return
@@ -106,15 +118,17 @@ export class CatalogAudit {
   async #run(): Promise<void> {
     if (this.#isRunning) return
     this.#isRunning = true
+    this.#isOvertaken = false
     const wasSuspected = this.#isSuspected
     try {
       const rows = await this.#digestOfRows()
       this.#isSuspected = false
-      await this.#judge(rows, wasSuspected)
+      if (!this.#isOvertaken) await this.#judge(rows, wasSuspected)
     } finally {
       this.#isRunning = false
       this.#endedAtMs = this.#options.clock.monotonicMs()
-      if (this.#cancel === null) this.#later(this.#isSuspected ? suspicionPauseMs : intervalMs)
+      if (this.#isOvertaken) this.#later(0)
+      else if (this.#cancel === null) this.#later(this.#isSuspected ? suspicionPauseMs : intervalMs)
     }
   }
 
@@ -151,7 +165,8 @@ export class CatalogAudit {
       logger.error({ version, digest, rows }, this.#problem)
     }
     const agreed = await this.#agreedDigest(version)
-    if (this.#options.clock.isStopped || state().version !== version) return this.#retry()
+    if (this.#options.clock.isStopped || this.#isOvertaken || state().version !== version)
+      return this.#retry()
     if (agreed === null) {
       logger.warn({ version }, 'not enough voters have said that theirs is sound; the catalog stays as it is')
       return this.#retry()
@@ -177,9 +192,8 @@ export class CatalogAudit {
 
   async #repair(): Promise<void> {
     const { clock, logger, counters, voting, consensus } = this.#options
-    const nowMs = clock.monotonicMs()
     const reason = this.#problem ?? 'the catalog is wrong'
-    const isAgain = nowMs - this.#repairedAtMs < repairMemoryMs
+    const isAgain = clock.monotonicMs() - this.#repairedAtMs < repairMemoryMs
     if (isAgain) {
       this.#hasAlarm = true
       counters.add('catalog_alarms_total')
@@ -188,19 +202,12 @@ export class CatalogAudit {
       if (voting.followsLog()) consensus.haltDiverged(this.#problem, { repair: false })
       return
     }
-    if (voting.followsLog()) {
-      this.#repairedAtMs = nowMs
-      counters.add('catalog_repairs_total')
-      consensus.haltDiverged(`${reason}; a snapshot replaces them`, { repair: true })
-      // The snapshot is audited too.
-      this.#retry()
-      return
-    }
-    await this.#takeCopy(reason)
+    if (voting.followsLog()) consensus.haltDiverged(`${reason}; a snapshot replaces them`, { repair: true })
+    else await this.#takeCopy(reason)
   }
 
   async #takeCopy(reason: string): Promise<void> {
-    const { clock, logger, counters, source, snapshots } = this.#options
+    const { logger, source, snapshots } = this.#options
     const from = source()
     if (from === null) return this.#retry()
     logger.warn({ from }, `${reason}; a copy from another member replaces them`)
@@ -212,12 +219,8 @@ export class CatalogAudit {
     } catch (error) {
       if (!isFault(error)) throw error
       logger.warn({ from, reason: error.message }, 'the catalog could not be replaced yet')
-      return this.#retry()
+      this.#retry()
     }
-    this.#repairedAtMs = clock.monotonicMs()
-    counters.add('catalog_repairs_total')
-    // The copy is audited too.
-    this.#later(0)
   }
 
   /** The digest that enough voters have at that version and found right; null when there is none. */

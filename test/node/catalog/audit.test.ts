@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Product } from '../../../node/catalog/product.ts'
 import type { Digest } from '../../../node/kit/ids.ts'
+import { pause } from '../../../node/kit/waits.ts'
 import type { Host } from '../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../worlds/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
@@ -74,6 +75,24 @@ describe('a catalog whose rows rotted', () => {
     const version = await cluster.run(changeCatalog(cluster.primary as Host))
     await cluster.waitFor('it follows', () => primary.api.catalog.version() === version)
     expect(rowsAreRight(primary)).toBe(true)
+  })
+
+  test('a voter whose snapshot takes its time is not taken for wrong again', async () => {
+    const cluster = await startCluster({ nodes: 3 })
+    cluster.mayLog = /not those of its digest/
+    const { voters, primary } = await settle(cluster, 3)
+    const victim = voters.find((host) => host !== primary) as Host
+    await restart(cluster, victim, () => rot(victim))
+    const { snapshots, clock } = victim.parts
+    const read = snapshots.read.bind(snapshots)
+    snapshots.read = async function* (...asked) {
+      await pause(clock, 8_000)
+      yield* read(...asked)
+    }
+    await cluster.waitFor('it has stopped applying', () => victim.parts.consensus.halted !== null)
+    expect(count(victim, 'catalog_repairs_total')).toBe(0)
+    await cluster.waitFor('it is well', () => problem(victim) === null && rowsAreRight(victim))
+    expect([count(victim, 'catalog_repairs_total'), count(victim, 'catalog_alarms_total')]).toEqual([1, 0])
   })
 
   test('that is wrong again after its repair raises an alarm, and is left alone', async () => {

@@ -331,13 +331,14 @@ describe.each(worlds)('transport over $name', ({ make }) => {
   })
 
   test('14 a removed member is cut off; it may come back to ask, and is no peer', async () => {
-    const [one, other] = await pair()
+    // Only one dials. A second connection that is still being made would be the way back already.
+    const [one, other] = [await fresh().node(), await world.node()]
+    await world.settle(other.transport.dial(one.p2p, 3_000))
+    await world.until(() => one.transport.connected().length === 1, 'they have met')
     one.handlers.answer = async () => ({ index: 1 })
     one.transport.setRemoved([other.id])
-    await world.until(
-      () => one.handlers.disconnectedFrom.length === 1 && other.handlers.disconnectedFrom.length === 1,
-      'cut off',
-    )
+    const isCutOff = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
+    await world.until(() => isCutOff(one) && isCutOff(other), 'cut off')
     await world.settle(other.transport.dial(one.p2p, 3_000))
     const question = { kind: 'read-index' } as const
     await world.until(() => other.transport.connected().length === 1, 'it has come back')
@@ -346,8 +347,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     expect(await world.settle(other.transport.request(one.id, question, { timeoutMs: 3_000 }))).toEqual({
       index: 1,
     })
-    expect(one.handlers.raftMessages).toEqual([])
-    expect(one.handlers.gossiped).toEqual([])
+    expect([one.handlers.raftMessages, one.handlers.gossiped]).toEqual([[], []])
     expect(one.transport.connected()).toEqual([])
     expect(one.handlers.connectedTo).toHaveLength(1)
     const asked = one.transport.request(other.id, question, { timeoutMs: 3_000 })

@@ -202,7 +202,7 @@ export class LogStore implements LogReader {
   }
 
   /** It has the entry, or a snapshot that comes after it. */
-  covers({ index, term }: LogEntry): boolean {
+  covers({ index, term }: Pick<LogEntry, 'index' | 'term'>): boolean {
     return index <= this.#snapshot.index || this.termAt(index) === term
   }
 

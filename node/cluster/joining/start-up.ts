@@ -10,8 +10,8 @@ export function prepareStores(stores: ClusterStores): void {
   local.setClusterId(clusterId)
   ensureConfig(stores)
   const applied = shop.applied()
-  if (shop.feed() === 'log' && applied.index > log.lastIndex()) {
-    // A snapshot was swapped in, and the process ended before the log began behind it.
+  if (!log.covers(applied)) {
+    // A snapshot was swapped in, and the process ended before the log began behind it. On a full disk that can take long.
     shop.flush()
     log.resetTo(applied.index, applied.term, applied.config)
   } else if (isBehindItsLog(stores)) {

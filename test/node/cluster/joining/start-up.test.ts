@@ -26,6 +26,27 @@ describe('the configuration that a cluster begins with', () => {
   })
 })
 
+describe('a snapshot that was installed, while the log has not begun behind it', () => {
+  const config = { voters: [], learners: [] }
+
+  test.each([
+    ['a short log', 'log', 2],
+    ['a long log of an earlier term, which was never committed', 'log', 7],
+    ['a node that has gone back to the broadcast meanwhile', 'broadcast', 2],
+  ] as const)('%s: the next start does it', (_title, feed, length) => {
+    const stores = memoryStores()
+    const append = Array.from(
+      { length },
+      (_, at) => ({ index: at + 1, term: 1, kind: 'noop', data: '' }) as const,
+    )
+    stores.log.persist({ hardState: { term: 1, vote: null }, truncateFrom: null, append })
+    stores.shop.setApplied({ index: 5, term: 2, config })
+    stores.shop.setFeed(feed)
+    prepareStores(stores)
+    expect([stores.log.lastIndex(), stores.log.termAt(5), stores.shop.feed()]).toEqual([5, 2, feed])
+  })
+})
+
 describe('a shop.db that follows the log again', () => {
   const member = { ...memberJoin('n7'), draining: false, joinedIndex: 30 }
   const gossip = (stores: Stores): void =>

@@ -41,7 +41,8 @@ export function readShownCart(shown: string): { hash: string; prices: readonly n
   let weight = 1
   for (const byte of Buffer.from(encoded, 'base64url')) {
     value += (byte & 0x7f) * weight
-    if (value > priceAmountMax) return { hash, prices: null }
+    // Without a bound on the weight, a long run of padding bytes makes it infinite and the price NaN.
+    if (value > priceAmountMax || weight > priceAmountMax) return { hash, prices: null }
     if (byte < 0x80) {
       prices.push(value)
       value = 0

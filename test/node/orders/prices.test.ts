@@ -50,8 +50,12 @@ describe('the name of a cart', () => {
     expect(shownCart(lines(500), 'USD').length).toBeLessThanOrEqual(shownCartLengthMax)
     expect(shownCart(lines(501), 'USD')).toHaveLength(64)
     expect(shownCart([], 'USD')).toHaveLength(64)
+    const padded = Buffer.concat([Buffer.alloc(200, 0x80), Buffer.from([0])]).toString('base64url')
+    expect(readShownCart(`hash.${padded}`)).toEqual({ hash: 'hash', prices: null })
+    // A random string seldom has prices in it.
+    const priced = fc.uint8Array().map((bytes) => `hash.${Buffer.from(bytes).toString('base64url')}`)
     fc.assert(
-      fc.property(fc.string(), (text) => {
+      fc.property(fc.oneof(fc.string(), priced), (text) => {
         for (const one of readShownCart(text).prices ?? [])
           expect(Number.isInteger(one) && one >= 0 && one <= priceAmountMax).toBe(true)
       }),
@@ -62,7 +66,7 @@ describe('the name of a cart', () => {
 /** The home dies; resolves with the one that has its carts now. */
 async function nextHome(customer: Customer): Promise<Host> {
   const { cluster, user, home } = customer
-  await cluster.until(() => cluster.areCartsSettled())
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   const serving = await cluster.homeOf(user, home)
   serving.kill()
   return customer.homes.find((other) => other !== serving) as Host

@@ -1,48 +1,43 @@
 import { defineConfig } from 'vitest/config'
+import { selectProjects } from './test/harness/projects.ts'
+import { Reporter } from './test/harness/reporter.ts'
+import { tier } from './test/harness/settings.ts'
 
-/** The reference machine has 2 cores; more workers would only make time-outs flaky. */
-const workersMax = 2
-/** A single in-process test. Generous because several may share one core. */
-const testTimeoutMs = 60_000
-/** A test with real processes: start-up, kill, takeover and catch-up of up to 25 nodes. */
-const clusterTimeoutMs = 300_000
-
-/** Tests that start node processes; beside the one of `test/chaos`, those of its checkers start none. */
-const withProcesses = ['test/{processes,browser,examples}/**/*.test.ts', 'test/chaos/*.test.ts']
-
+const productFolders = ['command', 'crdt', 'http', 'node']
 /**
- * Everything in one process runs first, two files at a time. Tests with real node processes come after
- * it and one file at a time, so that elections are not disturbed by a busy machine.
+ * Node.js loads these itself, as in production, which takes a quarter less CPU time than Vite's module runner. Mocks
+ * and coverage need the module runner.
  */
+const external = process.argv.includes('--coverage')
+  ? []
+  : productFolders.map(
+      (folder) => new RegExp(`^${RegExp.escape(`${import.meta.dirname}/${folder}/`)}.*\\.ts$`),
+    )
+
+/** See test/README.md for the tiers, and test/harness/projects.ts for what runs beside what. */
 export default defineConfig({
   test: {
     pool: 'forks',
-    maxWorkers: workersMax,
-    testTimeout: testTimeoutMs,
-    hookTimeout: testTimeoutMs,
-    // Tests start nodes with the same Node.js.
-    env: { SOUK_TEST_NODE: process.execPath },
-    projects: [
-      {
-        extends: true,
-        test: {
-          name: 'fast',
-          include: ['test/**/*.test.ts'],
-          exclude: withProcesses,
-          sequence: { groupOrder: 0 },
-        },
+    // A shared server would apply the `external` of one project to the others.
+    sharedViteServer: false,
+    reporters: [new Reporter()],
+    silent: 'passed-only',
+    coverage: {
+      include: productFolders.map((folder) => `${folder}/**/*.ts`),
+      reporter: ['text-summary', 'html'],
+    },
+    projects: selectProjects(tier).map(({ name, files, group, workers, isIsolated, timeoutMs }) => ({
+      test: {
+        name,
+        include: files,
+        setupFiles: ['test/harness/setup.ts'],
+        isolate: isIsolated,
+        server: { deps: { external: isIsolated ? [] : external } },
+        maxWorkers: workers,
+        sequence: { groupOrder: group },
+        testTimeout: timeoutMs,
+        hookTimeout: timeoutMs,
       },
-      {
-        extends: true,
-        test: {
-          name: 'cluster',
-          include: withProcesses,
-          fileParallelism: false,
-          testTimeout: clusterTimeoutMs,
-          hookTimeout: clusterTimeoutMs,
-          sequence: { groupOrder: 1 },
-        },
-      },
-    ],
+    })),
   },
 })

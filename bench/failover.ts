@@ -25,8 +25,7 @@ export async function without<T>(
   signal: Signal,
   task: () => Promise<T>,
 ): Promise<T> {
-  const { pid } = await cluster.node(node)
-  process.kill(pid as number, signal)
+  process.kill(cluster.pid(node), signal)
   const result = await task()
   await cluster.verb(signal === 'SIGSTOP' ? 'resume' : 'start', node)
   return result

@@ -6,7 +6,22 @@ import type { Fault, FaultCode, FaultData } from '../../node/kit/faults.ts'
 
 type ProblemKind = {
   readonly status:
-    400 | 401 | 403 | 404 | 405 | 408 | 409 | 410 | 412 | 413 | 415 | 422 | 429 | 500 | 503 | 504
+    | 400
+    | 401
+    | 403
+    | 404
+    | 405
+    | 408
+    | 409
+    | 410
+    | 412
+    | 413
+    | 415
+    | 422
+    | 429
+    | 500
+    | 503
+    | 504
   readonly title: string
   readonly meaning: string
   /** Advice for the client. */

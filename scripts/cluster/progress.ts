@@ -1,4 +1,4 @@
 /** Progress goes to standard error, because standard output may be read by a program (`--json`). */
 export function progress(message: string): void {
-  process.stderr.write(`launch-cluster: ${message}\n`)
+  console.error(`launch-cluster: ${message}`)
 }

@@ -31,8 +31,8 @@ const logTailLines = 20
 const logTailBytes = 64 * 1024
 
 /** The command `souk`. SOUK_ENTRY puts a stand-in there; it exists for the launcher's own tests. */
-function soukEntry(): string {
-  return process.env['SOUK_ENTRY'] ?? fileURLToPath(new URL('../../command/main.ts', import.meta.url))
+function soukEntry(env: NodeJS.ProcessEnv): string {
+  return env['SOUK_ENTRY'] ?? fileURLToPath(new URL('../../command/main.ts', import.meta.url))
 }
 
 /** The node's arguments, the same at each of its starts. Throws Failure when the data of all nodes is gone. */
@@ -57,7 +57,12 @@ export function nodeArguments(directory: string, record: ClusterRecord, place: N
  * Makes the node's process run: continues a paused one, starts one that is down. It lives in its own
  * session, with no descriptor but its log, so that it outlives the terminal and the caller's pipes.
  */
-export async function launch(directory: string, record: ClusterRecord, place: NodePlace): Promise<void> {
+export async function launch(
+  directory: string,
+  record: ClusterRecord,
+  place: NodePlace,
+  env = process.env,
+): Promise<void> {
   const state = processState(place)
   if (state.kind === 'running') return
   if (state.kind === 'paused') {
@@ -70,11 +75,11 @@ export async function launch(directory: string, record: ClusterRecord, place: No
   rotateLog(place)
   const log = openSync(place.logFile, 'a', 0o600)
   try {
-    const child = spawn(process.execPath, [soukEntry(), 'start', ...flags], {
+    const child = spawn(process.execPath, [soukEntry(env), 'start', ...flags], {
       cwd: dirname(place.directory),
       detached: true,
       stdio: ['ignore', log, log],
-      env: nodeEnvironment(),
+      env: nodeEnvironment(env),
     })
     await once(child, 'spawn')
     child.unref()
@@ -92,10 +97,10 @@ export async function launch(directory: string, record: ClusterRecord, place: No
 const shoppersHere = '100000'
 
 /** Flags can also be given by environment; what the operator's shell has there is not meant for every node. */
-function nodeEnvironment(): NodeJS.ProcessEnv {
+function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const own =
     /^SOUK_(NAME|DATA|HTTP|SHOP|P2P|P2P_PUBLIC|NODE_URL|PUBLIC_URL|SECRET_FILE|ADMIN_TOKEN_FILE|JOIN|EXPECT|NOT_ELIGIBLE)$/
-  const given = Object.entries(process.env).filter(([name]) => !own.test(name))
+  const given = Object.entries(env).filter(([name]) => !own.test(name))
   // No balancer asks these nodes whether they are ready.
   return { SOUK_SHOPPERS_PER_ADDRESS: shoppersHere, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
 }

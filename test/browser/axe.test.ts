@@ -3,11 +3,12 @@ import { describe, expect, test } from 'vitest'
 import type { Page } from 'playwright-core'
 import { asAdmin, ask, stock } from '../worlds/shop.ts'
 import type { Door } from '../worlds/shop.ts'
-import { fillIn, hasBrowser } from './browser.ts'
+import { chromium, fillIn } from './browser.ts'
 import { enterOffice, visitedShop } from './visited-shop.ts'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { ada } from '../worlds/shopper.ts'
+import { needs } from '../harness/requirements.ts'
 
 const axe = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8')
 
@@ -60,7 +61,7 @@ async function findings(page: Page): Promise<string[]> {
   )
 }
 
-describe.skipIf(!hasBrowser)('axe and the console of the browser', () => {
+describe('axe and the console of the browser', needs(chromium), () => {
   const fill = async (door: Door): Promise<void> => {
     await stock(door)
     const { webhooks } = door.replica

@@ -1,25 +1,26 @@
-/** A real browser for tests, where there is one: npm installs none (Debian: `apt-get install chromium`). */
+/** A real browser for tests. npm installs none; `SOUK_CHROMIUM` names one that is not on `PATH`. */
 import { existsSync } from 'node:fs'
 import type { Browser, Page } from 'playwright-core'
-import { chromium } from 'playwright-core'
+import { chromium as launcher } from 'playwright-core'
+import { findProgram, installCommand } from '../harness/requirements.ts'
+import type { Requirement } from '../harness/requirements.ts'
 
-const places = [
-  process.env['SOUK_CHROMIUM'],
-  '/usr/bin/chromium',
-  '/usr/bin/chromium-browser',
-  '/usr/bin/google-chrome',
-  '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
-]
-const executablePath = places.find((place) => place !== undefined && existsSync(place))
+const executablePath =
+  process.env['SOUK_CHROMIUM'] ??
+  // The headless shell takes half the CPU time of the full browser.
+  findProgram('chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome') ??
+  '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'
 
-export const hasBrowser = executablePath !== undefined
-if (!hasBrowser)
-  console.warn('no Chromium here: the tests in a browser are skipped (SOUK_CHROMIUM says where it is)')
+/** Requires Chromium or Google Chrome. */
+export const chromium: Requirement = {
+  name: 'Chromium',
+  isMet: existsSync(executablePath),
+  remedy: installCommand('chromium-headless-shell', 'google-chrome'),
+}
 
+/** Starts the browser, headless. The caller closes it. */
 export async function launchBrowser(): Promise<Browser> {
-  if (executablePath === undefined) throw new Error('there is no Chromium here')
-  // Its sandbox needs rights that containers do not have; nothing but our own pages is opened.
-  return await chromium.launch({ executablePath, args: ['--no-sandbox'] })
+  return await launcher.launch({ executablePath })
 }
 
 /** Longer than an election on a busy machine, and than the pages themselves ask again. */

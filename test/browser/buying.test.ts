@@ -1,9 +1,10 @@
 /** Whole purchases in a real browser, over a fake cluster: by keyboard alone, on a phone, and without scripts. */
 import { describe, expect, test } from 'vitest'
 import type { Page } from 'playwright-core'
-import { fillIn, hasBrowser } from './browser.ts'
+import { chromium, fillIn } from './browser.ts'
 import { importSample, visitedShop } from './visited-shop.ts'
 import { ada } from '../worlds/shopper.ts'
+import { needs } from '../harness/requirements.ts'
 
 /** More than any page has from one end to the other. */
 const tabsMax = 200
@@ -22,7 +23,7 @@ async function hasFocus(page: Page, selector: string): Promise<boolean> {
   return await page.evaluate<boolean>(`document.activeElement.matches(${JSON.stringify(selector)})`)
 }
 
-describe.skipIf(!hasBrowser)('a purchase', () => {
+describe('a purchase', needs(chromium), () => {
   const shop = visitedShop(importSample)
 
   test('by keyboard alone: the focus is never lost, and goes to what is wrong', async () => {

@@ -1,8 +1,9 @@
 /** Searching while one types, and choosing options, in a real browser: by keyboard, on a phone, and without scripts. */
 import { describe, expect, test } from 'vitest'
 import { asAdmin, ask } from '../worlds/shop.ts'
-import { hasBrowser } from './browser.ts'
+import { chromium } from './browser.ts'
 import { importSample, visitedShop } from './visited-shop.ts'
+import { needs } from '../harness/requirements.ts'
 
 const phone = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true }
 
@@ -24,7 +25,7 @@ const tee = {
   variants,
 }
 
-describe.skipIf(!hasBrowser)('in a browser', () => {
+describe('in a browser', needs(chromium), () => {
   const shop = visitedShop(async (door) => {
     await importSample(door)
     await ask(door, '/api/admin/products/tee', { method: 'PUT', headers: asAdmin, json: tee })

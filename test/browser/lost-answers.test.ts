@@ -5,16 +5,17 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Browser, Page } from 'playwright-core'
 import { BreakingWire } from './breaking-wire.ts'
-import { fillIn, hasBrowser, launchBrowser, openShop } from './browser.ts'
+import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
 import { ada } from '../worlds/shopper.ts'
 import { prepareCluster, until } from '../worlds/real-cluster.ts'
+import { needs } from '../harness/requirements.ts'
 
 const patienceMs = 15_000
 const product = '/products/hammered-copper-table-lamp'
 
 type Fields = { readonly [name: string]: string }
 
-describe.skipIf(!hasBrowser)('answers get lost', () => {
+describe('answers get lost', needs(chromium), () => {
   let wire: BreakingWire
   let browser: Browser
   let close: (keep: boolean) => Promise<void>

@@ -3,9 +3,10 @@ import { describe, expect, test } from 'vitest'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import { order } from '../http/office/clerk.ts'
 import { asAdmin, ask, shirt, stock } from '../worlds/shop.ts'
-import { hasBrowser } from './browser.ts'
+import { chromium } from './browser.ts'
 import { enterOffice, visitedShop } from './visited-shop.ts'
 import type { Visit } from './visited-shop.ts'
+import { needs } from '../harness/requirements.ts'
 
 const file = 'Handle,Title,Variant SKU,Variant Price\nlamp,Brass Lamp,LAMP,116.99\nbad,Bad,BAD,free\n'
 
@@ -17,7 +18,7 @@ async function done(page: Page): Promise<void> {
   await page.waitForSelector('[data-state=done]')
 }
 
-describe.skipIf(!hasBrowser)('in a browser', () => {
+describe('in a browser', needs(chromium), () => {
   const shop = visitedShop(async (door) => {
     await stock(door)
     const json = { ...shirt, images: [] }

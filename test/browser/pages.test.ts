@@ -4,11 +4,12 @@
  */
 import { describe, expect, test } from 'vitest'
 import type { Page } from 'playwright-core'
-import { fillIn, hasBrowser } from './browser.ts'
+import { chromium, fillIn } from './browser.ts'
 import { enterOffice, importSample, sampleCatalog, visitedShop } from './visited-shop.ts'
 import { join } from 'node:path'
 import { asAdmin, ask } from '../worlds/shop.ts'
 import { ada } from '../worlds/shopper.ts'
+import { needs } from '../harness/requirements.ts'
 
 const desk = { viewport: { width: 1280, height: 900 } }
 const phone = { viewport: { width: 360, height: 740 }, isMobile: true, hasTouch: true }
@@ -81,7 +82,7 @@ async function checkWidth(page: Page, name: string): Promise<void> {
   expect([name, Math.max(0, excess)]).toEqual([name, 0])
 }
 
-describe.skipIf(!hasBrowser)('in a browser', () => {
+describe('in a browser', needs(chromium), () => {
   const shop = visitedShop(importSample)
 
   test('on a desk: a purchase, an account, the back office and the console run without errors', async () => {

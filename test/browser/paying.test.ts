@@ -8,7 +8,8 @@ import { paymentPage } from '../../examples/payment-page.ts'
 import { adminToken, asAdmin, ask, openShop, stock } from '../worlds/shop.ts'
 import type { Shop } from '../worlds/shop.ts'
 import { ada } from '../worlds/shopper.ts'
-import { fillIn, hasBrowser, launchBrowser } from './browser.ts'
+import { chromium, fillIn, launchBrowser } from './browser.ts'
+import { needs } from '../harness/requirements.ts'
 
 const stepTimeoutMs = 20_000
 
@@ -25,7 +26,7 @@ async function freePort(): Promise<number> {
   return port
 }
 
-describe.skipIf(!hasBrowser)('a shopper who pays', () => {
+describe('a shopper who pays', needs(chromium), () => {
   let shop: Shop
   let browser: Browser
   let payments: Server
@@ -70,7 +71,10 @@ describe.skipIf(!hasBrowser)('a shopper who pays', () => {
     await page.waitForSelector('#order[data-status=paid]')
     expect(await page.textContent('#order')).toMatch(/Thank you, Ada Lovelace![^]*Your payment has arrived/)
     const { json } = await ask(shop.door, `/api/admin/orders/${idIn(page)}`, { headers: asAdmin })
-    expect(json).toMatchObject({ payment: 'paid', history: [{}, {}, { reference: /^pay_/ }] })
+    expect(json).toMatchObject({
+      payment: 'paid',
+      history: [{}, {}, { reference: expect.stringMatching(/^pay_/) }],
+    })
   })
 
   test('may decline, and pay later from the order; the way back leads to the shop', async () => {

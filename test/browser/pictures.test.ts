@@ -2,11 +2,12 @@
 import { describe, expect, test } from 'vitest'
 import type { Page } from 'playwright-core'
 import { asAdmin, ask, stock } from '../worlds/shop.ts'
-import { hasBrowser } from './browser.ts'
+import { chromium } from './browser.ts'
 import { enterOffice, visitedShop } from './visited-shop.ts'
 import { join } from 'node:path'
 import sharp from 'sharp'
 import { drawingOf } from '../../http/pictures/drawings/drawing.ts'
+import { needs } from '../harness/requirements.ts'
 
 const shots = process.env['SOUK_SHOTS']
 const shot = async (page: Page, name: string): Promise<void> => {
@@ -41,7 +42,7 @@ async function seen(page: Page, selector: string): Promise<[string, boolean][]> 
   return JSON.parse(texts) as [string, boolean][]
 }
 
-describe.skipIf(!hasBrowser)('pictures in a browser', () => {
+describe('pictures in a browser', needs(chromium), () => {
   const shop = visitedShop(stock, 2)
   const open = async (javaScriptEnabled = true) => await shop.visit({ javaScriptEnabled })
   const edit = async (page: Page, handle: string): Promise<void> => {

@@ -4,11 +4,12 @@
  */
 import { expect, test } from 'vitest'
 import type { Browser, Page } from 'playwright-core'
-import { fillIn, hasBrowser, launchBrowser, openShop } from './browser.ts'
+import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
 import { until, withCluster } from '../worlds/real-cluster.ts'
 import type { TestCluster } from '../worlds/real-cluster.ts'
 import { ada } from '../worlds/shopper.ts'
 import { allAlive, primaryOf } from '../processes/cluster-state.ts'
+import { needs } from '../harness/requirements.ts'
 
 const kills = Number(process.env['SOUK_KILLS'] ?? 5)
 /** Each product has four steps, and the checkout has two. */
@@ -110,8 +111,9 @@ async function buy(
   await page.context().close()
 }
 
-test.skipIf(!hasBrowser)(
+test(
   'nodes are killed at each step of a purchase, and the shopper notices nothing',
+  { ...needs(chromium), timeout: timeLimitMs },
   async () => {
     await withCluster({ nodes: 3, sample: true }, async (cluster) => {
       const browser = await launchBrowser()
@@ -130,5 +132,4 @@ test.skipIf(!hasBrowser)(
       }
     })
   },
-  timeLimitMs,
 )

@@ -9,8 +9,9 @@ import { expect, onTestFinished, test } from 'vitest'
 import { root } from '../repository/sources.ts'
 import { claimBasePort } from '../worlds/ports.ts'
 import { startShop } from '../worlds/shop.ts'
-import { hasBrowser, launchBrowser } from './browser.ts'
+import { chromium, launchBrowser } from './browser.ts'
 import { importSample } from './visited-shop.ts'
+import { needs } from '../harness/requirements.ts'
 
 /** Longer than any step takes on a busy machine. */
 const stepTimeoutMs = 20_000
@@ -42,7 +43,7 @@ function writeGuide(directory: string, shopUrl: string): void {
   }
 }
 
-test.skipIf(!hasBrowser)('the guide’s storefront searches, fills a cart and orders', async () => {
+test('the guide’s storefront searches, fills a cart and orders', needs(chromium), async () => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-store-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const { port, release } = await claimBasePort()

@@ -113,7 +113,16 @@ export type Attempt = {
 
 /** `live`: ready to serve; `draining` and `full` serve too, but no set may count on them. */
 export type NodeCondition =
-  'live' | 'draining' | 'full' | 'starting' | 'failing' | 'paused' | 'stopping' | 'dead' | 'wiped' | 'removed'
+  | 'live'
+  | 'draining'
+  | 'full'
+  | 'starting'
+  | 'failing'
+  | 'paused'
+  | 'stopping'
+  | 'dead'
+  | 'wiped'
+  | 'removed'
 
 type FaultLine = {
   readonly type: 'fault'
@@ -232,7 +241,16 @@ type FinalLine =
   | { readonly type: 'final'; readonly of: 'stuck'; readonly why: string; readonly atMs: number }
 
 export type HistoryLine =
-  RunLine | Attempt | FaultLine | NodeLine | CutLine | ClockLine | ViewLine | ExitLine | StallLine | FinalLine
+  | RunLine
+  | Attempt
+  | FaultLine
+  | NodeLine
+  | CutLine
+  | ClockLine
+  | ViewLine
+  | ExitLine
+  | StallLine
+  | FinalLine
 
 /** One operation with all its attempts. */
 export type Operation = {

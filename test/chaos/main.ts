@@ -8,7 +8,9 @@ import { parseArgs } from 'node:util'
 import { checkHistory } from './checkers/all.ts'
 import { abilityNames } from './harness/abilities.ts'
 import { parseHistory } from './history.ts'
+import { faultKinds } from './nemesis/nemesis.ts'
 import { runChaos } from './run.ts'
+import { findShortfalls } from './shortfalls.ts'
 import { markdownOf, summarize } from './summary.ts'
 
 const usage = `npm run chaos -- [--nodes N] [--minutes M] [--seed S] [--shoppers N]
@@ -51,7 +53,9 @@ function recheck(file: string): number {
   const history = parseHistory(readFileSync(file, 'utf8'))
   const violations = checkHistory(history)
   console.log(markdownOf(summarize(history, null, violations)))
-  return violations.length === 0 ? 0 : 1
+  const shortfalls = findShortfalls(history)
+  for (const shortfall of shortfalls) console.error(`chaos: ${shortfall}`)
+  return violations.length === 0 && shortfalls.length === 0 ? 0 : 1
 }
 
 async function run(): Promise<number> {
@@ -59,6 +63,9 @@ async function run(): Promise<number> {
   const [nodes, minutes] = [numberOf('nodes', values.nodes, 3), numberOf('minutes', values.minutes, 0.1)]
   const patience = numberOf('patience', values.patience, 1)
   const without = values.without.split(',').filter((name) => name !== '')
+  const only = values.only?.split(',') ?? null
+  const unknown = only?.find((kind) => !faultKinds.has(kind))
+  if (unknown !== undefined) throw new Error(`--only: "${unknown}" is none of ${[...faultKinds].join(', ')}`)
   const more = process.argv.slice(2).filter((word, index, all) => {
     const isNamed = /^--(seed|nodes|minutes)$/
     return !isNamed.test(word) && !isNamed.test(all[index - 1] ?? '')
@@ -66,13 +73,13 @@ async function run(): Promise<number> {
   const command = ['npm run chaos --', `--nodes ${nodes} --minutes ${minutes} --seed ${seed}`, ...more].join(
     ' ',
   )
-  const { directory, summary, violations } = await runChaos({
+  const { directory, history, summary, violations } = await runChaos({
     seed,
     nodes,
     minutes,
     patience,
     shoppers: numberOf('shoppers', values.shoppers, 1),
-    only: values.only === undefined ? null : values.only.split(','),
+    only,
     abilities: (name) => !without.includes(name),
     command,
     say: (text) => console.error(`chaos: ${text}`),
@@ -84,12 +91,15 @@ async function run(): Promise<number> {
     ...(summary.operations < operationsInTenMinutes * share ? ['operations'] : []),
   ]
   if (tooFew.length > 0) console.error(`chaos: too few ${tooFew.join(' and ')}: the machine was too busy`)
-  if (violations.length === 0 && tooFew.length === 0 && !values.keep) {
+  const shortfalls = findShortfalls(history)
+  for (const shortfall of shortfalls) console.error(`chaos: ${shortfall}`)
+  const hasPassed = violations.length === 0 && tooFew.length === 0 && shortfalls.length === 0
+  if (hasPassed && !values.keep) {
     rmSync(directory, { recursive: true, force: true })
     return 0
   }
   console.error(`chaos: history, logs and summary are in ${directory}\nchaos: again: ${command}`)
-  return violations.length === 0 && tooFew.length === 0 ? 0 : 1
+  return hasPassed ? 0 : 1
 }
 
 // Without a handler, a signal would end this process before it has killed its nodes (run.ts).

@@ -148,21 +148,16 @@ test('events go on at another node after the last one, and none is told twice', 
     sinces.push(request.headers['last-event-id'])
     response.write(event(2, 'n1 died') + event(3, 'n2 leads'))
   })
-  const first = await node(
-    (_request, response) => {
-      response.write(event(1, 'n1 died'))
-      setTimeout(first.stop, 100)
-    },
-    [second],
-  )
+  const first = await node((_request, response) => void response.write(event(1, 'n1 died')), [second])
   const told: string[] = []
-  const isTold = new Promise<void>((resolve) => {
-    void followEvents(new ClusterClient(first.url), ({ sentence }) => {
-      told.push(sentence)
-      if (sentence === 'n2 leads') resolve()
-    })
+  // Only an error ends the following.
+  const enough = new Error('enough')
+  const following = followEvents(new ClusterClient(first.url), ({ sentence }) => {
+    told.push(sentence)
+    if (sentence === 'n2 leads') throw enough
+    first.stop()
   })
-  await isTold
+  await expect(following).rejects.toBe(enough)
   expect([told, sinces]).toEqual([['n1 died', 'n2 leads'], ['2026-01-01T00:00:01.000Z']])
 })
 

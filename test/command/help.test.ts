@@ -5,6 +5,7 @@ import { bashScript, zshScript } from '../../command/completion.ts'
 import { overview, verbHelp } from '../../command/help.ts'
 import { loadVerb, loadVerbs } from '../../command/verbs.ts'
 import { parseCommandLine, UsageError } from '../../node/process/command-line.ts'
+import { needs, program } from '../harness/requirements.ts'
 
 const verbs = await loadVerbs()
 
@@ -12,6 +13,7 @@ describe.each([...verbs])('%s', (name, verb) => {
   test('shows examples that are right, and is in the list of all verbs', async () => {
     const examples = verb.examples.join('\n').replaceAll('\\\n', ' ').split('\n')
     for (const example of examples) {
+      expect(example).toContain(`souk ${name}`)
       const [, words = ''] = new RegExp(`souk ${name}\\b([^>)]*)`).exec(example) ?? []
       expect(() => parseCommandLine(verb, words.split(/\s+/).filter(Boolean), {})).not.toThrow()
     }
@@ -89,7 +91,7 @@ describe('a shell completes', () => {
     expect(offered(...words)).toEqual(choices)
   })
 
-  test.runIf(spawnSync('zsh', ['--version']).status === 0)('in zsh, too', () => {
+  test('in zsh, too', needs(program('zsh')), () => {
     const script = `${zshScript(verbs)}\nwhence -w _souk`
     expect(spawnSync('zsh', ['-f', '-c', script], { encoding: 'utf8' }).stdout).toContain('_souk: function')
   })

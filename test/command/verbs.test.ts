@@ -131,7 +131,7 @@ test('another program at the address gets no token, and is no node', async () =>
   const calls = [['status', '--wait', '0s'], ['backup', file('none')], ['export'], ['key'], ['primary']]
   for (const [name = '', ...args] of calls)
     await expect(souk(name, ...args, ...there)).rejects.toBeInstanceOf(Failure)
-  expect(tokens.filter((token) => token !== undefined)).toEqual([])
+  expect(new Set(tokens)).toEqual(new Set([undefined]))
 })
 
 test('a balancer that lets only operators through is not taken for a dead node', async () => {

@@ -1,16 +1,9 @@
-/**
- * Random runs against the model (P4 and P6). SOUK_PROPERTY_RUNS scales the number
- * of runs, SOUK_PROPERTY_SEED draws others.
- */
-import { strict as assert } from 'node:assert'
+/** Random runs against the model (P4 and P6). */
 import fc from 'fast-check'
 import { test } from 'vitest'
 import { CartWorld, stepKinds } from './replicas.ts'
 import type { Step } from './replicas.ts'
-
-const file = 'test/crdt/converge.test.ts'
-const runs = Number(process.env['SOUK_PROPERTY_RUNS'] ?? 250)
-const seed = Number(process.env['SOUK_PROPERTY_SEED'] ?? 20_260_101)
+import { cases } from '../harness/settings.ts'
 
 const step: fc.Arbitrary<Step> = fc.record({
   kind: fc.constantFrom(...stepKinds) as fc.Arbitrary<Step['kind']>,
@@ -21,8 +14,8 @@ const step: fc.Arbitrary<Step> = fc.record({
   pick: fc.nat(40),
 })
 
-/** How the first failing run failed and how to replay it; empty when all passed. */
-function failureOf(replicasMin: number, replicasMax: number, stepsMax: number): string {
+/** Fails with the shortest run that fast-check finds in which a replica disagrees with the model. */
+function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: number): void {
   const property = fc.property(
     fc.integer({ min: replicasMin, max: replicasMax }),
     fc.nat(0xffff_ffff),
@@ -33,18 +26,14 @@ function failureOf(replicasMin: number, replicasMax: number, stepsMax: number): 
       world.settle()
     },
   )
-  const result = fc.check(property, { numRuns: runs, seed })
-  if (!result.failed) return ''
-  const environment = `SOUK_PROPERTY_SEED=${result.seed} SOUK_PROPERTY_RUNS=${runs}`
-  const replay = `replay: ${environment} npm run vitest -- ${file}`
-  return `${fc.defaultReportMessage(result)}\n${String(result.errorInstance)}\n${replay}`
+  fc.assert(property, { numRuns: cases(250) })
 }
 
 test(
   'two or three replicas of an account and two of a guest agree with the model',
   { timeout: 600_000 },
   () => {
-    assert.equal(failureOf(2, 3, 80), '')
+    checkConvergence(2, 3, 80)
   },
 )
 
@@ -52,6 +41,6 @@ test(
   'four to seven replicas of an account and two of a guest agree with the model',
   { timeout: 600_000 },
   () => {
-    assert.equal(failureOf(4, 7, 140), '')
+    checkConvergence(4, 7, 140)
   },
 )

@@ -1,4 +1,4 @@
-/** Malformed updates change nothing and never crash (promise P9). SOUK_FUZZ_SEED draws others. */
+/** Malformed updates change nothing and never crash (promise P9). */
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import * as Y from 'yjs'
@@ -8,10 +8,9 @@ import type { Frame } from '../../crdt/encoding.ts'
 import { isFault } from '../../node/kit/faults.ts'
 import type { UserId } from '../../node/kit/ids.ts'
 import { framesOf, generator, mutate, sampleCart } from './malformed.ts'
+import { cases, seed } from '../harness/settings.ts'
 
-const seed = Number(process.env['SOUK_FUZZ_SEED'] ?? 1)
-const replay = `replay: SOUK_FUZZ_SEED=${seed} npm run vitest -- test/crdt/fuzz.test.ts`
-const updates = 100_000
+const updates = cases(100_000)
 const user = `a${'2'.repeat(32)}` as UserId
 
 test(
@@ -27,7 +26,7 @@ test(
     // The copy is reused while updates leave it unchanged, so any hidden damage shows later.
     let trial = CartDocument.load(state, { clientId: 8 })
     for (let round = 0; round < updates; round += 1) {
-      const where = `round ${round}. ${replay}`
+      const where = `round ${round}`
       const bytes = mutate(frames[draw(frames.length)] as Frame, draw)
       try {
         const result = trial.merge(bytes)
@@ -53,9 +52,9 @@ test(
       // Whatever had crept into the bytes alone would still be there a few rounds later.
       if (round % 10 === 0) assert.ok(state.equals(trial.encode()), `the bytes changed, before ${where}`)
     }
-    assert.ok(counts.refused > updates * 0.6, `most are refused: ${JSON.stringify(counts)}. ${replay}`)
+    assert.ok(counts.refused > updates * 0.6, `most are refused: ${JSON.stringify(counts)}`)
     for (const [kind, count] of Object.entries(counts))
-      assert.ok(count > updates / 200, `${kind} is reached: ${JSON.stringify(counts)}. ${replay}`)
+      assert.ok(count > updates / 200, `${kind} is reached: ${JSON.stringify(counts)}`)
   },
 )
 

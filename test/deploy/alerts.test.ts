@@ -16,6 +16,7 @@ import { ask, guest, stockedShop } from '../worlds/shop.ts'
 import type { Shop } from '../worlds/shop.ts'
 import { isTrue, select, selectorsOf, seriesOf } from './prometheus.ts'
 import type { Readings, Series } from './prometheus.ts'
+import { needs, program } from '../harness/requirements.ts'
 
 type Rule = {
   readonly alert: string
@@ -120,7 +121,6 @@ const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
 
 /** The readings that raised each alert. Prometheus itself checks them, where it is installed. */
 const raised = new Map<Rule, Readings>()
-const hasPromtool = spawnSync('promtool', ['--version']).status === 0
 
 /** For a quarter of an hour, counters go on as they did between the readings, and all else stays as it was last. */
 function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): object {
@@ -139,6 +139,11 @@ function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): obj
 }
 
 describe('alerts', () => {
+  test('each has a cause in this file, and each cause has an alert', () => {
+    const expected = ['SoukNodeUnreachable', ...Object.keys(causes)]
+    expect(rules.map(({ alert }) => alert).toSorted()).toEqual(expected.toSorted())
+  })
+
   test('a shop that is well raises none', async () => {
     const shop = await startWatched()
     const before = await scrape(shop)
@@ -167,7 +172,8 @@ describe('alerts', () => {
     )
   })
 
-  test.runIf(hasPromtool)('Prometheus says the same', () => {
+  test('Prometheus says the same', needs(program('promtool', 'prometheus')), () => {
+    expect(raised.size).toBe(rules.length)
     const directory = mkdtempSync(join(tmpdir(), 'souk-alerts-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
     const file = join(directory, 'test.yaml')

@@ -36,6 +36,8 @@ test('deploy/grafana.json shows metrics that a node has, by labels that they hav
     }),
   )
   expect(unknown).toEqual([])
+  const charts = panels.filter(({ type }) => type !== 'row')
+  expect(new Set(charts.map(({ targets = [] }) => targets.length > 0))).toEqual(new Set([true]))
   expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length)
   const rows = panels.filter(({ type }) => type === 'row').map(({ title }) => title)
   expect(rows).toEqual(['Shoppers', 'Orders', 'Log', 'Carts', 'Catalog', 'Machines'])

@@ -72,7 +72,12 @@ async function begin() {
     PLACE_FILE: place,
   }
   const start = async (): Promise<ChildProcess> => {
-    const mailer = spawn(process.execPath, [join(root, 'examples/mailer.ts')], { env, stdio: 'inherit' })
+    const mailer = spawn(process.execPath, [join(root, 'examples/mailer.ts')], {
+      env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    })
+    // Vitest shows this only if the test fails.
+    mailer.stderr.on('data', (chunk) => console.error(String(chunk)))
     onTestFinished(() => void mailer.kill('SIGKILL'))
     await vi.waitFor(() => expect(existsSync(place)).toBe(true), waitMs)
     return mailer

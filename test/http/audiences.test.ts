@@ -34,7 +34,7 @@ test('the address of the shop has nothing for operators, and theirs has everythi
   expect(await statuses(shop, forOperators)).toEqual(forOperators.map((path) => [path, 404]))
   const served = await statuses(operators, forOperators)
   expect(served.filter(([, status]) => status === 404)).toEqual([])
-  const forAll = ['/', '/healthz', '/readyz', '/readyz?orders', '/api/products', '/docs']
+  const forAll = ['/', '/healthz', '/readyz', '/readyz?orders', '/api/products', '/docs', '/openapi.json']
   for (const server of [shop, operators])
     expect(await statuses(server, forAll)).toEqual(forAll.map((path) => [path, 200]))
   for (const path of ['/', '/docs', '/openapi.json'])

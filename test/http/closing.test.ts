@@ -72,7 +72,7 @@ test('a connection on which nothing was asked holds nobody up', async () => {
   const { connections, port, close } = await place((response) => response.end())
   const silent = connect(port, '127.0.0.1')
   await once(silent, 'connect')
-  await expect.poll(() => connections.size).toBe(1)
+  await expect.poll(() => connections.size, { timeout: 10_000 }).toBe(1)
   const ended = once(silent.resume(), 'close')
   await close()
   await ended

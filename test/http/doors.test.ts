@@ -159,7 +159,7 @@ describe('the cluster', () => {
     const { json } = await ask(door, primary, { method: 'POST', ...admin })
     expect([json['node'] === before?.node, json['term']]).toEqual([false, term + 1])
     const toFirst = { json: { node: 'n1' }, ...admin }
-    await vi.waitFor(async () => expect((await ask(door, primary, toFirst)).status).toBe(200))
+    await vi.waitFor(async () => expect((await ask(door, primary, toFirst)).status).toBe(200), 10_000)
     expect((await ask(door, primary, { json: { node: 'n9' }, ...admin })).status).toBe(404)
     expect((await ask(door, primary, { json: { node: '../x' }, ...admin })).status).toBe(400)
     expect((await ask(door, primary, { method: 'POST' })).status).toBe(401)

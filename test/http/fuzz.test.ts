@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adminToken, ask, guest, stockedShop } from '../worlds/shop.ts'
 import type { Door } from '../worlds/shop.ts'
+import { cases } from '../harness/settings.ts'
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS']
 const segment = fc.oneof(
@@ -175,6 +176,6 @@ test('never 500', async () => {
         expect(given.get('souk-node')).toBe('n1')
       },
     ),
-    { numRuns: 4_000 },
+    { numRuns: cases(4_000) },
   )
 })

@@ -12,8 +12,9 @@ import { until } from '../worlds/real-cluster.ts'
 import { startShop } from '../worlds/shop.ts'
 import type { Door, Shop } from '../worlds/shop.ts'
 import { claimBasePort } from '../worlds/ports.ts'
+import { linux, needs } from '../harness/requirements.ts'
 
-const canShare = process.platform === 'linux'
+const canShare = linux.isMet
 
 type Machine = {
   shop: Shop
@@ -56,7 +57,7 @@ async function answeringNow(address: Address, count: number): Promise<string[]> 
   return [...new Set(names)].sort()
 }
 
-describe.runIf(canShare)('where several may listen', () => {
+describe('where several may listen', needs(linux), () => {
   test('all nodes that are ready serve the address', async () => {
     const { doors, address, share } = await machine(true, 3)
     const [n1, , n3] = doors as [Door, Door, Door]

@@ -104,7 +104,7 @@ describe('an order', () => {
   test('is pending without a majority, and ends when there is one; its key may be repeated anywhere', async () => {
     const { token, home, away } = await api.guest('n1')
     const hash = hashOf(await api.add('n1', token, 'SHADE'))
-    await Promise.all(away.map((node) => api.cluster.verb('pause', node)))
+    await Promise.all(away.map((node) => api.cluster.pause(node)))
     const pending = await api.order(home, token, 'pending', { hash })
     expect([pending.status, pending.json]).toEqual([
       202,
@@ -121,7 +121,7 @@ describe('an order', () => {
       async () => (await api.ask(home, '/api/cluster')).json['primary'] === null,
     )
     expect(outcome(await api.ask(home, '/readyz'))).toBe('200')
-    await Promise.all(away.map((node) => api.cluster.verb('resume', node)))
+    await Promise.all(away.map((node) => api.cluster.restart(node)))
     await until('the order is placed', async () => {
       const { status, json } = await api.ask(away[0] as string, path, { token })
       return status === 200 && json['status'] === 'placed'

@@ -102,7 +102,7 @@ describe('homes', () => {
         // Its listener closes, so nobody goes through it meanwhile; but requests that are under way there are answered.
         for (const shopper of all) shopper.goThrough(everywhere.filter(({ name }) => name !== leaving))
         await cluster.verb('stop', leaving)
-        await cluster.verb('start', leaving)
+        await cluster.restart(leaving)
         for (const shopper of all) shopper.goThrough(everywhere)
         await draining(leaving, false)
         // It has room now: users move to it until nobody has clearly more, which is all that a home promises. With 79
@@ -153,10 +153,9 @@ async function giveAll(cluster: TestCluster, keys: readonly string[]): Promise<v
   // All nodes of a test share one file, which a process reads when it is told to.
   writeFileSync(join(cluster.directory, 'cluster-secret'), `${keys.join('\n')}\n`)
   for (const node of nodes) {
-    const { pid } = await cluster.node(node)
     const heard = (): number => cluster.log(node).split('SIGHUP: read the secret').length
     const before = heard()
-    process.kill(pid as number, 'SIGHUP')
+    process.kill(cluster.pid(node), 'SIGHUP')
     await until(`${node} has read the secret`, () => heard() > before)
   }
 }

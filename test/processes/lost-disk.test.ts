@@ -2,15 +2,19 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { withCluster } from '../worlds/real-cluster.ts'
+import { until, withCluster } from '../worlds/real-cluster.ts'
 
 test('a lost disk at a start of the whole cluster', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await cluster.verb('down')
     rmSync(join(cluster.directory, 'n1'), { recursive: true })
-    const alone = await cluster.run('start', 'n1')
-    expect([alone.code, alone.stderr]).toEqual([1, expect.stringContaining('this node is in no cluster yet')])
-    expect(alone.stderr).toContain(`no answer from 127.0.0.1:${cluster.basePort + 1002}`)
+    await cluster.launch('n1')
+    const reason = `no answer from 127.0.0.1:${cluster.basePort + 1002}`
+    await until('n1 logs why it waits', () => cluster.log('n1').includes(reason))
+    // The launcher shows that reason when it gives up.
+    await expect(cluster.restart('n1', 0)).rejects.toThrow(
+      /n1 is not ready[^]*this node is in no cluster yet/,
+    )
     const readiness = await fetch(cluster.url('n1', '/readyz'))
     expect([readiness.status, await readiness.text()]).toEqual([
       503,

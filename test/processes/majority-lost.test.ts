@@ -19,7 +19,7 @@ test('the survivor of three says in its log and at its probes that orders are wa
         .filter((line) => line.includes(text))
         .map((line) => JSON.parse(line) as Line)
     expect(await probes()).toEqual(['200', '200', '200'])
-    for (const node of ['n1', 'n2']) await cluster.verb('kill', node)
+    for (const node of ['n1', 'n2']) await cluster.crash(node)
     const sentence = 'Orders are waiting: 1 of 3 voters is alive. Start n1 or n2.'
     await until('the probe says so', async () => {
       const { status, json } = await api.ask('n3', '/readyz?orders')
@@ -29,7 +29,7 @@ test('the survivor of three says in its log and at its probes that orders are wa
     expect((await api.ask('n3', '/api/cluster')).json['condition']).toMatchObject({ sentence })
     await until('the log says so', () => said('Orders are waiting').length > 0)
     expect(said(' primary').at(-1)?.msg).toBe('no primary is known')
-    await cluster.verb('start', 'n1')
+    await cluster.restart('n1')
     await until('orders are taken', async () => (await probes())[2] === '200')
     await until('the log says that it is over', () => said('Orders are taken again').length > 0)
     const [first, ...more] = said('Orders are waiting')

@@ -10,7 +10,7 @@ import { orderIdOf } from '../../node/orders/freezing.ts'
 import { until, withCluster } from '../worlds/real-cluster.ts'
 import type { TestCluster } from '../worlds/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
-import { ordersOf, primaryOf, settled, viewsOf, votersOf } from './cluster-state.ts'
+import { ordersOf, primaryOf, settled, votersOf } from './cluster-state.ts'
 import { ApiShopper, quantities } from './shopper.ts'
 import type { OrderAnswer } from './shopper.ts'
 
@@ -76,14 +76,11 @@ class Ledger {
 async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: ApiShopper): Promise<void> {
   const primary = await primaryOf(cluster, nodes)
   const home = (await shopper.cart()).home.node
-  const { nodes: states } = await cluster.status()
   const dying = new Set([home, primary])
-  for (const { node, pid } of states) if (dying.has(node) && pid !== null) process.kill(pid, 'SIGKILL')
+  await Promise.all([...dying].map((node) => cluster.crash(node)))
   const before = ledger.placed
   await until('orders are placed without them', () => ledger.placed >= before + 2, patienceMs)
-  // On a busy machine a node may need longer than the launcher waits: what counts is that it is there.
-  await Promise.all([...dying].map((node) => cluster.run('start', node)))
-  await until('both are back', async () => await viewsOf(cluster, [...dying]), patienceMs)
+  await Promise.all([...dying].map((node) => cluster.restart(node)))
 }
 
 /** The differences between the answers and the stored orders. */
@@ -123,7 +120,7 @@ async function checkConservation(
 }
 
 test(
-  'home and primary killed together twenty times: every 201 and 202 is there exactly once',
+  `home and primary killed together ${killsWanted} times: every 201 and 202 is there exactly once`,
   async () => {
     await withCluster({ nodes: 5 }, async (cluster) => {
       const api = new ApiClient(cluster, nodes)
@@ -145,7 +142,7 @@ test(
       expect(differences(ledger, kept)).toEqual([])
       for (const shopper of shoppers) await checkConservation(ledger, shopper, kept)
       // The same key again, anywhere: the same order.
-      const some = ledger.orders.filter(({ status }, index) => status === 201 && index % 10 === 0)
+      const some = ledger.orders.filter(({ status }) => status === 201).filter((_, index) => index % 10 === 0)
       for (const [index, { key, shopper, hash, number }] of some.entries()) {
         const again = await shopper.order(hash, key, index)
         expect([again.status, again.order.number]).toEqual([201, number])

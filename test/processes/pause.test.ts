@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { primaryOf, settled } from './cluster-state.ts'
 import { ApiClient, outcome } from './api-client.ts'
 import type { ApiAnswer } from './api-client.ts'
-import { withCluster } from '../worlds/real-cluster.ts'
+import { until, withCluster } from '../worlds/real-cluster.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 /** Pauses, each of whoever is primary then. */
@@ -54,7 +54,7 @@ test('a primary that was paused with requests in flight answers none of them fro
           told: outcomesOf([api.ask(primary, handle, { method: 'PUT', token, json: { ...json, variants } })]),
         }
       })
-      await cluster.verb('pause', primary)
+      await cluster.pause(primary)
       const next = await primaryOf(
         cluster,
         nodes.filter((node) => node !== primary),
@@ -74,11 +74,18 @@ test('a primary that was paused with requests in flight answers none of them fro
       const shipments = all.map(() =>
         api.ask(primary, order, { method: 'PATCH', token, json: { status: 'shipped' } }),
       )
-      await cluster.verb('resume', primary)
+      await cluster.restart(primary)
       const seen = (await Promise.allSettled(reads)).flatMap((read) =>
         read.status === 'fulfilled' && read.value.status === 200 ? [read.value.json['items']] : [],
       )
-      for (const items of seen) expect(items).toMatchObject([{ status: 'cancelled' }])
+      // It may refuse all of those reads, but it answers again soon.
+      const later = await until('it answers reads again', async () => {
+        const { status, json: page } = await api.ask(primary, `/api/admin/orders?user=${guest.user}`, {
+          token,
+        })
+        return status === 200 && page['items']
+      })
+      for (const items of [...seen, later]) expect(items).toMatchObject([{ status: 'cancelled' }])
       for (const told of await outcomesOf(changes))
         expect(['412 precondition-failed', '503 no-primary', '504 outcome-unknown', 'unknown']).toContain(
           told,

@@ -49,12 +49,19 @@ function copy(cluster: TestCluster, node: string): void {
 /** n1 alone has the orders, n2 the copy, n3 was away: no orders are taken until n1 is back, and then all are there. Returns the next number. */
 async function nothingIsLost(cluster: TestCluster, numbers: readonly string[]): Promise<string | undefined> {
   const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
-  const [copied] = await Promise.all([cluster.run('start', 'n2'), cluster.run('start', 'n3')])
+  await cluster.launch('n3')
+  await until('n3 listens', () =>
+    fetch(cluster.url('n3', '/healthz')).then(
+      ({ ok }) => ok,
+      () => false,
+    ),
+  )
+  const copied = await cluster.run('start', 'n2')
   expect([copied.code, cluster.log('n2')]).toEqual([1, expect.stringContaining(remedy)])
   expect((await cluster.run('start', 'n2')).stderr).toContain(remedy)
-  await cluster.verb('start', 'n1')
+  for (const node of ['n1', 'n3']) await cluster.restart(node)
   await cluster.verb('wipe', 'n2', '--yes')
-  await cluster.verb('start', 'n2')
+  await cluster.restart('n2')
   await until('every node has every order', async () => {
     const headers = cluster.adminHeaders()
     const lists = await Promise.all(
@@ -76,13 +83,13 @@ test('a copy that was made between a stop and the next start', async () => {
     await api.putProduct('n1', 'lamp', 1_000)
     await cluster.verb('stop', 'n2')
     copy(cluster, 'n2')
-    await cluster.verb('start', 'n2')
+    await cluster.restart('n2')
     // A node is ready when it has met one other member, which may be n1.
     await until('n3 remembers that n2 has started again', () => remembersMore(cluster, 'n3', 'n2-copy'))
-    await cluster.verb('kill', 'n3')
+    await cluster.crash('n3')
     const { token } = await api.guest('n1')
     const numbers = await placeOrders(api, 'n1', token, 5)
-    for (const node of ['n1', 'n2']) await cluster.verb('kill', node)
+    for (const node of ['n1', 'n2']) await cluster.crash(node)
     putBack(cluster, 'n2')
     expect(numbers).not.toContain(await nothingIsLost(cluster, numbers))
   })
@@ -94,15 +101,15 @@ test('a copy of a running node, whose primary died', async () => {
     await api.putProduct('n1', 'lamp', 1_000)
     const { token } = await api.guest('n1')
     const numbers = await placeOrders(api, 'n1', token, 1)
-    await cluster.verb('pause', 'n2')
+    await cluster.pause('n2')
     copy(cluster, 'n2')
-    await cluster.verb('resume', 'n2')
+    await cluster.restart('n2')
     numbers.push(...(await placeOrders(api, 'n1', token, 2)))
     // A node says once a second that it has written.
     await until('n3 remembers that n2 has gone on', () => remembersMore(cluster, 'n3', 'n2-copy'))
-    await cluster.verb('kill', 'n3')
+    await cluster.crash('n3')
     numbers.push(...(await placeOrders(api, 'n1', token, 3)))
-    for (const node of ['n1', 'n2']) await cluster.verb('kill', node)
+    for (const node of ['n1', 'n2']) await cluster.crash(node)
     putBack(cluster, 'n2')
     expect(numbers).not.toContain(await nothingIsLost(cluster, numbers))
   })

@@ -36,7 +36,7 @@ test('a rotten row of a voter and of a member on the broadcast is replaced from 
         `${node} has it`,
         async () => (await viewOf(cluster, node)).catalog.digest === catalog.digest,
       )
-      await cluster.verb('kill', node)
+      await cluster.crash(node)
       rot(cluster, node)
       await cluster.restart(node)
       await until(`${node} is mended`, async () =>

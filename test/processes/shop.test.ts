@@ -39,15 +39,15 @@ async function walk(cluster: TestCluster, nodes: readonly string[], together: bo
   const home = (await shopper.cart()).home.node
   const primary = await primaryOf(cluster, nodes)
   const dead = new Set(together ? [home, primary] : [home])
-  await Promise.all([...dead].map((node) => cluster.verb('kill', node)))
+  await Promise.all([...dead].map((node) => cluster.crash(node)))
   const cart = await shopper.cart(1)
   expect(quantities(cart)).toEqual({ [first]: 2, [second]: 1 })
   expect(dead.has(cart.home.node)).toBe(false)
   expect((await shopper.add(third, 3, 2)).status).toBe(200)
-  for (const node of dead) await cluster.verb('start', node)
+  for (const node of dead) await cluster.restart(node)
   if (!together) {
     const now = await primaryOf(cluster, nodes)
-    await cluster.verb('kill', now)
+    await cluster.crash(now)
     dead.clear()
     dead.add(now)
   }
@@ -60,10 +60,12 @@ async function walk(cluster: TestCluster, nodes: readonly string[], together: bo
     status: 201,
     order: expect.objectContaining({ id: order.id, number: order.number }),
   })
-  for (const node of dead) await cluster.verb('start', node)
+  for (const node of dead) await cluster.restart(node)
   expect(quantities(await shopper.cart())).toEqual({})
   const views = await settled(cluster, nodes)
-  for (const voter of votersOf(views[0] as ClusterView)) {
+  const voters = votersOf(views[0] as ClusterView)
+  expect(voters).toHaveLength(3)
+  for (const voter of voters) {
     const kept = [...(await ordersOf(cluster, voter)).values()]
     expect(kept).toEqual([expect.objectContaining({ id: order.id, status: 'placed' })])
   }
@@ -71,6 +73,7 @@ async function walk(cluster: TestCluster, nodes: readonly string[], together: bo
 
 /** Warnings and errors in the logs; a machine that was too busy for a node is no fault of the node. */
 function complaints(cluster: TestCluster, nodes: readonly string[]): string[] {
+  for (const node of nodes) expect(cluster.log(node)).toContain('"level":"info"')
   const lines = nodes.flatMap((node) => cluster.log(node).split('\n'))
   return lines.filter(
     (line) => /"level":"(warn|error|fatal)"/.test(line) && !line.includes('this process stood still'),

@@ -1,16 +1,15 @@
 /** A node under signals, a closed terminal and an unwritable log. SIGHUP makes it read its files again. */
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import type { ChildProcess, StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { until } from '../worlds/real-cluster.ts'
 import { claimBasePort } from '../worlds/ports.ts'
 import { root } from '../repository/sources.ts'
-
-const hasTerminals = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0
+import { linux, needs, program } from '../harness/requirements.ts'
 
 type Alone = {
   /** The shell command that starts the node. */
@@ -109,18 +108,22 @@ test('a node that is stopped serves on until a balancer has noticed; a second si
   expect(readFileSync(node.log, 'utf8')).toContain('"stopped"')
 })
 
-test.runIf(hasTerminals)('a terminal that closes stops its node cleanly', async () => {
-  const node = await alone()
-  // The end of `script` closes the terminal that it made.
-  const terminal = node.run('script', ['-qc', `${node.command} > ${node.log}`, '/dev/null'], 'ignore')
-  await until('it is ready', node.isReady)
-  terminal.kill('SIGKILL')
-  await until('it has ended', async () => !(await node.isReady()))
-  await until('the last line is there', () => readFileSync(node.log, 'utf8').includes('"stopped"'))
-  expect(readFileSync(node.log, 'utf8')).toContain('"signal":"SIGHUP"')
-})
+test(
+  'a terminal that closes stops its node cleanly',
+  needs(linux, program('script', 'bsdutils')),
+  async () => {
+    const node = await alone()
+    // The end of `script` closes the terminal that it made.
+    const terminal = node.run('script', ['-qc', `${node.command} > ${node.log}`, '/dev/null'], 'ignore')
+    await until('it is ready', node.isReady)
+    terminal.kill('SIGKILL')
+    await until('it has ended', async () => !(await node.isReady()))
+    await until('the last line is there', () => readFileSync(node.log, 'utf8').includes('"stopped"'))
+    expect(readFileSync(node.log, 'utf8')).toContain('"signal":"SIGHUP"')
+  },
+)
 
-test.runIf(existsSync('/dev/full'))('a log whose disk is full does not end the node', async () => {
+test('a log whose disk is full does not end the node', needs(linux), async () => {
   const node = await alone()
   const child = node.run('sh', ['-c', node.command], ['ignore', openSync('/dev/full', 'w'), 'ignore'])
   await until('it is ready', node.isReady)

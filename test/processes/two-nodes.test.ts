@@ -26,13 +26,13 @@ test('a cluster of two keeps orders on both disks, waits while one is away, and 
       '400 invalid-request',
     ])
 
-    await cluster.verb('kill', 'n1')
+    await cluster.crash('n1')
     await api.add('n2', token, 'LAMP')
     const waiting = await api.order('n2', token, 'twice', { hash: '*' })
     expect(outcome(waiting)).toBe('202')
     const stuck = await cluster.run('remove', 'n1', '--yes')
     expect([stuck.code, stuck.stderr]).toEqual([1, expect.stringMatching(/Start n1\..*souk recover/)])
-    await cluster.verb('start', 'n1')
+    await cluster.restart('n1')
     await until('the order that waited is placed', async () => {
       const { json: order } = await api.ask('n2', `/api/orders/${String(waiting.json['id'])}`, { token })
       return order['status'] === 'placed'

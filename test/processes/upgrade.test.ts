@@ -2,6 +2,7 @@
  * Real processes: the last release and this one are one cluster. Nodes are upgraded one after the other while shoppers
  * go on, go back, and are upgraded again (docs/upgrading.md).
  */
+import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,6 +14,7 @@ import type { TestCluster } from '../worlds/real-cluster.ts'
 import { WebClient } from '../worlds/web-client.ts'
 import { BusyShopper, shopWhile } from './busy-shopper.ts'
 import { allAlive, ordersOf, sell, settled } from './cluster-state.ts'
+import { needs, type Requirement } from '../harness/requirements.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 /** npm has to install the last release. */
@@ -20,9 +22,13 @@ const testTimeoutMs = 300_000
 
 const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
 /** Its heading names the commit. That of the release that is being made can't. */
-const [, version = '', commit = ''] = /^## (\S+) – [\d-]+, commit (\w+)$/m.exec(changelog) ?? []
-/** A shallow clone lacks it. */
-const hasCommit = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status === 0
+const [, version, commit = ''] = /^## (\S+) – [\d-]+, commit (\w+)$/m.exec(changelog) ?? []
+assert(version !== undefined, 'CHANGELOG.md names no release with its commit')
+const history: Requirement = {
+  name: `the commit of release ${version}`,
+  isMet: spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status === 0,
+  remedy: 'git fetch --unshallow',
+}
 
 /** The last release, installed as an operator does it. */
 function lastRelease(): string {
@@ -34,9 +40,9 @@ function lastRelease(): string {
   return directory
 }
 
-test.runIf(hasCommit)(
+test(
   `${version} and this release work together: two nodes are upgraded, go back, and then all are upgraded`,
-  { timeout: testTimeoutMs },
+  { ...needs(history), timeout: testTimeoutMs },
   async () => {
     const old = lastRelease()
     await withCluster({ nodes: 3, release: old }, async (cluster) => {

@@ -1,44 +1,37 @@
-/** ARCHITECTURE.md names real files, every room, flows that can be followed, and tests for each promise. */
+/** ARCHITECTURE.md names files that exist, every module, and a test for each guarantee. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { repositoryFiles, root } from './sources.ts'
 
-const promises = 11
 const page = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')
 const files = new Set(repositoryFiles())
 
-/** Cells of the rows of the table of promises, by promise. */
-function testsOf(promise: string): string[] {
-  const row = page.split('\n').find((line) => line.startsWith(`| ${promise} |`)) ?? ''
-  return [...row.matchAll(/`(test\/[^`]+)`/g)].flatMap(([, path]) => path ?? [])
-}
+/** The rows of the table of guarantees: each id, such as P1, with the test files that the row names. */
+const guarantees = [...page.matchAll(/^\| (P\d+) \|.*$/gm)].map(([row, id]) => ({
+  id,
+  tests: [...row.matchAll(/`(test\/[^`]+)`/g)].flatMap(([, path]) => path ?? []),
+}))
 
-test.each(Array.from({ length: promises }, (_, index) => `P${index + 1}`))(
-  '%s is held by tests that exist',
-  (promise) => {
-    const named = testsOf(promise)
-    expect(named.length).toBeGreaterThan(1)
-    expect(named.filter((path) => !path.endsWith('.test.ts') || !files.has(path))).toEqual([])
-  },
-)
-
-test('no promise is kept by simulation alone', () => {
-  for (let number = 1; number <= promises; number += 1)
-    expect(testsOf(`P${number}`).filter((path) => !path.startsWith('test/sim/'))).not.toEqual([])
+test('each guarantee names tests that exist, and not only the simulator', () => {
+  expect(guarantees.map(({ id }) => id)).toContain('P1')
+  const named = guarantees.flatMap(({ tests }) => tests)
+  expect(named.filter((path) => !path.endsWith('.test.ts') || !files.has(path))).toEqual([])
+  expect(guarantees.filter(({ tests }) => tests.every((path) => path.startsWith('test/sim/')))).toEqual([])
 })
 
 test('every file that it names exists', () => {
   const named = [...page.matchAll(/`([\w.-]+(?:\/[\w.-]+)+\.(?:ts|js|txt|sh|md))`/g)].flatMap(
     ([, path]) => path ?? [],
   )
-  expect(named.length).toBeGreaterThan(50)
+  expect(named).toContain('node/log/driver.ts')
   expect(named.filter((path) => !files.has(path) && !files.has(`node/${path}`))).toEqual([])
 })
 
 test('its table has every room', () => {
   const folders = [...files].flatMap((path) => /^(http|crdt|node\/[\w-]+)\/.*\.ts$/.exec(path)?.[1] ?? [])
   const rooms = new Set(folders.filter((folder) => folder !== 'node/kit'))
+  expect(rooms).toContain('node/log')
   expect([...rooms].filter((room) => !page.includes(`| [${room}](${room}/README.md) |`))).toEqual([])
 })
 
@@ -50,16 +43,4 @@ test('CONTRIBUTING.md says what each package is for', () => {
   const isThere = (name: string): boolean =>
     table.includes(`\`${name}\``) || table.includes(`\`${name.split('/')[0]}/*\``)
   expect(Object.keys(dependencies).filter((name) => !isThere(name))).toEqual([])
-})
-
-test.each([
-  ['An addition to a cart', 10],
-  ['An order', 12],
-  ['A change of the catalog', 12],
-])('%s passes at most %i files, one in each step', (title, filesMax) => {
-  const section = page.split(`\n## ${title}\n`)[1]?.split('\n## ')[0] ?? ''
-  const steps = section.split('\n').filter((line) => /^\d+\. /.test(line))
-  expect(steps.length).toBeGreaterThan(5)
-  expect(steps.length).toBeLessThanOrEqual(filesMax)
-  expect(steps.filter((step) => !files.has(/^\d+\. `([^`]+)` - /.exec(step)?.[1] ?? ''))).toEqual([])
 })

@@ -9,6 +9,7 @@ import { systemRoutes } from '../../http/cluster/health.ts'
 import { environmentName } from '../../node/process/command-line.ts'
 import { nodeFlags } from '../../node/process/flags.ts'
 import { factsOf, repositoryFiles, root } from './sources.ts'
+import { linux, needs, program } from '../harness/requirements.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const [image, compose, manifests, unit] = [
@@ -81,17 +82,19 @@ test('the service may write where the guide puts back-ups', () => {
   expect(read(unit)).toContain(`\nReadWritePaths=-${directory}\n`)
 })
 
-const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0
-
-test.skipIf(!hasSystemd)('systemd reads the service without a complaint', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'souk-unit-'))
-  try {
-    const path = join(directory, 'souk.service')
-    writeFileSync(path, read(unit).replaceAll('/opt/souk', root))
-    const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
-    // It also reads the units of this machine, and may complain of them.
-    expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
-})
+test(
+  'systemd reads the service without a complaint',
+  needs(linux, program('systemd-analyze', 'systemd')),
+  () => {
+    const directory = mkdtempSync(join(tmpdir(), 'souk-unit-'))
+    try {
+      const path = join(directory, 'souk.service')
+      writeFileSync(path, read(unit).replaceAll('/opt/souk', root))
+      const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
+      // It also reads the units of this machine, and may complain of them.
+      expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])
+    } finally {
+      rmSync(directory, { recursive: true })
+    }
+  },
+)

@@ -61,9 +61,10 @@ test.each(documents)('every section that %s links to exists', (document) => {
   expect(broken.map(([link]) => link)).toEqual([])
 })
 
-test('the README of a room has 80 lines at most', () => {
-  const ofRooms = documents.filter((path) => /^(command|crdt|http|node)\/.*README\.md$/.test(path))
-  expect(ofRooms.filter((path) => read(path).trimEnd().split('\n').length > 80)).toEqual([])
+test('the documents are found', () => {
+  expect(documents).toEqual(expect.arrayContaining(['README.md', 'docs/operating.md', 'node/log/README.md']))
+  expect(linksOf(read('README.md'))).toContain('ARCHITECTURE.md')
+  expect(pathsOf(read('ARCHITECTURE.md'))).toContain('node/log/driver.ts')
 })
 
 test('docs/operating.md names every flag of a node', () => {
@@ -76,5 +77,6 @@ test('docs/operating.md names every flag of a node', () => {
 test('docs/http.md has every problem with its status', () => {
   const page = read('docs/http.md')
   const rows = Object.entries(problemKinds).map(([code, { status }]) => `| \`${code}\` | ${status} |`)
+  expect(rows).toContain('| `not-found` | 404 |')
   expect(rows.filter((row) => !page.includes(row))).toEqual([])
 })

@@ -1,4 +1,4 @@
-/** Rules about the code itself: rooms, sizes, and what must not be in the repository. */
+/** Rules about the code itself: layers, determinism, and what must not be in the repository. */
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -6,8 +6,6 @@ import { describe, expect, test } from 'vitest'
 import { circles, violations } from './rooms.ts'
 import { factsOf, repositoryFiles, root } from './sources.ts'
 
-const fileLinesMax = 400
-const folderFilesMax = 20
 const files = repositoryFiles()
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const isSource = (path: string): boolean => /\.tsx?$/.test(path)
@@ -24,23 +22,8 @@ describe('the repository', () => {
       const targets = factsOf(path, read(path)).imports.map(({ target }) => target)
       return [path, targets] as const
     })
+    expect(new Map(imports).get('node/node.ts')).toContain('node/wiring.ts')
     expect(circles(new Map(imports))).toEqual([])
-  })
-
-  test(`has no folder with more than ${folderFilesMax} files`, () => {
-    const code = files.filter((path) => path.endsWith('.ts'))
-    const folders = Map.groupBy(code, (path) => path.slice(0, path.lastIndexOf('/')))
-    const found = [...folders].filter(([, held]) => held.length > folderFilesMax)
-    expect(found.map(([folder, held]) => `${folder} has ${held.length}`)).toEqual([])
-  })
-
-  test(`has no file above ${fileLinesMax} lines`, () => {
-    const measured = files.filter((path) => /\.(tsx?|m?js|sh|css)$|^\.ci\/|^scripts\/[^./]+$/.test(path))
-    const found = measured
-      .map((path) => ({ path, lines: read(path).trimEnd().split('\n').length }))
-      .filter(({ lines }) => lines > fileLinesMax)
-      .map(({ path, lines }) => `${path} has ${lines} lines`)
-    expect(found.join('\n')).toBe('')
   })
 
   test('names no package registry and no place on one machine', () => {

@@ -40,6 +40,7 @@ import {
   type NodeStatus,
   type StateWord,
 } from '../../scripts/cluster/status.ts'
+import { linux, needs } from '../harness/requirements.ts'
 
 const fresh = newRecord({ basePort: null, eligible: null, sample: true })
 let directory = ''
@@ -149,7 +150,7 @@ describe('the directory', () => {
     expect(existsSync(join(directory, 'thesis.txt'))).toBe(true)
   })
 
-  test.runIf(process.platform === 'linux')('that can’t be made is named, and not tried for ever', () => {
+  test('that can’t be made is named, and not tried for ever', needs(linux), () => {
     expect(() => claimDirectory('/proc/souk')).toThrow(/can't make the directory \/proc\/souk: ENOENT/)
   })
 

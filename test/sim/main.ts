@@ -40,6 +40,13 @@ function say({ seed, result, failures }: SeedReport, trace: boolean): void {
   )
 }
 
+function parseInteger(flag: string, text: string, min: number): number {
+  const value = Number(text)
+  if (!Number.isSafeInteger(value) || value < min)
+    throw new Error(`--${flag} must be an integer of at least ${min}`)
+  return value
+}
+
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
@@ -56,8 +63,11 @@ async function main(): Promise<number> {
     console.log(usage)
     return 0
   }
-  const from = Number(values.seed ?? values.from)
-  const count = values.seed === undefined ? Number(values.seeds) : 1
+  const from =
+    values.seed === undefined ? parseInteger('from', values.from, 0) : parseInteger('seed', values.seed, 0)
+  const count = values.seed === undefined ? parseInteger('seeds', values.seeds, 1) : 1
+  const jobs = parseInteger('jobs', values.jobs, 1)
+  let finished = 0
   const [faults, tally, totals, seen]: [Totals, Totals, Totals, Totals] = [{}, {}, {}, {}]
   let faultNames: readonly string[] = []
   const failed: number[] = []
@@ -65,6 +75,7 @@ async function main(): Promise<number> {
   const startedMs = performance.now()
   const take = (reported: SeedReport): void => {
     const { seed, result, failures } = reported
+    finished += 1
     say(reported, values.trace)
     if (failures.length > 0) failed.push(seed)
     addTo(faults, result.faults)
@@ -75,8 +86,7 @@ async function main(): Promise<number> {
     addTo(sums, pickSums(result))
     if (values.seed !== undefined) console.log(`trace of seed ${seed}: ${result.trace.toString(16)}`)
   }
-  if (values.seed === undefined)
-    for await (const reported of runSeeds(from, count, Number(values.jobs))) take(reported)
+  if (values.seed === undefined) for await (const reported of runSeeds(from, count, jobs)) take(reported)
   else take(await runSeed(from, values.trace))
   const seconds = (performance.now() - startedMs) / 1_000
   if (!values.quiet) {
@@ -86,7 +96,7 @@ async function main(): Promise<number> {
     report('what nodes counted', totals)
   }
   console.log(
-    `${count} seeds from ${from}: ${failed.length} failed${failed.length > 0 ? ` (${failed.join(', ')})` : ''}; ` +
+    `${finished} seeds from ${from}: ${failed.length} failed${failed.length > 0 ? ` (${failed.join(', ')})` : ''}; ` +
       `${(sums.virtualMs / 60_000).toFixed(1)} virtual minutes, ${sums.terms} terms, ${sums.committed} entries, ` +
       `${sums.operations} operations, ${sums.messages} messages, ${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / count).toFixed(2)} s each)`,
   )

@@ -262,7 +262,7 @@ async function sweep(run: Steps, victim: Victim, after: Moment, only: number | n
     for (const violation of [...run.cluster.violations.splice(0), ...unhandled.splice(0).map(String)]) {
       console.log(`${run.way}, ${victim}, after ${after} ${at} FAILED: ${violation}`)
       const again = `--seed ${run.cluster.options.seed} --way ${run.way} --victim '${victim}' --after ${after} --at ${at}`
-      console.log(`  again: node test/sim/order-steps.ts ${again}`)
+      console.log(`  again: scripts/with-node node test/sim/order-steps.ts ${again}`)
       process.exitCode = 1
     }
     if (!goesOn || only !== null) return at
@@ -274,9 +274,14 @@ async function main(): Promise<void> {
   const text = { type: 'string' } as const
   const options = { seed: { ...text, default: '1' }, way: text, victim: text, after: text, at: text }
   const { values } = parseArgs({ options })
+  const choices = { way: ways, victim: victims, after: moments }
+  for (const flag of ['way', 'victim', 'after'] as const)
+    if (values[flag] !== undefined && !choices[flag].some((choice) => choice === values[flag]))
+      throw new Error(`--${flag} must be one of: ${choices[flag].join(', ')}`)
+  if (!/^\d+$/.test(values.at ?? '0')) throw new Error('--at must be an integer')
   const only = values.at === undefined ? null : Number(values.at)
   const startedMs = performance.now()
-  let rounds = 0
+  let [cases, rounds] = [0, 0]
   const pairs = ways.flatMap((way) => victims.map((victim) => ({ way, victim })))
   for (const { way, victim } of pairs) {
     if (way !== (values.way ?? way) || victim !== (values.victim ?? victim)) continue
@@ -299,10 +304,11 @@ async function main(): Promise<void> {
       `${way}, ${victim}: killed after each of ${counts.join(' and ')}; missed: ${missed.join(', ') || 'nothing'}`,
     )
     if (missed.length > 0 && only === null && values.after === undefined) process.exitCode = 1
+    cases += 1
     rounds += run.rounds
     run.cluster.close()
   }
-  console.log(`${rounds} orders in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`)
+  console.log(`${cases} cases, ${rounds} orders in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`)
 }
 
 await main()

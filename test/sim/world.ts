@@ -1,24 +1,18 @@
 /** One seed, one world: a cluster, shoppers, an administrator and a nemesis; then everything heals, and is checked. */
-import type { NodeName, UserId } from '../../node/kit/ids.ts'
+import type { UserId } from '../../node/kit/ids.ts'
 import { Archivist } from './clients/archivist.ts'
 import { Cashier } from './clients/cashier.ts'
 import { AccountOwner } from './clients/account-owner.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { Watch } from './checkers/checkers.ts'
+import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
 import { Client } from './clients/client.ts'
 import type { Tally } from './clients/client.ts'
 import { Cluster } from './machines/cluster.ts'
 import type { ClusterOptions } from './machines/cluster.ts'
 import type { Host } from './machines/host.ts'
 import { Nemesis } from './faults/nemesis.ts'
-import {
-  checkConservation,
-  checkOrders,
-  undecided,
-  unequalCarts,
-  unsettled,
-  withoutPrimary,
-} from './checkers/settled.ts'
+import { checkOrders, undecided, unequalCarts, unsettled, withoutPrimary } from './checkers/settled.ts'
 import { breaksMajority, soleCopies } from './faults/losses.ts'
 import { seededRandom } from './machines/random.ts'
 import { Programs } from './clients/programs.ts'
@@ -38,9 +32,6 @@ const settleLimitMs = 60_000
 /** An event is tried again after as long as it has failed: less than a world lasts. */
 const webhookLimitMs = 180_000
 const lastOrderLimitMs = 30_000
-/** A cart that was taken over from too few is asked for again, and a guest's follows to the account, in the background. */
-const completeLooks = 15
-const completeLookMs = 1_000
 /** Between two looks at whether everything has settled, which read databases. */
 const settledLookMs = 200
 
@@ -68,12 +59,10 @@ export type WorldResult = {
 type WorldOptions = {
   seed: number
   trace: boolean
-  /** Ends the run at the first broken promise: enough for who only wants to know whether there is one. */
-  endsAtViolation?: boolean
 }
 
 /** The settings that differ from world to world, so that each combination comes up. */
-function settingsOf(seed: number): Omit<ClusterOptions, 'seed' | 'trace' | 'endsAtViolation'> {
+function settingsOf(seed: number): Omit<ClusterOptions, 'seed' | 'trace'> {
   const random = seededRandom(seed).fork('settings')
   const drawn = random.pick([3, 3, 4, 5, 5, 6, 7])
   const nodes = Number(process.env['SIM_NODES'] ?? drawn)
@@ -108,8 +97,8 @@ class World {
   readonly scene: Scene
   readonly nemesis: Nemesis
 
-  constructor({ seed, trace, endsAtViolation = false }: WorldOptions) {
-    this.cluster = new Cluster({ seed, trace, endsAtViolation, ...settingsOf(seed) })
+  constructor({ seed, trace }: WorldOptions) {
+    this.cluster = new Cluster({ seed, trace, ...settingsOf(seed) })
     const { random } = this.cluster
     const zones = random.fork('zones')
     if (zones.chance(0.5))
@@ -137,8 +126,9 @@ class World {
   async run(): Promise<void> {
     const { cluster } = this
     if (!(await cluster.boot(bootLimitMs))) return cluster.violation('progress: the cluster did not come up')
-    if (!(await this.#finish(this.shop.open(), bootLimitMs))) return cluster.violation('progress: no catalog')
-    if (!(await this.#finish(this.programs.begin(), bootLimitMs)))
+    if (!(await cluster.finish(this.shop.open(), bootLimitMs)))
+      return cluster.violation('progress: no catalog')
+    if (!(await cluster.finish(this.programs.begin(), bootLimitMs)))
       return cluster.violation('progress: no webhook')
     if (!(await this.#trouble())) return
     this.nemesis.heal()
@@ -146,15 +136,15 @@ class World {
     if (!(await this.#settles())) return
     for (const shopper of this.shoppers)
       if (
-        !(await this.#finish(
+        !(await cluster.finish(
           shopper.settleAll().then(() => true),
           settleLimitMs,
         ))
       )
         cluster.violation(`progress: the orders of ${shopper.name} don't come to an end`)
     if (!(await this.#settles())) return
-    await this.#checkShoppers()
-    await this.#checkSessions()
+    await checkCarts(cluster, this.shoppers, settleLimitMs)
+    await checkSessions(cluster, this.owner, settleLimitMs)
     // Shoppers looked at their carts for a while, and the lease may be on its way to another voter.
     if (!(await this.#settles())) return
     checkOrders(cluster, this.shoppers)
@@ -231,24 +221,8 @@ class World {
     }, settleLimitMs)
     if (!ended)
       cluster.violation(`P3: without ${dead.name} not all orders end within ${settleLimitMs} ms: ${why}`)
-    else if (withoutOne) await this.#servesWithout(dead.name)
+    else if (withoutOne) await checkTakeover(cluster, dead.name, this.shoppers, settleLimitMs)
     return ended
-  }
-
-  /** Nobody needs the dead node: whose home it was gets another one (P5, "Takeover"). */
-  async #servesWithout(dead: NodeName): Promise<void> {
-    for (const shopper of this.shoppers) {
-      if (shopper.user === null) continue
-      const seen = await this.#finish(this.#lookUntilSeen(shopper), settleLimitMs)
-      if (seen === null) this.cluster.violation(`P5: without ${dead} ${shopper.name} finds no home`)
-    }
-  }
-
-  async #lookUntilSeen(shopper: SimShopper): ReturnType<SimShopper['look']> {
-    for (let look = 1; ; look += 1) {
-      const seen = await shopper.look()
-      if (seen !== null || look >= completeLooks) return seen
-    }
   }
 
   /** Beside the disks that are gone for good, this one may be missing for as long as it takes. */
@@ -281,65 +255,26 @@ class World {
     return this.shoppers.flatMap(({ users }) => users)
   }
 
-  async #checkShoppers(): Promise<void> {
-    for (const shopper of this.shoppers) {
-      if (shopper.user === null) continue
-      const seen = await this.#finish(this.#lookUntilComplete(shopper), settleLimitMs)
-      if (seen === null) {
-        this.cluster.violation(`progress: ${shopper.name} can't see the cart although all is well`)
-        continue
-      }
-      if (!seen.cart.complete)
-        this.cluster.violation(`progress: the cart of ${shopper.name} stays incomplete`)
-      for (const problem of shopper.settledProblems(seen.cart)) this.cluster.violation(problem)
-      checkConservation(this.cluster, shopper, seen.cart.items)
-    }
-  }
-
-  async #checkSessions(): Promise<void> {
-    const { cluster, owner } = this
-    if (!(await cluster.until(() => owner.survivor() === null, settleLimitMs)))
-      cluster.violation(`P10: ${owner.survivor()}, which is over`)
-    await this.#finish(owner.logOnAgain(), settleLimitMs)
-  }
-
   async #checkPrograms(): Promise<void> {
     const { cluster, programs } = this
     if (!(await cluster.until(() => programs.missing() === null, webhookLimitMs)))
       cluster.violation(`P11: ${programs.missing()} ${webhookLimitMs} ms after everything healed`)
-    if (!(await this.#finish(programs.readAll(), settleLimitMs)))
+    if (!(await cluster.finish(programs.readAll(), settleLimitMs)))
       cluster.violation('progress: the feed can’t be read although all is well')
     programs.check()
-  }
-
-  async #lookUntilComplete(shopper: SimShopper): ReturnType<SimShopper['look']> {
-    for (let look = 1; ; look += 1) {
-      const seen = await shopper.look()
-      const isGood = seen?.cart.complete === true && shopper.settledProblems(seen.cart).length === 0
-      if (isGood || look >= completeLooks) return seen
-      await this.cluster.sleep(completeLookMs)
-    }
   }
 
   /** A new shopper comes and buys: the cluster works. */
   async #lastOrder(): Promise<void> {
     const { cluster } = this
-    if (!(await this.#finish(this.shop.reopen(), lastOrderLimitMs)))
+    if (!(await cluster.finish(this.shop.reopen(), lastOrderLimitMs)))
       return cluster.violation('progress: the catalog can’t be changed although all is well')
     const shopper = this.#shopper('last', false)
-    const order = await this.#finish(shopper.buySomething(), lastOrderLimitMs)
+    const order = await cluster.finish(shopper.buySomething(), lastOrderLimitMs)
     if (order?.record?.status !== 'placed')
       cluster.violation(
         `progress: a new order is ${order?.record?.status ?? 'not answered'} although all is well`,
       )
-  }
-
-  /** Lets the world go on until this has its end; null when it has none in time. */
-  async #finish<T>(promise: Promise<T>, limitMs: number): Promise<T | null> {
-    let result: { value: T } | null = null
-    void promise.then((value) => (result = { value }))
-    await this.cluster.until(() => result !== null, limitMs)
-    return (result as { value: T } | null)?.value ?? null
   }
 
   #shopper(name: string, hasAccount: boolean): SimShopper {

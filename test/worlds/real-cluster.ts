@@ -4,22 +4,21 @@
  */
 import { spawn } from 'node:child_process'
 import type { ChildProcessByStdio } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { placeOf, readRecord } from '../../scripts/cluster/directory.ts'
-import type { NodePlace } from '../../scripts/cluster/directory.ts'
+import { placesOf, readRecord } from '../../scripts/cluster/directory.ts'
+import type { ClusterRecord, NodePlace } from '../../scripts/cluster/directory.ts'
 import { checkPorts } from '../../scripts/cluster/ports.ts'
-import { killNode } from '../../scripts/cluster/process.ts'
+import { killNode, livePid, pauseNode } from '../../scripts/cluster/process.ts'
 import { launch, readyWaitMs, waitReady } from '../../scripts/cluster/start.ts'
 import { claimBasePort } from './ports.ts'
 import { root } from '../repository/sources.ts'
 import type { WebAddress } from './web-client.ts'
+import { runProgram, type Outcome } from '../harness/run-program.ts'
 
 type NodeState = 'ready' | 'starting' | 'paused' | 'stopped' | 'dead'
 type NodeInfo = { node: string; url: string; pid: number | null; state: NodeState }
@@ -29,7 +28,6 @@ export type ClusterInfo = {
   primary: string | null
   adminTokenFile: string
 }
-export type Outcome = { readonly code: number | null; readonly stdout: string; readonly stderr: string }
 
 export type ClusterOptions = {
   readonly nodes: number
@@ -64,9 +62,7 @@ export class TestCluster {
   async run(...args: string[]): Promise<Outcome> {
     const script = join(this.release, 'scripts/launch-cluster.sh')
     const place = ['--data', this.directory, '--base-port', String(this.basePort)]
-    const child = spawn(script, [...args, ...place], { env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] })
-    const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'exit')])
-    return { code: child.exitCode, stdout, stderr }
+    return await runProgram(script, [...args, ...place], { env: this.#env })
   }
 
   /** Runs a verb with --json, such as `verb('kill', 'n1')`. Throws with the launcher's words when it fails. */
@@ -80,10 +76,11 @@ export class TestCluster {
     return this.verb('status')
   }
 
-  async node(name: string): Promise<NodeInfo> {
-    const found = (await this.status()).nodes.find(({ node }) => node === name)
-    if (found === undefined) throw new Error(`no node ${name} in ${this.directory}`)
-    return found
+  /** Returns the process id of a node. Throws if the node does not run. */
+  pid(name: string): number {
+    const pid = livePid(this.#place(name))
+    if (pid === null) throw new Error(`${name} does not run in ${this.directory}`)
+    return pid
   }
 
   /** The address that all nodes serve together. */
@@ -109,25 +106,39 @@ export class TestCluster {
     return { authorization: `Bearer ${this.adminToken()}` }
   }
 
-  #place(name: string): NodePlace {
+  #record(): ClusterRecord {
     const record = readRecord(this.directory)
     if (record === null) throw new Error(`no cluster in ${this.directory}`)
-    return placeOf(this.directory, record, Number(name.slice(1)))
+    return record
   }
 
-  /** The launcher's `kill`, without a process for it: for tests that do it often. */
+  #place(name: string): NodePlace {
+    const place = placesOf(this.directory, this.#record()).find((candidate) => candidate.name === name)
+    if (place === undefined) throw new Error(`no node ${name} in ${this.directory}`)
+    return place
+  }
+
+  /** Kills a node, as the launcher's `kill` does, without the cost of starting the launcher. */
   async crash(name: string): Promise<void> {
     await killNode(this.#place(name))
   }
 
-  /** The launcher's `start` after a crash, in the same way; resolves when the node is ready. */
-  async restart(name: string): Promise<void> {
-    const record = readRecord(this.directory)
-    const place = this.#place(name)
-    if (record === null) throw new Error(`no cluster in ${this.directory}`)
-    await checkPorts(this.directory, record, [place])
-    await launch(this.directory, record, place)
-    await waitReady(readyWaitMs, place)
+  /** Stops a node with SIGSTOP, and resolves when all its threads have stopped. */
+  async pause(name: string): Promise<void> {
+    await pauseNode(this.#place(name))
+  }
+
+  /** Starts a node that is down, or continues a paused one. Does not wait until it is ready. */
+  async launch(name: string): Promise<void> {
+    const [record, place] = [this.#record(), this.#place(name)]
+    if (livePid(place) === null) await checkPorts(this.directory, record, [place])
+    await launch(this.directory, record, place, this.#env)
+  }
+
+  /** Launches a node and waits until it is ready. Throws the launcher's error, with the end of the log, if it is not. */
+  async restart(name: string, timeoutMs = readyWaitMs): Promise<void> {
+    await this.launch(name)
+    await waitReady(timeoutMs, this.#place(name))
   }
 
   log(name: string): string {
@@ -169,8 +180,8 @@ export async function prepareCluster(options: Omit<ClusterOptions, 'nodes'>): Pr
   const cluster = new TestCluster(directory, base.port, { ...process.env, ...entry, ...options.env })
   const reaper = startReaper(directory)
   const close = async (keep: boolean): Promise<void> => {
-    const { nodes } = existsSync(join(directory, 'cluster.json')) ? await cluster.status() : { nodes: [] }
-    await Promise.all(nodes.filter(({ pid }) => pid !== null).map(({ node }) => cluster.verb('kill', node)))
+    const record = readRecord(directory)
+    if (record !== null) await Promise.all(placesOf(directory, record).map(killNode))
     if (!keep) rmSync(directory, { recursive: true, force: true })
     await base.release()
     reaper.stdin.end('done')

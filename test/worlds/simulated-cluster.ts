@@ -290,16 +290,17 @@ export async function allowSuccessor(cluster: SimulatedCluster, host: Host): Pro
   await cluster.run(control.patchMember(host.name, { replaceable: true }))
 }
 
-let changes = 0
+/** Counted per host, so that a test does not depend on which tests ran before it in the same process. */
+const changesByHost = new WeakMap<Host, number>()
 
 /** One catalog change, asked of `host`; resolves with the version that it made. */
 export async function changeCatalog(host: Host): Promise<number> {
-  changes += 1
-  const handle = `thing-${changes}`
-  const variants = [
-    { sku: `SKU-${changes}`, title: '', options: {}, price: { amount: 100, currency: 'USD' } },
-  ]
+  const count = (changesByHost.get(host) ?? 0) + 1
+  changesByHost.set(host, count)
+  const id = `${host.name}-${count}`
+  const handle = `thing-${id}`
+  const variants = [{ sku: `SKU-${id}`, title: '', options: {}, price: { amount: 100, currency: 'USD' } }]
   const change = { op: 'merge', handle, fields: { title: handle, variants } } as const
-  const { version } = await host.api.catalog.change([change] as never, 'test', `test-${changes}` as CommandId)
+  const { version } = await host.api.catalog.change([change] as never, 'test', `test-${id}` as CommandId)
   return version
 }

@@ -65,7 +65,11 @@ export type World = {
 
 export function fileWorld(): World {
   const directory = temporaryDirectory()
-  const open = (more: Partial<OpenOptions> = {}): OpenedStores => openStores(directory, options(more))
+  const open = (more: Partial<OpenOptions> = {}): OpenedStores => {
+    const stores = openStores(directory, options(more))
+    onTestFinished(() => stores.close())
+    return stores
+  }
   return {
     kind: 'files',
     open,

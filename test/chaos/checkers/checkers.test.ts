@@ -5,6 +5,7 @@ import { lateOrders } from './availability.ts'
 import { carts } from './carts.ts'
 import { History, parseHistory } from '../history.ts'
 import type { Attempt, CartSeen, HistoryLine } from '../history.ts'
+import { findShortfalls } from '../shortfalls.ts'
 import { Timeline } from '../timeline.ts'
 import { seededRandom } from '../../sim/machines/random.ts'
 import { PerfectShop } from './good-history.ts'
@@ -73,6 +74,21 @@ const began: HistoryLine[] = [
     oldestMs: 0,
   },
 ]
+
+test('a run in which nothing happened has no violations, and still does not pass', () => {
+  const history = new History(began)
+  expect(checkHistory(history)).toEqual([])
+  expect(findShortfalls(history)).toEqual([
+    'the run did not reach its end',
+    'no final state of "orders" was recorded',
+    'no final state of "products" was recorded',
+    'no final state of "cart" was recorded',
+    'no fault happened',
+    'no catalog read succeeded',
+    'no cart change succeeded',
+    'no order succeeded',
+  ])
+})
 
 describe('the timeline of a run', () => {
   const timelineOf = (more: HistoryLine[]): Timeline => new Timeline(new History([...began, ...more]))

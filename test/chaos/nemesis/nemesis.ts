@@ -18,6 +18,10 @@ const lightQuietMs = [[1_500, 5_000]] as const
 /** Where a kind is rare by chance, a run of some length has each of them nevertheless. */
 const roundsOfAll = 1
 
+const heavyFaults = [...processFaults, ...networkFaults, ...operatorFaults]
+const lightFaults = [...lightProcessFaults, ...lightOperatorFaults]
+export const faultKinds = new Set([...heavyFaults, ...lightFaults].map(({ kind }) => kind))
+
 export class Nemesis {
   readonly #scene: Scene
   readonly #heavy: readonly Fault[]
@@ -28,8 +32,8 @@ export class Nemesis {
     const { abilities } = scene.cluster
     const isPossible = ({ kind, needs }: Fault): boolean =>
       (needs === undefined || abilities[needs].available) && (only === null || only.includes(kind))
-    this.#heavy = [...processFaults, ...networkFaults, ...operatorFaults].filter(isPossible)
-    this.#light = [...lightProcessFaults, ...lightOperatorFaults].filter(isPossible)
+    this.#heavy = heavyFaults.filter(isPossible)
+    this.#light = lightFaults.filter(isPossible)
   }
 
   /** Until the run is over; then everything has healed. */

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { contrastOf, darkPaper, paletteOf } from '../../../http/brand/colours.ts'
+import { cases } from '../../harness/settings.ts'
 
 const colour = fc.integer({ min: 0, max: 0xffffff }).map((value) => `#${value.toString(16).padStart(6, '0')}`)
 
@@ -22,12 +23,13 @@ test('texts have enough contrast on everything that they stand on, in light and 
         ['on-fill', 'fill'],
         ['on-fill', 'fill-hover'],
       ]
+      expect(Object.keys(of)).toEqual(expect.arrayContaining(pairs.flat()))
       for (const [text = '', ground = ''] of pairs)
         expect(`${text} on ${ground}: ${contrastOf(of[text] ?? '', of[ground] ?? '') >= 4.5}`).toContain(
           'true',
         )
     }),
-    { numRuns: 2_000 },
+    { numRuns: cases(2_000) },
   )
 })
 

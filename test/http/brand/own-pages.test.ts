@@ -32,7 +32,8 @@ test('its address stays when the title changes; no change is lost, and nothing t
   const clerk = await Clerk.at(door)
   const fields = { title: 'Imprint', text: '<p>Here</p><script>alert(1)</script>' }
   await clerk.post('/admin/pages', { ...fields, revision: '0' })
-  expect((await ask(door, '/pages/imprint', { headers: browser })).text).not.toContain('alert(1)')
+  const shown = await ask(door, '/pages/imprint', { headers: browser })
+  expect([shown.status, shown.text.includes('alert(1)')]).toEqual([200, false])
   const again = await clerk.post('/admin/pages', { title: 'Imprint', text: 'Typed for long', revision: '0' })
   expect([again.status, again.text.includes('Typed for long')]).toEqual([400, true])
   const late = await clerk.post('/admin/pages/imprint', { title: 'Legal', text: 'Also typed', revision: '0' })

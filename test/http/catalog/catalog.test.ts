@@ -49,7 +49,8 @@ describe('the catalog', () => {
       price: { bands: [{ count: 1 }] },
     })
     expect((await ask(door, '/api/products')).json).not.toHaveProperty('facets')
-    expect((await ask(door, '/api/products?facets=false')).json).not.toHaveProperty('facets')
+    const without = await ask(door, '/api/products?facets=false')
+    expect([without.status, 'facets' in without.json]).toEqual([200, false])
     const drafts = await ask(door, '/api/admin/products?facets=true&status=draft', { headers: asAdmin })
     expect(drafts.json['facets']).toMatchObject({ price: { bands: [{ count: 1 }] } })
   })

@@ -41,7 +41,7 @@ test('each choice leads to a variant, and what is not there can’t be chosen', 
   ])
   const blue = chosenOf(shirt, { option1: 'Blue', option2: 'S' })
   expect([blue.variant.sku, blue.isExact]).toEqual(['Blue-M', false])
-  expect(blue.options?.[0]?.values.every(({ isThere }) => isThere)).toBe(true)
+  expect(blue.options?.[0]?.values.map(({ isThere }) => isThere)).toEqual([true, true])
   expect(blue.options?.[1]?.values.map(({ isThere }) => isThere)).toEqual([false, true])
   expect(chosenOf(shirt, { sku: 'White-M' }).variant.sku).toBe('White-M')
   expect(pictureOf(shirt, blue.variant)?.src).toBe('b.jpg')
@@ -106,6 +106,7 @@ test('the longest names that products may have are filters, too', async () => {
 test('the search box takes no more than a search may have', async () => {
   const { door } = await stockedShop()
   const lengthMax = /<input[^>]*name="q"[^>]*maxlength="(\d+)"/.exec((await page(door, '/')).text)?.[1]
+  expect(Number(lengthMax)).toBeGreaterThan(0)
   expect((await page(door, `/?q=${'a'.repeat(Number(lengthMax))}`)).status).toBe(200)
 })
 

@@ -41,9 +41,10 @@ test('says what is wrong first, then at the node itself, with the remedy, and in
     const text = await page(door)
     expect(text).toMatch(/<h1>n3 is dead\. Orders go on[^<]*<\/h1>/)
     expect(card(text, 'n3')).toMatch(/dead for [^]*class="wrong"[^]*Start n3\./)
+    expect(card(text, 'n2')).not.toBe('')
     expect(card(text, 'n2')).not.toContain('class="wrong"')
     expect(text).toMatch(/<ol id="events"[^]*n3 was killed or crashed\./)
-  })
+  }, patienceMs)
 })
 
 test('the charts draw the last hour of every member, and name the one that stands out', async () => {
@@ -99,7 +100,7 @@ test('an operator acts on a member after a confirmation, and only with the token
   const refused = await post('/admin/cluster/n2/remove')
   expect([refused.status, refused.text.includes('all the same')]).toEqual([409, true])
   expect((await post('/admin/cluster/n2/remove', 'confirm=one-disk')).status).toBe(303)
-  await vi.waitFor(async () => expect(card(await page(door), 'n2')).toBe(''))
+  await vi.waitFor(async () => expect(card(await page(door), 'n2')).toBe(''), patienceMs)
   expect((await post('/admin/cluster/n1/burn')).status).toBe(400)
 })
 

@@ -26,6 +26,7 @@ test('a key is shown once, and again to the same request whose answer was lost, 
   const set = await put(other, 'mailer', { role: 'reader' })
   expect([set.status, 'key' in set.json, set.json['role']]).toEqual([200, false, 'reader'])
   const list = await ask(one, keys, { headers: asAdmin })
+  expect(list.json['items']).toMatchObject([{ name: 'mailer' }])
   expect(list.text).not.toContain(String(made.json['key']).slice(5))
   expect((await ask(one, '/api/admin/orders', { token: String(made.json['key']) })).status).toBe(200)
   // After it was revoked, the same request makes another key.
@@ -104,7 +105,8 @@ test('staff log on with their key, see what their role allows, and learn when it
   const products = await clerk.get('/admin/products')
   expect(products.text).toContain('href="/admin/import"')
   expect(products.text).not.toMatch(/href="\/admin\/(orders|keys|webhooks)"/)
-  expect((await clerk.get('/admin/search?q=lamp')).text).not.toContain('Orders')
+  const found = await clerk.get('/admin/search?q=lamp')
+  expect([found.status, found.text.includes('Orders')]).toEqual([200, false])
   const refused = await clerk.get('/admin/orders')
   expect([refused.status, refused.text]).toEqual([403, expect.stringContaining('It has the role catalog.')])
   await ask(door, `${keys}/Zo%C3%AB`, { method: 'DELETE', headers: asAdmin })

@@ -30,7 +30,10 @@ function readerOf(body: ReadableStream<Uint8Array>): Reader {
     next,
     until: async (fits) => {
       let frame = await next()
-      while (!fits.test(frame)) frame = await next()
+      while (!fits.test(frame)) {
+        if (frame === 'the end') throw new Error(`the stream ended without ${fits.source}`)
+        frame = await next()
+      }
       return frame
     },
     cancel: async () => await reader.cancel(),
@@ -146,7 +149,7 @@ test('the stream of a user who gets another home goes on', async () => {
   await vi.waitFor(async () => {
     const { headers } = await ask(n2, '/api/cart', { token })
     expect(headers.get('souk-home')).toContain(next)
-  })
+  }, 10_000)
   await ask(n2, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 7 } })
   await events.until(new RegExp(`event: cart\n.*"quantity":7.*"home":{"node":"${next}"`))
 })

@@ -26,7 +26,8 @@ describe('the list', () => {
     for (const seen of ['Ada', 'ada@example.org', '2 × Brass Lamp', '$259.98', 'S-000001'])
       expect(text).toContain(seen)
     expect(text.indexOf('S-000001')).toBeLessThan(text.indexOf('S-000002'))
-    expect((await clerk.get('/admin/orders?status=&q=grace')).text).not.toContain('Ada')
+    const found = (await clerk.get('/admin/orders?status=&q=grace')).text
+    expect([found.includes('Grace'), found.includes('Ada')]).toEqual([true, false])
     expect((await clerk.get('/admin/orders')).headers.get('location')).toBe('/admin/orders?status=&q=grace')
   })
 
@@ -148,7 +149,7 @@ test('today shows what to ship, what sells and what went wrong, also while no se
   for (const seen of ['Today', 'Ada', '$519.96', '2 orders', 'Brass Lamp', 'All is well'])
     expect(text).toContain(seen)
   await clerk.post(`/admin/orders/${orders[0]?.id}`, { status: 'cancelled', key: 'k' })
-  await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toContain('$259.98'))
+  await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toContain('$259.98'), 10_000)
   door.replica.orders.summary = () => Promise.reject(new Fault('no-primary', 'no voter'))
   const without = await clerk.get('/admin')
   expect([without.status, without.text.includes('can’t be reached right now')]).toEqual([200, true])

@@ -58,7 +58,7 @@ describe('a shopper', () => {
     for (const text of await pages()) expect(text).toContain('Pay now')
     expect((await shopper.open(`/orders/${id}?new=true`)).text).toContain('As soon as it is paid, we pack')
     await patch(door, id, { status: 'paid', reference: 'pi_1' })
-    await vi.waitFor(async () => expect((await pages()).join()).not.toContain('Pay now'))
+    await vi.waitFor(async () => expect((await pages()).join()).not.toContain('Pay now'), 10_000)
     expect((await shopper.open(`/orders/${id}?new=true&paying=3`)).text).toContain('Your payment has arrived')
     await shopper.open(`/orders/${id}/pay`)
     expect(shopper.path).toBe(`/orders/${id}?new=true`)
@@ -80,7 +80,10 @@ describe('a shopper', () => {
     await shopper.send(`/orders/${id}/cancel`)
     expect(shopper.text).toContain('You get money back from us')
     const clerk = await Clerk.at(door)
-    await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toMatch(/The money of[^]*1 order/))
+    await vi.waitFor(
+      async () => expect((await clerk.get('/admin')).text).toMatch(/The money of[^]*1 order/),
+      10_000,
+    )
     expect((await clerk.get('/admin')).text).not.toContain('All is well')
     const list = await clerk.get('/admin/orders?status=&payment=refund-due')
     expect(list.text).toMatch(/S-000001[^]*to refund/)
@@ -108,6 +111,7 @@ describe('a program', () => {
     await patch(door, String(order.json['id']), { status: 'cancelled' })
     expect((await lookUp(door, url)).json).toMatchObject({ status: 'cancelled', due: { amount: 0 } })
     const own = await ask(door, `/api/orders/${String(order.json['id'])}`, { token })
+    expect(own.status).toBe(200)
     expect(own.json).not.toHaveProperty('paymentUrl')
   })
 

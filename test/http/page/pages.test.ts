@@ -33,7 +33,8 @@ describe('storefront', () => {
     expect(headers.get('content-security-policy')).toContain("script-src 'self'")
     expect(headers.get('x-content-type-options')).toBe('nosniff')
     expect(text).not.toMatch(/<script(?! src)|<style| style=| on\w+=/)
-    expect((await get('/?q=lamp&sort=')).text).not.toContain('Linen Shirt')
+    const lamps = (await get('/?q=lamp&sort=')).text
+    expect([lamps.includes('Brass Lamp'), lamps.includes('Linen Shirt')]).toEqual([true, false])
     expect((await get('/?q=%3Cscript%3E')).text).not.toContain('<script>')
     expect((await get('/?limit=1')).text).toContain('class="next"')
   })
@@ -176,7 +177,8 @@ describe('back office and console', () => {
   test('lists, imports, exports', async () => {
     const { look, door, cookie } = await office()
     expect((await look('/admin/products')).text).toContain('Not Yet')
-    expect((await look('/admin/products?status=draft&q=')).text).not.toContain('Linen Shirt')
+    const drafts = (await look('/admin/products?status=draft&q=')).text
+    expect([drafts.includes('Not Yet'), drafts.includes('Linen Shirt')]).toEqual([true, false])
     const data = new FormData()
     data.set('key', 'k')
     data.set('file', new File(['Handle,Title,Variant Price\nnew,New,1\nbad,Bad,free\n'], 'x.csv'))

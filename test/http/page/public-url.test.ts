@@ -19,6 +19,7 @@ test('links that leave the site begin with the address of the shop', async () =>
 test('a shop without one has links within the site only', async () => {
   const door = await doorOf(null)
   const product = await ask(door, '/products/lamp', { headers: { accept: 'text/html' } })
+  expect(product.status).toBe(200)
   expect(product.text).not.toContain('canonical')
   expect((await ask(door, '/openapi.json')).json['servers']).toEqual([{ url: '/' }])
 })

@@ -49,6 +49,7 @@ const textOf = ({ headers, bytes }: Got): string =>
 test('the first visit takes less than 60 kB without pictures, and the next one only the page', async () => {
   const page = await get('/')
   const text = textOf(page)
+  expect(text).toContain('href="/products/')
   const files = [...text.matchAll(/<(?:link|script)[^>]* (?:href|src)="(\/assets\/[^"]+)"/g)].map(
     ([, path = '']) => path,
   )

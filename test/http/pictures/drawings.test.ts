@@ -26,6 +26,8 @@ test('a thing is known by its last word, in one or many', () => {
   expect(shape('Two Blue Backpacks')).toBe(shape('Hiking Backpack'))
   expect(shape('Tea Towel')).toBe(shape('Bath Towel'))
   expect(shape('Dresses')).toBe(shape('Summer dress'))
+  // A name that is not understood gets the parcel.
+  expect(new Set(['Hiking Backpack', 'Bath Towel', 'Summer dress', 'Xyz'].map(shape)).size).toBe(4)
 })
 
 test('nothing of a name gets into its drawing', () => {

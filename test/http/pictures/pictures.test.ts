@@ -75,7 +75,10 @@ test('what is no picture, is too large or may carry scripts is refused with a re
   const { door } = await startShop()
   const svg = Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><script/></svg>')
   expect((await upload(door, svg, 'image/svg+xml')).status).toBe(415)
-  expect(await upload(door, svg, 'image/png')).toMatchObject({ status: 400, json: { detail: /no picture/ } })
+  expect(await upload(door, svg, 'image/png')).toMatchObject({
+    status: 400,
+    json: { detail: expect.stringContaining('no picture') as string },
+  })
   expect((await upload(door, Buffer.alloc(0))).status).toBe(400)
   const cut = (await photo(600, 600).jpeg().toBuffer()).subarray(0, 2_000)
   expect((await upload(door, cut)).status).toBe(400)
@@ -85,7 +88,7 @@ test('what is no picture, is too large or may carry scripts is refused with a re
     .toBuffer()
   expect(await upload(door, bomb, 'image/png')).toMatchObject({
     status: 413,
-    json: { detail: /50 megapixels/ },
+    json: { detail: expect.stringContaining('50 megapixels') as string },
   })
   expect((await upload(door, new Uint8Array(20 * 1024 * 1024 + 1))).status).toBe(413)
   expect((await ask(door, path, { body: new Uint8Array(svg), type: 'image/png' })).status).toBe(401)

@@ -73,6 +73,7 @@ test('shoppers’ pages say nothing that is not in the words files', async () =>
   await ask(door, '/api/cart/items', { token, json: { sku: '[S]', quantity: 2 } })
   const look = async (path: string, headers: { [name: string]: string }): Promise<[string, string[]]> => {
     const { text } = await ask(door, path, { headers: { accept: 'text/html', ...headers } })
+    expect([path, text]).toEqual([path, expect.stringContaining('<body')])
     return [path, foreignTexts(text)]
   }
   const strange = await Promise.all(strangersPages.map((path) => look(path, {})))

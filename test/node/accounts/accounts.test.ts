@@ -48,6 +48,7 @@ describe('guests', () => {
     const { homes } = asked.parts
     const draw = vi.spyOn(homes, 'serverSet')
     await expect(cluster.run(asked.api.users.createGuest())).rejects.toMatchObject({ code: 'no-home' })
+    expect(draw.mock.calls.length).toBeGreaterThan(1)
     expect(draw.mock.calls.length).toBeLessThan(200)
   })
 

@@ -72,8 +72,9 @@ describe('decisions', () => {
     run(erase)
     // The parcel may leave after its customer.
     run({ kind: 'order.ship', order: orderId(2), seen: 'placed', shipment: { tracking: '0034' } })
-    for (const order of shop.orders.page({ limit: 9 }).items)
-      expect([order.contact, order.shipment]).toEqual([undefined, undefined])
+    const { items } = shop.orders.page({ limit: 9 })
+    expect(items).toHaveLength(2)
+    for (const order of items) expect([order.contact, order.shipment]).toEqual([undefined, undefined])
   })
 })
 

@@ -10,6 +10,7 @@ const keep = 2
 
 async function begin(): Promise<{ cluster: SimulatedCluster; disks: BackupDisk[] }> {
   const disks = [new BackupDisk(), new BackupDisk(), new BackupDisk()]
+  BackupDisk.writing = 0
   BackupDisk.writingMost = 0
   const schedules = disks.map((place) => ({ everyMs, keep, place }))
   return { cluster: await stockedCluster(3, { schedules }), disks }

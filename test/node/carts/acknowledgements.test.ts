@@ -129,7 +129,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
     expect(cluster.quantities(user).filter((quantity) => quantity === 1).length).toBeGreaterThanOrEqual(
       cartAcks,
     )
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const others = othersOf(node) as [Host, Host]
     for (const [dead, other] of others.entries()) {
       other.kill()
@@ -148,7 +148,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
     cluster = await stockedCluster(3, { settings: { cartAcks } })
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     // Whoever is home next did not get the last change, unless all three had to have it.
     const [next, third] = othersOf(node) as [Host, Host]
     if (cartAcks < 3) cluster.silence(next)
@@ -179,7 +179,7 @@ test('a home that saw the cluster grow is not needed by its successor, whoever h
   const user = cluster.guest()
   await cluster.run(second.parts.homes.take(user, { epoch: 1, home: second.id }))
   await cluster.add(user, second)
-  await cluster.until(settled)
+  await cluster.waitFor('all is delivered', settled)
   // n2 dies with a change that nobody else has, comes back, opens the cart, and hears that it is not home any more.
   for (const other of [first, third]) cluster.silence(other)
   expect((await cluster.add(user, second)).acks).toBe(1)

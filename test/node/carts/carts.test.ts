@@ -54,7 +54,7 @@ describe('changes', () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const other = cluster.hosts.find((one) => one !== node) as Host
     // Its disk lost the cart, which the home can't know.
     other.stores.local.carts.delete(user)
@@ -118,7 +118,7 @@ describe('takeover', () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const [next, third] = cluster.hosts.filter((one) => one !== node) as [Host, Host]
     next.kill()
     // On the first home and the third only.
@@ -141,7 +141,7 @@ describe('takeover', () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const [next, third] = cluster.hosts.filter((one) => one !== node) as [Host, Host]
     next.kill()
     await cluster.add(user, node)
@@ -186,7 +186,7 @@ describe('takeover', () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const others = cluster.hosts.filter((one) => one !== node)
     for (const other of others) cluster.cut(node, other)
     await cluster.waitFor('they take each other for dead', () =>
@@ -250,7 +250,7 @@ describe('a price that moved', () => {
     await freeze(node, '2', 1_000, 2)
     await refuse(node, '2', 'cart-changed')
     expect(await remark(node)).toBe(900)
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     node.kill()
     const other = cluster.hosts.find((one) => one !== node) as Host
     const next = await cluster.homeOf(user, other)
@@ -275,7 +275,7 @@ describe('what the log decides', () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const ordering = home.api.orders.place(user, { key: 'key-1', hash: '*' })
     await cluster.waitFor('it is decided', () =>
       cluster.up.some(({ stores }) => stores.shop.orders.newestIndex() > 0),
@@ -299,7 +299,7 @@ describe('what the log decides', () => {
     const { users } = cluster.host('n1').api
     const { id: user } = (await cluster.run(users.register({ email: 'ada@example.test', password }))).user
     const { home } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const away = cluster.hosts.find((one) => one !== home && one.name !== 'n1') as Host
     away.kill()
     await cluster.run(users.deleteAccount({ user, password }))
@@ -320,7 +320,7 @@ describe('what the log decides', () => {
     cluster = await stockedCluster(2)
     const user = cluster.account()
     const { home } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const other = cluster.hosts.find((one) => one !== home) as Host
     slowDown(cluster, other, 200)
     const isErased = other.parts.carts.erase(user)
@@ -341,7 +341,7 @@ describe('what the log decides', () => {
     cluster = await stockedCluster(2)
     const user = cluster.account()
     const { home } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     slowDown(cluster, home, 200)
     const isErased = home.parts.carts.erase(user)
     await cluster.runFor(50)
@@ -359,9 +359,9 @@ describe('what the log decides', () => {
     const { users } = node.api
     const { id: user } = (await cluster.run(users.register({ email: 'ada@example.test', password, guest })))
       .user
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     await cluster.run(users.deleteAccount({ user, password }))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     node.kill()
     await cluster.bringBack(node)
     await cluster.runFor(10_000)

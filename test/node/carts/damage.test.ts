@@ -17,7 +17,7 @@ test('carts that can’t be read come back from the others', async () => {
   const cluster = await newCluster()
   const users = Array.from({ length: 8 }, () => cluster.guest())
   for (const user of [...users, ...users]) await cluster.add(user, cluster.host('n2'))
-  await cluster.until(() => cluster.areCartsSettled())
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   const node = cluster.host('n1')
   node.kill()
   const { connections, local } = node.start().stores
@@ -41,7 +41,7 @@ test('a node delivers its other carts, though it can’t read one', async () => 
   const [damaged, other] = [cluster.guestOf('n1'), cluster.guestOf('n1')]
   const [node, near, far] = [cluster.host('n1'), cluster.host('n2'), cluster.host('n3')]
   for (const user of [damaged, other]) await cluster.add(user, node)
-  await cluster.until(() => cluster.areCartsSettled())
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   far.kill()
   for (const user of [damaged, other]) await cluster.add(user, node)
   node.kill()
@@ -59,7 +59,7 @@ test('a home that finds a cart damaged says that something is missing, and gets 
   const cluster = await newCluster()
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))
-  await cluster.until(() => cluster.areCartsSettled())
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   const { carts } = home.stores.local
   carts.put({ ...(carts.head(user) as CartHead), state: broken })
   // After a change that fails, the cart is read again.

@@ -25,7 +25,7 @@ const setOf = (user: UserId): string[] =>
 async function shoppers(count: number): Promise<UserId[]> {
   const users = Array.from({ length: count }, () => cluster.guest())
   for (const user of users) await cluster.add(user, cluster.host('n1'))
-  await cluster.until(settled)
+  await cluster.waitFor('all is delivered', settled)
   return users
 }
 
@@ -34,7 +34,7 @@ describe('sync', () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const other = cluster.serverSet(user).find((one) => one !== node) as Host
     cluster.cut(node, other)
     await cluster.add(user, node)
@@ -51,7 +51,7 @@ describe('sync', () => {
     const users = Array.from({ length: cartsCount }, () => cluster.guestOf('n1'))
     for (const user of users) await cluster.run(home.parts.homes.take(user, { epoch: 1, home: home.id }))
     for (const user of users) await cluster.add(user, home)
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     await cluster.runFor(10_000)
     cluster.sent.length = 0
     // A member that home does not reach, so that the primary has something to bring.
@@ -87,7 +87,8 @@ describe('sync', () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.guest()
     await cluster.add(user, cluster.host('n1'))
-    await cluster.until(() => cluster.sent.some(({ request }) => request.kind === 'cart-sync'), 10_000)
+    const isSynced = (): boolean => cluster.sent.some(({ request }) => request.kind === 'cart-sync')
+    expect(await cluster.until(isSynced, 10_000)).toBe(true)
     expect(await cluster.until(settled, 20_000)).toBe(true)
     expect(holders(user)).toEqual(['n1', 'n2', 'n3'])
   })
@@ -124,7 +125,7 @@ describe('sync', () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const [near, far] = cluster.serverSet(user).filter((one) => one !== node) as [Host, Host]
     far.kill()
     await cluster.add(user, node)
@@ -156,7 +157,7 @@ describe('members', () => {
     await cluster.runFor(3_000)
     const { home } = await cluster.add(user, cluster.host('n2'))
     const [away, other] = [cluster.host('n1'), cluster.host(home.name === 'n2' ? 'n3' : 'n2')]
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     home.kill()
     expect(await cluster.homeOf(user, other)).toBe(other)
     home.start()
@@ -298,7 +299,7 @@ describe('guests', () => {
     cluster = await stockedCluster(6, { settings: { serverSetSize: 2 } })
     const guest = cluster.guestOf('n1', 'n2')
     await cluster.add(guest, cluster.host('n1'), 2)
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     let account = cluster.account()
     while (setOf(account).some((name) => ['n1', 'n2', 'n5'].includes(name))) account = cluster.account()
     await cluster.add(account, cluster.host('n3'), 1)
@@ -325,7 +326,7 @@ describe('guests', () => {
     cluster = await stockedCluster(3)
     const guest = cluster.guest()
     const { home: first } = await cluster.add(guest, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     const others = cluster.hosts.filter((node) => node !== first)
     for (const other of others) other.kill()
     await cluster.add(guest, first)
@@ -350,7 +351,7 @@ describe('guests', () => {
     const account = cluster.account()
     await cluster.add(guest, cluster.host('n1'))
     await cluster.add(account, cluster.host('n1'))
-    await cluster.until(settled)
+    await cluster.waitFor('all is delivered', settled)
     for (const node of cluster.hosts) node.setClock(400 * dayMs)
     cluster.setLogTime(37 * dayMs)
     await cluster.runFor(120_000)

@@ -25,6 +25,7 @@ test('a cart that is watched at another node', async () => {
   // An open page alone does not keep the user at its home.
   const active = (): number | undefined => home.parts.homes.sessions.get(user)?.lastActiveAtMs
   const before = active()
+  expect(before).toBeDefined()
   await cluster.runFor(30_000)
   expect(active()).toBe(before)
   // Nobody asks for anything: the page hears of the next home by itself.

@@ -9,10 +9,9 @@ import { stockedCluster } from '../../worlds/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
 import type { Host } from '../../sim/machines/host.ts'
 import { storedCart } from '../../worlds/stored-cart.ts'
+import { cases, seed } from '../../harness/settings.ts'
 
-const seed = Number(process.env['SOUK_FUZZ_SEED'] ?? 1)
-const replay = `replay: SOUK_FUZZ_SEED=${seed} npm run vitest -- test/node/carts/peers.test.ts`
-const updates = 3_000
+const updates = cases(3_000)
 const kinds = ['cart-push', 'cart-sync'] as const
 
 let cluster: SimulatedCluster
@@ -38,7 +37,7 @@ test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () =
   const frames = framesOf(next)
   const counts = { refused: 0, unchanged: 0, taken: 0 }
   for (let round = 0; round < updates; round += 1) {
-    const where = `round ${round}. ${replay}`
+    const where = `round ${round}`
     const kind = kinds[draw(kinds.length)] as (typeof kinds)[number]
     const bytes = mutate(frames[draw(frames.length)] as (typeof frames)[number], draw)
     const before = stored(node, user)
@@ -58,8 +57,8 @@ test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () =
       assert.deepEqual(opened.intents(), doc.intents(), where)
     }
   }
-  assert.deepEqual(cluster.violations, [], replay)
-  const found = `${JSON.stringify(counts)}. ${replay}`
+  assert.deepEqual(cluster.violations, [])
+  const found = JSON.stringify(counts)
   assert.ok(counts.refused > updates / 2, found)
   assert.ok(counts.unchanged > 0 && counts.taken > 0, found)
   expect((await cluster.add(user, node)).acks).toBeGreaterThanOrEqual(2)
@@ -95,6 +94,7 @@ test('a batch that comes again, in any order, changes nothing and is acknowledge
     return (await cluster.run(cluster.ask(peer, node, request))).acks
   }
   const first = await send(items)
+  expect(first).toHaveLength(users.length)
   const before = users.map((user) => stored(node, user))
   expect(await send(items.toReversed())).toEqual(first.toReversed())
   expect(users.map((user) => stored(node, user))).toEqual(before)
@@ -104,7 +104,7 @@ test('an edit that leads elsewhere than it says is not added to what is there', 
   cluster = await stockedCluster(3)
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))
-  await cluster.until(() => cluster.areCartsSettled())
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   const [node, peer] = cluster.hosts.filter((host) => host !== home) as [Host, Host]
   const copy = storedCart(node.stores.local, user) as CartDocument
   const before = copy.contentHash()

@@ -19,7 +19,7 @@ test.each<[string, CartChange]>([
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))
   const [next, third] = cluster.hosts.filter((node) => node !== home) as [Host, Host]
-  await cluster.until(() => next.parts.carts.localView(user)?.total === 1_000)
+  await cluster.waitFor('the next home has it', () => next.parts.carts.localView(user)?.total === 1_000)
   next.kill()
   await cluster.add(user, home)
   home.kill()

@@ -10,13 +10,14 @@ import type { Digest } from '../../../node/kit/ids.ts'
 import type { CatalogVersionRecord } from '../../../node/catalog/product.ts'
 import type { ShopDatabase } from '../../../node/state/shop.ts'
 import { applying, memoryStores, remove, replace, variant } from '../../worlds/store-world.ts'
+import { cases } from '../../harness/settings.ts'
 
 /** Versions that the primary made, and what it had after each, from none on. */
 type History = { records: CatalogVersionRecord[]; states: { digest: Digest; rows: string[] }[] }
 
 const versionsMax = 8
 /** Each run opens databases of its own. */
-const runs = { numRuns: 50 }
+const runs = { numRuns: cases(50) }
 
 function historyOf(steps: readonly { name: string; title: string }[]): History {
   const primary = applying()
@@ -73,6 +74,7 @@ test('a follower has every version up to the first that it lacks, whatever came 
       fc.array(delivery, { maxLength: 40 }),
       (steps, deliveries) => {
         const { records, states } = historyOf(steps)
+        expect(records.length > 0).toBe(steps.some(({ title }) => title !== ''))
         const { shop } = memoryStores()
         let own = 0
         for (const { place, isForged } of deliveries) {

@@ -139,6 +139,7 @@ test('two nodes with one catalog find the same, whatever each had before', () =>
   for (const q of ['blue', 'backpack']) find(other, q, { nearest: true })
   other.transaction(({ products }) => products.delete(product('x', 1).handle))
   put(other, ...now)
+  expect(find(one, 'back pack').handles).toEqual(['c'])
   for (const q of ['back pack', 'blues', 'bluem', 'blua lamp', 'pack lamp'])
     expect([q, find(other, q, { nearest: true })]).toEqual([q, find(one, q, { nearest: true })])
 })

@@ -12,8 +12,9 @@ import type { OpenedStores } from '../../../node/state/databases.ts'
 import type { ShopDatabase } from '../../../node/state/shop.ts'
 import { shopSchema } from '../../../node/state/shop-schema.ts'
 import { handle, memoryStores, product, put, variant } from '../../worlds/store-world.ts'
+import { cases } from '../../harness/settings.ts'
 
-const runs = { numRuns: 60 }
+const runs = { numRuns: cases(60) }
 const names = fc.integer({ min: 1, max: 12 }).map((number) => `p${number}`)
 const some = <const T>(...values: T[]) => fc.constantFrom(...values)
 
@@ -118,8 +119,10 @@ function expectObvious(stores: OpenedStores, query: ProductQuery): void {
     obvious(stores, others).map((text) => (JSON.parse(text) as Product).category),
     (name) => name,
   )
-  for (const { name, count } of stores.shop.facets.of(query).category)
-    expect([name, count]).toEqual([name, categories.get(name)?.length ?? 0])
+  const facets = stores.shop.facets.of(query).category
+  const named = [...categories.keys()].filter((name) => name !== '')
+  expect(facets.map(({ name }) => name)).toEqual(expect.arrayContaining(named))
+  for (const { name, count } of facets) expect(count, `${name}`).toBe(categories.get(name)?.length ?? 0)
 }
 
 class Undone extends Error {}

@@ -204,6 +204,7 @@ test('a voter that is away for less than --replace-voter-after keeps its place; 
   await cluster.run(changeCatalog(spare))
   away.start()
   await cluster.runFor(10_000)
+  expect(cluster.voters()).toHaveLength(3)
   expect(cluster.voters()).not.toContain(away.name)
   await cluster.waitFor('the returned one lives on gossip', () => {
     const versions = cluster.hosts.map((host) => host.stores.shop.versions.current().version)

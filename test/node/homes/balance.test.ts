@@ -7,7 +7,7 @@ import { stockedCluster } from '../../worlds/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
 import type { Host } from '../../sim/machines/host.ts'
 
-const guests = Number(process.env['SOUK_GUESTS'] ?? 5_000)
+const guests = 5_000
 /** Requests that are under way at once, and the pause after them: about 500 a second. */
 const togetherMax = 50
 const pauseMs = 100

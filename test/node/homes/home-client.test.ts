@@ -58,7 +58,7 @@ describe('a home that dies', () => {
       const answer = door.api.carts.change(user, lamp)
       if (when !== 'before the request') {
         const isDone = (): boolean => (home.parts.carts.localView(user)?.total ?? 0) === 2_000
-        await cluster.until(() => !when.startsWith('after') || isDone(), 1_000)
+        await cluster.waitFor('the moment has come', () => !when.startsWith('after') || isDone())
         home.kill()
       }
       expect((await cluster.run(answer)).cart).toMatchObject({ complete: true, total: 2_000 })

@@ -5,8 +5,9 @@ import type { UserId } from '../../../node/kit/ids.ts'
 import { stockedCluster } from '../../worlds/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
 import { seededRandom } from '../../sim/machines/random.ts'
+import { cases, seed as firstSeed } from '../../harness/settings.ts'
 
-const seeds = 40
+const seeds = cases(40, 10)
 
 /** Random records at random epochs, nodes that are dead, silent or cut off, and others that take them for dead. */
 async function confuse(cluster: SimulatedCluster, seed: number): Promise<UserId> {
@@ -39,7 +40,7 @@ const passedOnMax = 14
 
 test('served or refused soon, with contradictory beliefs', { timeout: 120_000 }, async () => {
   const ends = new Map<string, number>()
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const cluster = await stockedCluster(5, { seed })
     const user = await confuse(cluster, seed)
     for (const at of cluster.hosts.filter((node) => node.isUp)) {
@@ -68,7 +69,7 @@ test('served or refused soon, with contradictory beliefs', { timeout: 120_000 },
 })
 
 test('when everything works again, everybody is led to one home', { timeout: 120_000 }, async () => {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const cluster = await stockedCluster(5, { seed })
     const user = await confuse(cluster, seed)
     cluster.heal()

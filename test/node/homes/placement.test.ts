@@ -39,6 +39,7 @@ describe('server sets', () => {
     const places = new Map<MemberId, number>()
     for (let number = 0; number < 6_000; number += 1)
       for (const id of serverSet(user(number), list, 3)) places.set(id, (places.get(id) ?? 0) + 1)
+    expect(places.size).toBe(zones.length)
     const shares = [...places.values()].map((count) => (count * zones.length) / (6_000 * 3))
     expect([Math.min(...shares) > 0.95, Math.max(...shares) < 1.05]).toEqual([true, true])
   })

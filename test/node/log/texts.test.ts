@@ -79,6 +79,7 @@ test('every schema of node/ uses `text()`', () => {
   // Those that define it, and the command line, which the operating system ends at a NUL.
   const others = /^node\/(kit\/id-schemas\.ts|process\/)/
   const files = repositoryFiles().filter((path) => /^node\/.*\.ts$/.test(path) && !others.test(path))
+  expect(files).toContain('node/log/commands.ts')
   const found = files.filter((path) => /\bz\s*\.string\(/.test(readFileSync(join(root, path), 'utf8')))
   expect(found).toEqual([])
 })

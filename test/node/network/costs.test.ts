@@ -86,6 +86,7 @@ test('a message leaves in one write, so that the peer wakes up once', async () =
   for (let count = 0; count < requests; count += 1)
     await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
   // A question and an answer each; a ping may come between.
+  expect(writes.mock.calls.length).toBeGreaterThanOrEqual(2 * requests)
   expect(writes.mock.calls.length).toBeLessThan(2 * requests * 1.2)
 })
 

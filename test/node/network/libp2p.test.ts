@@ -1,8 +1,9 @@
 /** Cases that need the real transport: secrets, hostile bytes, slow readers, killed processes, many nodes. */
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { Stream } from '@libp2p/interface'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { seededRandom } from '../../sim/machines/random.ts'
 import { RawPeer } from './raw-peer.ts'
 import type { RawLane } from './raw-peer.ts'
@@ -247,11 +248,14 @@ describe('processes', () => {
     const child = spawn(process.execPath, [script, p2p, world.secretText, member.id, member.p2p], {
       stdio: 'inherit',
     })
+    const exit = once(child, 'exit')
+    onTestFinished(() => void child.kill('SIGKILL'))
     await world.until(() => member.transport.connected().length === 1, 'the child connects')
     const killedAtMs = performance.now()
     child.kill('SIGKILL')
     await world.until(() => member.handlers.disconnectedFrom.length === 1, 'noticed')
     expect(performance.now() - killedAtMs).toBeLessThan(500)
+    expect(await exit).toEqual([null, 'SIGKILL'])
     expect(await member.transport.probe(p2p)).toBe('refused')
   })
 

@@ -14,12 +14,11 @@ afterEach(() => {
 })
 
 async function listening(onConnection: (socket: Socket, server: Server) => void): Promise<string> {
-  const server = createServer((socket) =>
-    onConnection(
-      socket.on('error', () => undefined),
-      server,
-    ),
-  )
+  const server = createServer((socket) => {
+    // A socket that nobody reads stays open after the other side has closed it.
+    socket.on('error', () => undefined).resume()
+    onConnection(socket, server)
+  })
   servers.push(server)
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return `127.0.0.1:${(server.address() as AddressInfo).port}`

@@ -10,7 +10,7 @@ import { Customer, newCustomer } from './customer.ts'
 async function pending(homes = 1): Promise<Customer> {
   const customer = await newCustomer(homes)
   await customer.add()
-  await customer.cluster.until(() => customer.cluster.areCartsSettled())
+  await customer.cluster.waitFor('all is delivered', () => customer.cluster.areCartsSettled())
   customer.loseVoters()
   const { order } = await customer.place('key-1')
   expect(order).toMatchObject({ status: 'pending', number: null, total: 1_000 })

@@ -47,8 +47,9 @@ export class Customer {
 
   /** The quantities in the cart, by SKU. */
   items(at = this.home): { [sku: string]: number } {
-    const lines = at.parts.carts.peek(this.user)?.contents().lines ?? []
-    return Object.fromEntries(lines.map(({ sku, quantity }) => [sku, quantity]))
+    const cart = at.parts.carts.peek(this.user)
+    if (cart === null) throw new Error(`${at.name} has no cart of this customer`)
+    return Object.fromEntries(cart.contents().lines.map(({ sku, quantity }) => [sku, quantity]))
   }
 
   outbox(at = this.home): OrderId[] {
@@ -69,7 +70,7 @@ export class Customer {
   /** The homes lose each other, and each goes on with the cart as it is. */
   async separateHomes(): Promise<[Host, Host]> {
     const [one, other] = this.homes as [Host, Host]
-    await this.cluster.until(() => this.cluster.areCartsSettled())
+    await this.cluster.waitFor('all is delivered', () => this.cluster.areCartsSettled())
     this.cluster.cut(one, other)
     // The voters still tell each that the other one lives.
     one.parts.presence.alive = (id) => id !== other.id

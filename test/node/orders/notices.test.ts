@@ -12,7 +12,7 @@ import { Customer } from './customer.ts'
 async function withLamp(cluster: SimulatedCluster): Promise<Customer> {
   const customer = new Customer(cluster, 3)
   await customer.add()
-  await cluster.until(() => cluster.areCartsSettled())
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   await cluster.runFor(5_000)
   return customer
 }
@@ -48,7 +48,7 @@ test('a crash at any write only means that a notice is read again', async () => 
       const before = { hash: carts.head(customer.user)?.hash, mark: carts.soldWatermark() }
       other.running.disk.strikeAtWrite(at, { kind: 'kill', after })
       await customer.place(`key-${at}-${after}`, {}, serving)
-      await cluster.until(() => !other.isUp)
+      await cluster.waitFor(`it crashes at write ${at}`, () => !other.isUp)
       // The mark is never ahead of the carts that it speaks of.
       const { carts: left } = other.start().stores.local
       const isMarked = left.soldWatermark() > before.mark

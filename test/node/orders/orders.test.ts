@@ -83,7 +83,7 @@ describe('placing', () => {
     expect((await customer.place('key-1')).order.status).toBe('pending')
     await customer.add('SHADE', 3)
     customer.regainVoters()
-    await customer.cluster.until(() => customer.outbox().length === 0)
+    await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
     expect(customer.items()).toEqual({ SHADE: 3 })
     expect(customer.decided()).toMatchObject([{ status: 'placed', total: 1_000 }])
   })
@@ -122,7 +122,7 @@ describe('refusals are decisions of the log', () => {
       changes: [{ sku: 'LAMP', old: 1_000, new: 1_100 }],
     })
     expect(customer.items()).toEqual({ LAMP: 1 })
-    await customer.cluster.until(() => customer.outbox().length === 0)
+    await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
   })
 
   test('price changed at home as well: the hash that was shown stands for the old prices', async () => {
@@ -172,7 +172,7 @@ describe('one key, one order', () => {
     await customer.add('LAMP')
     const third = await customer.place('key-1', { hash })
     expect(third.order.number).toBe(first.order.number)
-    await customer.cluster.until(() => customer.outbox().length === 0)
+    await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
     expect(customer.items()).toEqual({ LAMP: 1 })
     expect(customer.decided()).toHaveLength(1)
   })
@@ -220,7 +220,7 @@ describe('one key, one order', () => {
       })
       if (when === 'while it is pending') customer.regainVoters()
       await customer.cluster.run(first)
-      await customer.cluster.until(() => customer.outbox().length === 0)
+      await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
       expect(customer.decided()).toMatchObject([{ status: 'placed' }])
     },
   )

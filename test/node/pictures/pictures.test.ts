@@ -103,6 +103,7 @@ test('a damaged picture is fetched again, and wrong bytes are refused', async ()
   const [first, second] = cluster.hosts as [Host, Host]
   const { name } = await cluster.run(first.api.pictures.add(sizesOf(1)))
   const kept = second.pictures.files.get(name)
+  expect(kept).toBeDefined()
   kept?.file.subarray(-100).fill(0)
   expect(await isServed(cluster, second, name)).toBe(true)
   expect(second.pictures.files.get(name)?.file).toEqual(first.pictures.files.get(name)?.file)

@@ -105,7 +105,8 @@ test('an account that was erased later does not come back, if its id lies beside
   writeFileSync(join(dirname(path), 'erased-accounts-n1.txt'), `a${'0'.repeat(32)}\n${erased}\na123`)
   expect(runRestore(path, directory, ports).join()).toContain('erased')
   expect(contentsOf(directory).accounts).toBe(1)
-  expect(readFileSync(join(directory, 'shop.db')).includes('gone@example.test')).toBe(false)
+  const shop = readFileSync(join(directory, 'shop.db'))
+  expect([shop.includes('ada@example.test'), shop.includes('gone@example.test')]).toEqual([true, false])
 })
 
 test('nor does a guest who made an account after the back-up, and erased it', async () => {

@@ -86,7 +86,8 @@ describe('clock, chance and log', () => {
       clock.timer(1, () => seen.push('cancelled'))()
       clock.defer(() => seen.push('first'))
       clock.defer(() => seen.push('second'))
-      clock.timer(5, resolve)
+      // Deferred too: on a busy machine a timer that starts here may fire before the deferred work runs.
+      clock.defer(() => void clock.timer(5, resolve))
     })
     expect(seen).toEqual(['first', 'second'])
   })

@@ -99,7 +99,7 @@ export type ClusterNode = { readonly id: MemberId; readonly disk: Disk; raft: Ra
 export type Moment = 'stepped' | 'persisted' | 'sending' | 'sent' | 'applied'
 
 /** Ways in which a test breaks the driver, to see that the checks notice. */
-export type BrokenDriver = 'vote-not-persisted' | 'sent-before-persisted'
+export type DriverMutant = 'vote-not-persisted' | 'sent-before-persisted'
 
 export type ClusterOptions = {
   readonly ids: readonly string[]
@@ -109,7 +109,7 @@ export type ClusterOptions = {
   readonly timing?: Partial<
     Pick<RaftOptions, 'heartbeatTicks' | 'electionTicksMin' | 'electionTicksMax' | 'leaseMs'>
   >
-  readonly brokenDriver?: BrokenDriver
+  readonly driverMutant?: DriverMutant | undefined
 }
 
 export function memberId(name: string): MemberId {
@@ -201,7 +201,7 @@ export class RaftCluster {
   /** False when the member crashed on the way. */
   #perform(node: ClusterNode, effects: RaftEffects): boolean {
     if (this.#crash(node, 'stepped')) return false
-    const sendsFirst = this.#options.brokenDriver === 'sent-before-persisted'
+    const sendsFirst = this.#options.driverMutant === 'sent-before-persisted'
     if (sendsFirst && (!this.#send(node, effects) || this.#crash(node, 'sent'))) return false
     this.#persist(node.disk, effects)
     if (this.#crash(node, 'persisted')) return false
@@ -231,7 +231,7 @@ export class RaftCluster {
 
   #persist(disk: Disk, effects: RaftEffects): void {
     if (effects.hardState !== null) {
-      const forgets = this.#options.brokenDriver === 'vote-not-persisted'
+      const forgets = this.#options.driverMutant === 'vote-not-persisted'
       disk.hardState = forgets ? { term: effects.hardState.term, vote: null } : effects.hardState
     }
     if (effects.truncateFrom !== null) disk.log.truncateFrom(effects.truncateFrom)

@@ -6,8 +6,9 @@ import { InvariantError } from '../../../node/kit/faults.ts'
 import { memberId } from './cluster.ts'
 import { randomFrom } from './simulation.ts'
 import { configOf, Solo } from './solo.ts'
+import { cases, seed as firstSeed } from '../../harness/settings.ts'
 
-const seeds = 3000
+const seeds = cases(3_000)
 const stepsPerSeed = 60
 /** Random peers do break these: two primaries in a term, a primary without a committed entry. */
 const brokenPromise = /Election Safety|Leader Completeness/
@@ -61,7 +62,7 @@ function anyInput(random: () => number): RaftInput {
 
 test('any inputs in any order', () => {
   let calm = 0
-  for (let seed = 0; seed < seeds; seed += 1) {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const random = randomFrom(seed)
     const timing = { electionTicksMin: 3, electionTicksMax: 4, random }
     const solo = new Solo({

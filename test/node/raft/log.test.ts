@@ -5,8 +5,9 @@ import { entrySizeBytes, RaftLog, tailEntriesMax } from '../../../node/raft/log.
 import type { LogEntry } from '../../../node/raft/types.ts'
 import { MemoryLog } from './cluster.ts'
 import { randomFrom } from './simulation.ts'
+import { cases, seed as firstSeed } from '../../harness/settings.ts'
 
-const seeds = 300
+const seeds = cases(300)
 const stepsPerSeed = 60
 
 /** The obvious log: an array. `disk` is written late, as a driver does. */
@@ -57,7 +58,7 @@ class Model {
 
 test('memory and disk together are one log, whatever is written when', () => {
   let checks = 0
-  for (let seed = 0; seed < seeds; seed += 1) {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const random = randomFrom(seed)
     const model = new Model()
     let term = 1

@@ -11,8 +11,9 @@ import {
 } from '../../../node/raft/quorum.ts'
 import type { MemberId } from '../../../node/kit/ids.ts'
 import { memberId } from './cluster.ts'
+import { cases } from '../../harness/settings.ts'
 
-const runs = { numRuns: 2_000 }
+const runs = { numRuns: cases(2_000) }
 const indexMax = 6
 const member = fc.integer({ min: 1, max: 9 }).map((number) => memberId(`n${number}`))
 const voterList = fc.uniqueArray(member, { maxLength: 7 })
@@ -44,7 +45,7 @@ test('any two majorities of the same voters share one, and no smaller group is n
       // One voter fewer, and there would be two groups that don't meet.
       assert(2 * (majorityOf(voters.length) - 1) <= voters.length)
     }),
-    { numRuns: 200 },
+    { numRuns: cases(200) },
   )
 })
 

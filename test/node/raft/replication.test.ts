@@ -69,6 +69,7 @@ describe('the primary', () => {
       sizeBytes += appendsTo(solo, 'n3').reduce((sum, { entries }) => sum + entries.length * big.length, 0)
       solo.acknowledge('n2')
     }
+    expect(sizeBytes).toBeGreaterThanOrEqual(inflightBytesMax - appendBytesMax)
     expect(sizeBytes).toBeLessThanOrEqual(inflightBytesMax + appendBytesMax)
   })
 

@@ -5,14 +5,7 @@
 import { appendBytesMax } from '../../../node/raft/replication.ts'
 import type { RaftConfig, RaftInput } from '../../../node/raft/types.ts'
 import type { MemberId } from '../../../node/kit/ids.ts'
-import {
-  memberId,
-  RaftCluster,
-  type BrokenDriver,
-  type ClusterNode,
-  type ClusterOptions,
-  type Envelope,
-} from './cluster.ts'
+import { memberId, RaftCluster, type ClusterNode, type ClusterOptions, type Envelope } from './cluster.ts'
 import { RaftViolation } from './checks.ts'
 
 /** Mulberry32: small, fast and good enough to draw faults with. */
@@ -36,7 +29,6 @@ const usual: Timing = { heartbeatTicks: 2, electionTicksMin: 10, electionTicksMa
 const contended: Timing = { heartbeatTicks: 1, electionTicksMin: 3, electionTicksMax: 4, leaseMs: 90 }
 
 type SimulationOptions = {
-  readonly brokenDriver?: BrokenDriver
   readonly trace?: (line: string) => void
 }
 
@@ -77,7 +69,6 @@ class Simulation {
       config: { voters, learners: [] },
       random: this.#random,
       timing: this.#isHectic ? contended : usual,
-      ...(options.brokenDriver === undefined ? {} : { brokenDriver: options.brokenDriver }),
     })
     this.#cluster.onSend = (envelope) => this.#send(envelope)
     this.#cluster.onEffects = (node, effects) => {
@@ -338,7 +329,7 @@ export function simulate(seed: number, options: SimulationOptions = {}): Readonl
     return new Simulation(seed, options).run()
   } catch (error) {
     const why = error instanceof Error ? `${error.name}: ${error.message}` : String(error)
-    const replay = `RAFT_SEED=${seed} npm run vitest -- test/node/raft/simulation.test.ts -t seeds`
+    const replay = `SOUK_TEST_SEED=${seed} npm run vitest -- test/node/raft/simulation.test.ts`
     throw new Error(`seed ${seed}: ${why}\nreplay: ${replay}`, { cause: error })
   }
 }

@@ -14,6 +14,8 @@ const schema: Schema = {
   migrations: ['CREATE TABLE pages (number INTEGER PRIMARY KEY, text TEXT NOT NULL)'],
 }
 const pagesPerTransaction = 100
+/** The thread has a low priority, so a busy machine starts it late. */
+const patience = { timeout: 30_000 }
 
 function open(isNew = true, directory = temporaryDirectory()): Connection {
   const path = join(directory, 'test.db')
@@ -34,7 +36,7 @@ const moved = (connection: Connection): number =>
 test('a thread moves the pages, and closing waits for it', async () => {
   const connection = open()
   write(connection, 16)
-  await vi.waitFor(() => expect(moved(connection)).toBeGreaterThan(1_000))
+  await vi.waitFor(() => expect(moved(connection)).toBeGreaterThan(1_000), patience)
   // The log begins anew, and the thread is at work again.
   write(connection, 16)
   connection.close()
@@ -51,7 +53,7 @@ test('when it can’t write, the next transaction ends the node', async () => {
   write(connection, 15)
   renameSync(connection.file, `${connection.file}-elsewhere`)
   write(connection, 1)
-  await vi.waitFor(() => expect(() => write(connection, 1)).toThrow(StoreFailure))
+  await vi.waitFor(() => expect(() => write(connection, 1)).toThrow(StoreFailure), patience)
   expect(failures.length).toBeGreaterThan(0)
   connection.close()
 })

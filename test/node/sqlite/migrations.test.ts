@@ -129,7 +129,8 @@ describe('format versions', () => {
       INSERT INTO sold VALUES ('t1', '${user}', '${orderId(1)}'), ('t2', '${user}', '${orderId(2)}');
     `)
     before.close()
-    const { orders } = new ShopTables(new Connection(path, openFile(path, shopSchema, false)))
+    const connection = new Connection(path, openFile(path, shopSchema, false))
+    const { orders } = new ShopTables(connection)
     const [second, first] = [
       { id: orderId(2), ...more },
       { id: orderId(1), ...more, note: 'ring twice' },
@@ -141,5 +142,6 @@ describe('format versions', () => {
       toShip: 2,
       hours: [{ hour: '2026-01-01T07', placed: 2, refused: 0, total: 10 }],
     })
+    connection.close()
   })
 })

@@ -23,6 +23,7 @@ import {
 import { catalogDigestOf } from '../../../node/catalog/canonical.ts'
 import { ordersDigestOf } from '../orders/digest.ts'
 import { orderStepSchema } from '../../../node/orders/order.ts'
+import { cases } from '../../harness/settings.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'd')
 const price = fc.record({
@@ -197,6 +198,6 @@ test('by the log, by a snapshot in the middle, and by the broadcast', async () =
       expect([...broadcast.products.texts()]).toEqual([...first.shop.products.texts()])
       expect(broadcast.versions.current()).toEqual(shop.versions.current())
     }),
-    { numRuns: 120 },
+    { numRuns: cases(120) },
   )
 })

@@ -51,6 +51,7 @@ describe('digest checks in the log', () => {
     const before = primary.running.replica.appliedIndex()
     await cluster.runFor(5 * stateCheckIntervalMs)
     expect(primary.running.replica.appliedIndex()).toBe(before)
+    expect(primary.stores.shop.stateMarks()).not.toEqual([])
     expect(cluster.hosts.map((host) => host.stores.shop.stateMarks())).toEqual(
       Array.from({ length: 3 }, () => primary.stores.shop.stateMarks()),
     )

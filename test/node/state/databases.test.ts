@@ -239,14 +239,14 @@ describe('two processes', () => {
       const lock = new Database(process.argv[1], { timeout: 0 })
       try { lock.exec('BEGIN EXCLUSIVE'); console.log('locked'); process.kill(process.pid, 'SIGKILL') }
       catch (error) { console.log(error.code) }`
-    const other = (): string =>
+    const other = () =>
       spawnSync(process.execPath, ['--input-type=module', '-e', program, join(directory, 'lock.db')], {
         encoding: 'utf8',
         cwd: join(import.meta.dirname, '../../..'),
-      }).stdout.trim()
-    expect(other()).toBe('SQLITE_BUSY')
+      })
+    expect(other()).toMatchObject({ stdout: 'SQLITE_BUSY\n', status: 0 })
     stores.close()
-    expect(other()).toBe('locked')
+    expect(other()).toMatchObject({ stdout: 'locked\n', signal: 'SIGKILL' })
     openStores(directory, options()).close()
   })
 })

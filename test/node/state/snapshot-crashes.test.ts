@@ -1,5 +1,5 @@
 /** A node that is killed while it makes or takes a snapshot has the old rows or the new ones afterwards, and no litter. */
-import { cpSync, readdirSync, statSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
@@ -16,10 +16,14 @@ import {
 /** Copies the disk as a kill at this moment would leave it. Files may vanish while they are copied, as they do in a crash. */
 function imageOf(directory: string): string {
   const image = join(temporaryDirectory(), 'image')
-  cpSync(directory, image, {
-    recursive: true,
-    filter: (path) => !path.endsWith('-shm') && statSync(path, { throwIfNoEntry: false }) !== undefined,
-  })
+  mkdirSync(image, { mode: 0o700 })
+  for (const name of readdirSync(directory).filter((one) => !one.endsWith('-shm'))) {
+    try {
+      cpSync(join(directory, name), join(image, name), { recursive: true })
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    }
+  }
   return image
 }
 

@@ -130,13 +130,14 @@ test('who comes back for a full copy goes on with it; one that was refused is gi
 
 test('a copy that is old by now is not shared, and there are not many', async () => {
   const { shelf, made, pass } = shelfWorld()
+  const ids: string[] = []
   for (const member of ['1', '2', '3', '4'] as MemberId[]) {
-    await shelf.open('full', member)
+    ids.push((await shelf.open('full', member)).id)
     pass(11_000)
-    for (const reader of ['1', '2', '3', '4'] as MemberId[])
-      await shelf.open('full', reader).catch(() => undefined)
+    for (const id of ids) shelf.keep(id)
   }
-  expect(made.length).toBeLessThanOrEqual(4)
+  await expect(shelf.open('full', a)).rejects.toMatchObject({ code: 'overloaded' })
+  expect(made).toHaveLength(4)
   shelf.stop()
   expect(shelf.pinnedIndex()).toBeNull()
 })

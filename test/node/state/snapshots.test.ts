@@ -79,7 +79,9 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
     const source = await from.stores.shop.snapshot('catalog')
     expect([source.catalog, source.membersVersion]).toEqual([from.stores.shop.versions.current(), 1])
     expect(source.applied.index).toBe(0)
-    const bytes = await bytesOf(Promise.resolve(source))
+    // A snapshot is compressed: no text can be found in it until it is unpacked.
+    const bytes = Buffer.concat([...unpack(readerOf([await bytesOf(Promise.resolve(source))]))])
+    expect(bytes.includes('"handle":"lamp"')).toBe(true)
     for (const secret of ['secret', 'Secret', user, orderId(1)])
       expect(bytes.includes(secret), `${secret}`).toBe(false)
     const to = makeTo().open()
@@ -104,10 +106,11 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
       setCluster(to)
       return { to, sink: to.shop.receive('full') }
     })()
-    for (let offset = 0; offset < source.sizeBytes; offset += 4_096) {
-      await sink.sink.write(await source.read(offset, 4_096))
-      if (offset === 8_192) from.applying.change(replace('later'))
+    for (let offset = 0; offset < source.sizeBytes; offset += 1_024) {
+      await sink.sink.write(await source.read(offset, 1_024))
+      if (offset === 1_024) from.applying.change(replace('later'))
     }
+    expect(from.stores.shop.versions.current().version).toBe(source.catalog.version + 1)
     await source.close()
     await sink.sink.install()
     expect(sink.to.shop.applied()).toEqual(source.applied)

@@ -9,9 +9,10 @@ import { allAlive, sell, viewOf, viewsOf } from '../cluster-state.ts'
 import { until, withCluster } from '../../worlds/real-cluster.ts'
 import type { TestCluster } from '../../worlds/real-cluster.ts'
 import { startRandomBalancer } from './random-balancer.ts'
-import { shippedBalancers, whatIsMissing } from './shipped-balancers.ts'
+import { shippedBalancers } from './shipped-balancers.ts'
 import type { Balancer } from './shipped-balancers.ts'
 import { WebClient } from '../../worlds/web-client.ts'
+import { findMissing } from '../../harness/requirements.ts'
 
 /** Each node once, and the primary in the end; SOUK_KILLS=50 for the long run. */
 const kills = Number(process.env['SOUK_KILLS'] ?? 3)
@@ -24,11 +25,9 @@ const nodes = ['n1', 'n2', 'n3']
 /** The launcher has no nodes at these ports of the cluster's own range. */
 const balancerPortOffset = 20
 
-const installed = shippedBalancers.filter((shipped) => {
-  const missing = whatIsMissing(shipped)
-  if (missing !== null) console.warn(`no ${missing} here: nobody shops through ${shipped.name}`)
-  return missing === null
-})
+// Without nginx or HAProxy, the test still runs through the other balancers.
+const missing = findMissing(shippedBalancers.flatMap(({ requirements }) => requirements))
+const installed = shippedBalancers.filter(({ requirements }) => requirements.every(({ isMet }) => isMet))
 
 type OpenBalancer = Pick<Balancer, 'address' | 'close'>
 
@@ -58,7 +57,7 @@ async function killOne(
 
 test(
   `${shoppersCount} shoppers notice nothing of ${kills} killed nodes, nor of a primary that dies while all of them order`,
-  { timeout: timeLimitMs },
+  { timeout: timeLimitMs, meta: { missing } },
   async () => {
     await withCluster({ nodes: nodes.length, env: { SOUK_TRUSTED_PROXY: '127.0.0.1' } }, async (cluster) => {
       await sell(cluster, nodes)

@@ -5,6 +5,7 @@ import type { IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { until, withCluster } from '../../worlds/real-cluster.ts'
+import { linux, needs } from '../../harness/requirements.ts'
 
 type Asked = { readonly atMs: number; readonly what: string; readonly node: string; readonly outcome: string }
 
@@ -60,38 +61,35 @@ class Client {
 }
 
 // Elsewhere only one node may listen, and another takes over a moment after it.
-test.runIf(process.platform === 'linux')(
-  'a clean stop fails no request, and a crash only those that the node had',
-  async () => {
-    await withCluster({ nodes: 3, sample: true }, async (cluster) => {
-      const clients = Array.from({ length: clientsCount }, () => new Client(cluster.shop))
-      const all = (): Asked[] => clients.flatMap(({ asked }) => asked)
-      const failed = (sinceMs: number): Asked[] =>
-        all().filter(({ atMs, outcome }) => atMs >= sinceMs && !/^20[01]$/.test(outcome))
-      /** Each client has had 50 more answers. */
-      const goOn = async (): Promise<void> => {
-        const before = clients.map(({ asked }) => asked.length)
-        await until('all go on', () =>
-          clients.every(({ asked }, index) => asked.length >= (before[index] as number) + 50),
-        )
-      }
-      try {
+test('a clean stop fails no request, and a crash only those that the node had', needs(linux), async () => {
+  await withCluster({ nodes: 3, sample: true }, async (cluster) => {
+    const clients = Array.from({ length: clientsCount }, () => new Client(cluster.shop))
+    const all = (): Asked[] => clients.flatMap(({ asked }) => asked)
+    const failed = (sinceMs: number): Asked[] =>
+      all().filter(({ atMs, outcome }) => atMs >= sinceMs && !/^20[01]$/.test(outcome))
+    /** Each client has had 50 more answers. */
+    const goOn = async (): Promise<void> => {
+      const before = clients.map(({ asked }) => asked.length)
+      await until('all go on', () =>
+        clients.every(({ asked }, index) => asked.length >= (before[index] as number) + 50),
+      )
+    }
+    try {
+      await goOn()
+      for (const node of ['n1', 'n2']) {
+        await cluster.verb('stop', node)
         await goOn()
-        for (const node of ['n1', 'n2']) {
-          await cluster.verb('stop', node)
-          await goOn()
-          await cluster.verb('start', node)
-        }
-        expect(failed(0)).toEqual([])
-        await cluster.crash('n3')
-        const goneAtMs = performance.now()
-        await goOn()
-        expect(failed(goneAtMs)).toEqual([])
-      } finally {
-        await Promise.all(clients.map(async (client) => await client.stop()))
+        await cluster.verb('start', node)
       }
-      const nodes = all().map(({ node }) => node)
-      expect(nodes).toEqual(expect.arrayContaining(['n1', 'n2', 'n3']))
-    })
-  },
-)
+      expect(failed(0)).toEqual([])
+      await cluster.crash('n3')
+      const goneAtMs = performance.now()
+      await goOn()
+      expect(failed(goneAtMs)).toEqual([])
+    } finally {
+      await Promise.all(clients.map(async (client) => await client.stop()))
+    }
+    const nodes = all().map(({ node }) => node)
+    expect(nodes).toEqual(expect.arrayContaining(['n1', 'n2', 'n3']))
+  })
+})

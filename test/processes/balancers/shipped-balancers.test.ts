@@ -1,17 +1,15 @@
-/**
- * nginx and HAProxy with the files of deploy/: what they send again, and what never. Where a program is not installed its
- * tests are skipped (Debian: `apt-get install nginx haproxy`).
- */
+/** nginx and HAProxy with the files of deploy/: which requests they retry, and which they never do. */
 import { once } from 'node:events'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { pictureUploadSizeBytesMax } from '../../../http/kit/limits.ts'
 import { claimBasePort } from '../../worlds/ports.ts'
 import type { BasePort } from '../../worlds/ports.ts'
 import { ScriptedNodes } from './scripted-nodes.ts'
-import { shippedBalancers, whatIsMissing } from './shipped-balancers.ts'
+import { shippedBalancers } from './shipped-balancers.ts'
 import type { Balancer } from './shipped-balancers.ts'
 import { WebClient, shopHost } from '../../worlds/web-client.ts'
 import type { WebRequest } from '../../worlds/web-client.ts'
+import { needs } from '../../harness/requirements.ts'
 
 const key = { 'idempotency-key': 'one-order' }
 const json = { 'content-type': 'application/json' }
@@ -20,9 +18,7 @@ const order: WebRequest = { method: 'POST', headers: { ...json, ...key }, body: 
 const withoutKey: WebRequest = { method: 'POST', headers: json, body: '{"sku":"LAMP"}' }
 
 for (const shipped of shippedBalancers) {
-  const missing = whatIsMissing(shipped)
-  if (missing !== null) console.warn(`no ${missing} here: the tests with ${shipped.name} are skipped`)
-  describe.skipIf(missing !== null)(`${shipped.name} with the file of deploy/`, () => {
+  describe(`${shipped.name} with the file of deploy/`, needs(...shipped.requirements), () => {
     const nodes = new ScriptedNodes()
     let ports: BasePort
     let balancer: Balancer
@@ -138,7 +134,9 @@ for (const shipped of shippedBalancers) {
       }
     })
 
-    test.runIf(shipped.name === 'HAProxy')('a node that is not ready gets no requests', async () => {
+    // Open source nginx has no active health checks.
+    if (shipped.name !== 'HAProxy') return
+    test('a node that is not ready gets no requests', async () => {
       nodes.notReady.add('b')
       await vi.waitFor(async () => {
         nodes.expect()

@@ -1,5 +1,5 @@
 /** nginx and HAProxy as deploy/ ships them: only addresses, ports and the certificate are put in place. */
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -10,6 +10,7 @@ import { until } from '../../worlds/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
 import { shopHost } from '../../worlds/web-client.ts'
 import type { WebAddress } from '../../worlds/web-client.ts'
+import { program, type Requirement } from '../../harness/requirements.ts'
 
 export type Balancer = {
   readonly address: WebAddress
@@ -25,7 +26,7 @@ type BalancerPlace = {
 }
 type ShippedBalancer = {
   readonly name: string
-  readonly program: string
+  readonly requirements: readonly Requirement[]
   start(place: BalancerPlace): Promise<Balancer>
 }
 
@@ -69,12 +70,12 @@ function accepts(port: number): Promise<boolean> {
 const leashed = 'exec 3<&0; "$@" 3<&- & program=$!; { read -r _ <&3; kill $program; } & wait $program'
 
 async function run(
-  program: string,
+  command: string,
   args: readonly string[],
   { port, plainPort }: BalancerPlace,
   directory: string,
 ): Promise<Balancer> {
-  const shell = spawn('sh', ['-c', leashed, 'sh', program, ...args], { stdio: ['pipe', 'ignore', 'pipe'] })
+  const shell = spawn('sh', ['-c', leashed, 'sh', command, ...args], { stdio: ['pipe', 'ignore', 'pipe'] })
   const words = text(shell.stderr)
   const ended = once(shell, 'close')
   const close = async (): Promise<void> => {
@@ -83,16 +84,16 @@ async function run(
     rmSync(directory, { recursive: true, force: true })
   }
   try {
-    await until(`${program} listens`, () => shell.exitCode !== null || accepts(port))
-    if (shell.exitCode !== null) throw new Error(`${program} ended with ${shell.exitCode}`)
+    await until(`${command} listens`, () => shell.exitCode !== null || accepts(port))
+    if (shell.exitCode !== null) throw new Error(`${command} ended with ${shell.exitCode}`)
   } catch (error) {
     await close()
-    throw new Error(`${program} does not run: ${await words}`, { cause: error })
+    throw new Error(`${command} does not run: ${await words}`, { cause: error })
   }
   const certificate = readFileSync(join(directory, 'certificate.pem'), 'utf8')
   const host = '127.0.0.1'
-  const plain = { name: program, host, port: plainPort }
-  return { address: { name: program, host, port, certificate }, plain, close }
+  const plain = { name: command, host, port: plainPort }
+  return { address: { name: command, host, port, certificate }, plain, close }
 }
 
 /** The frame that Debian's own nginx.conf puts around a file of sites-enabled, in a directory of its own. */
@@ -114,7 +115,7 @@ ${temporary.join('')}  include ${directory}/souk.conf;
 
 const nginx: ShippedBalancer = {
   name: 'nginx',
-  program: 'nginx',
+  requirements: [program('nginx'), program('openssl')],
   start: async (place) => {
     const directory = mkdtempSync(join(tmpdir(), 'souk-nginx-'))
     const { key, certificate } = makeCertificate(directory)
@@ -134,7 +135,7 @@ const nginx: ShippedBalancer = {
 
 const haproxy: ShippedBalancer = {
   name: 'HAProxy',
-  program: 'haproxy',
+  requirements: [program('haproxy'), program('openssl')],
   start: async (place) => {
     const directory = mkdtempSync(join(tmpdir(), 'souk-haproxy-'))
     const { key, certificate } = makeCertificate(directory)
@@ -155,10 +156,3 @@ const haproxy: ShippedBalancer = {
 }
 
 export const shippedBalancers: readonly ShippedBalancer[] = [nginx, haproxy]
-
-/** Null when the balancer can run here, else the programs that are not installed. */
-export function whatIsMissing({ program }: ShippedBalancer): string | null {
-  const programs = [program, 'openssl']
-  const missing = programs.filter((name) => spawnSync(name, ['-v'], { stdio: 'ignore' }).error !== undefined)
-  return missing.length === 0 ? null : missing.join(' and no ')
-}

@@ -18,6 +18,7 @@ function commandsOf(section: string): string[] {
     example.split('\n'),
   )
   const commands = examples.filter((line) => /^(sudo )?souk /.test(line))
+  expect(commands, `the commands of "${section}"`).not.toEqual([])
   return commands.map((line) =>
     line.replace(/^sudo /, '').replace(/ ([abc])\b/, (_, host: string) => ` n${'abc'.indexOf(host) + 1}`),
   )
@@ -58,11 +59,11 @@ test('a lost disk, everyday work and exports, as the guide has them', async () =
 
     const told = followedAt(cluster, 'n3')
     await until('events are told', () => told().includes('is the primary'))
-    await cluster.verb('kill', 'n3')
+    await cluster.crash('n3')
     await until('another node tells of its death', () => told().includes('n3 was killed or crashed.'))
     expect(run('A lost disk')).toContain('Start n3 with an empty directory now')
     rmSync(join(cluster.directory, 'n3'), { recursive: true })
-    await cluster.verb('start', 'n3')
+    await cluster.restart('n3')
     await until('n3 has joined anew', () => told().includes('n3 joined anew, with an empty disk.'))
 
     expect(run('Back-ups')).toMatch(/^a back-up of .+carts: 0/s)

@@ -241,7 +241,7 @@ describe('one node', () => {
       try {
         writeFileSync(join(cluster.directory, 'n1.pid'), `${bystander.pid}\n`)
         expect(states(await cluster.verb('kill', 'n1'))).toEqual(['dead'])
-        expect(bystander.exitCode).toBeNull()
+        expect([bystander.exitCode, bystander.signalCode]).toEqual([null, null])
         expect(states(await cluster.verb('start', 'n1'))).toEqual(['ready'])
       } finally {
         bystander.kill('SIGKILL')
@@ -273,8 +273,8 @@ describe('processes', () => {
       const ends = child.stdio.filter((stream) => stream !== null && stream !== undefined) as Readable[]
       expect(ends).toHaveLength(4)
       await Promise.all(ends.map((stream) => finished(stream.resume(), { writable: false })))
-      const { pid, state } = await cluster.node('n1')
-      expect(state).toBe('ready')
+      expect(states(await cluster.status())).toEqual(['ready'])
+      const pid = cluster.pid('n1')
       const session = execFileSync('ps', ['-o', 'sid=', '-p', String(pid)], { encoding: 'utf8' })
       expect(Number(session)).toBe(pid)
     } finally {

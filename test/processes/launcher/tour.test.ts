@@ -49,7 +49,7 @@ const problemsIn = (text: string): string[] =>
 test('the tour of the README and the examples for clients work as they are pasted', async () => {
   await withCluster({ nodes: 3, sample: true }, async (cluster) => {
     const tour = examplesOf('README.md', 'A tour')
-    expect(tour.trim().split('\n')).toHaveLength(10)
+    expect(tour).toContain('launch-cluster.sh kill')
     const seen = paste(cluster, tour)
     expect(problemsIn(seen)).toEqual([])
     const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]

@@ -30,14 +30,14 @@ test('the survivor of three goes on with its orders, catalog and carts, and two 
     const running = await souk('recover', '--data', data)
     expect([running.code, running.stderr]).toEqual([1, expect.stringContaining('another node is running')])
 
-    for (const node of ['n3', 'n1', 'n2']) await cluster.verb('kill', node)
+    for (const node of ['n3', 'n1', 'n2']) await cluster.crash(node)
     const unconfirmed = await souk('recover', '--data', data)
     expect(unconfirmed.code).toBe(3)
     const confirmation = /--confirm ([0-9a-f]{8})$/m.exec(unconfirmed.stderr)?.[1] as string
     const done = await souk('recover', '--data', data, '--confirm', confirmation)
     expect([done.code, done.stdout]).toEqual([0, expect.stringContaining('recovered as cluster')])
 
-    await cluster.verb('start', 'n3')
+    await cluster.restart('n3')
     await until('n3 is primary alone', async () => {
       const { primary, members } = await viewOf(cluster, 'n3')
       return primary?.node === 'n3' && members.length === 1
@@ -61,12 +61,12 @@ test('the survivor of three goes on with its orders, catalog and carts, and two 
     )
 
     for (const node of ['n1', 'n2']) await cluster.verb('wipe', node, '--yes')
-    for (const node of ['n1', 'n2']) await cluster.verb('start', node)
+    for (const node of ['n1', 'n2']) await cluster.restart(node)
     await until('three vote again', async () => {
       const { members } = await viewOf(cluster, 'n1')
       return members.filter(({ voter, alive }) => voter && alive).length === 3
     })
-    await cluster.verb('kill', 'n3')
+    await cluster.crash('n3')
     await api.add('n1', token, 'LAMP')
     expect((await api.order('n1', token, 'thrice', { hash: '*' })).json).toMatchObject({ number: 'S-000003' })
     expect(((await api.ask('n2', '/api/orders', { token })).json['items'] as unknown[]).length).toBe(3)

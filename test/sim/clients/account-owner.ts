@@ -41,7 +41,7 @@ export class AccountOwner {
   async live(goesOn: () => boolean): Promise<void> {
     while (goesOn()) {
       await this.#cluster.sleep(this.#random.between(300, 2_500))
-      if (this.#user === null) await this.#register()
+      if (this.#user === null) await this.register()
       else await this.#act(this.#user)
     }
   }
@@ -50,7 +50,7 @@ export class AccountOwner {
     const draw = this.#random.next()
     if (draw < 0.5) await this.#logOn()
     else if (draw < 0.8) await this.#logOff()
-    else if (draw < 0.9) await this.#logOffEverywhere(user)
+    else if (draw < 0.9) await this.logOffEverywhere(user)
     else await this.#changePassword(user)
   }
 
@@ -66,12 +66,14 @@ export class AccountOwner {
     for (const session of sessions) session.end ??= 'log'
   }
 
-  async #register(): Promise<void> {
+  /** Creates the account with its first session. Returns its user, or null if that failed. */
+  async register(): Promise<UserId | null> {
     const [password] = this.#passwords
     const { outcome } = await this.#client.anywhere((api) => api.users.register({ email, password }))
     if (outcome.kind === 'done') this.#user = this.#begin(outcome.value).user
     // An attempt that was not answered may have made it.
     else if ((await this.#logOn()) !== null) this.#user = this.#sessions.at(-1)?.user ?? null
+    return this.#user
   }
 
   async #logOn(): Promise<Session | null> {
@@ -102,7 +104,8 @@ export class AccountOwner {
     this.#client.count(`log-offs ${outcome.kind}`)
   }
 
-  async #logOffEverywhere(user: UserId): Promise<void> {
+  /** Ends all sessions of the account. */
+  async logOffEverywhere(user: UserId): Promise<void> {
     const before = [...this.#sessions]
     const { outcome } = await this.#client.anywhere((api) => api.users.logOffEverywhere(user))
     if (outcome.kind === 'done') this.#endAll(before)

@@ -19,7 +19,9 @@ const passedOnLifeMs = silentCloseMs + 3_000
 
 /** `refused` says that it did not and will not happen. */
 export type Outcome<T> =
-  { kind: 'done'; value: T } | { kind: 'refused'; fault: Fault } | { kind: 'unknown'; reason: string }
+  | { kind: 'done'; value: T }
+  | { kind: 'refused'; fault: Fault }
+  | { kind: 'unknown'; reason: string }
 
 /** One operation with all its attempts. */
 export type Operation<T> = {
@@ -36,7 +38,9 @@ export type ServedBy = { node: NodeName; epoch: number } | null
 
 /** The result of an API call at one server. */
 type Answer<T> =
-  { kind: 'answer'; value: T } | { kind: 'fault'; fault: Fault } | { kind: 'lost'; reason: string }
+  | { kind: 'answer'; value: T }
+  | { kind: 'fault'; fault: Fault }
+  | { kind: 'lost'; reason: string }
 
 const unknownCodes: ReadonlySet<FaultCode> = new Set(['internal', 'outcome-unknown'])
 const retriedCodes: ReadonlySet<FaultCode> = new Set([
@@ -57,6 +61,8 @@ export class Client {
   readonly tally: Tally
   /** Counts the operations of shoppers and administrators; all attempts of one count once. */
   operations = 0
+  /** The node that gets every request, in a scripted scenario; null picks a node at random each time. */
+  target: Host | null = null
 
   constructor(cluster: Cluster, random: SeededRandom, tally: Tally) {
     this.#cluster = cluster
@@ -77,8 +83,7 @@ export class Client {
     let sent = 0
     for (let retry = 0; retry < retriesMax; retry += 1) {
       if (retry > 0) await this.#cluster.sleep(this.#random.between(100, 900))
-      // An impatient client, or a proxy, sends the same thing to two nodes at once.
-      const hosts = this.#random.chance(0.06) ? [this.#anyHost(), this.#anyHost()] : [this.#anyHost()]
+      const hosts = this.#pickHosts()
       sent += hosts.length
       const outcomes = await Promise.all(
         hosts.map(async (host) => {
@@ -130,6 +135,12 @@ export class Client {
       !life.alive || (endedAtMs !== null && this.#cluster.nowMs > endedAtMs + passedOnLifeMs)
     const ended = (): boolean => operation.ended() && attempts.every(isOver)
     return { ...operation, ended, sole: operation.sole && !isRepeated, servedBy }
+  }
+
+  #pickHosts(): Host[] {
+    if (this.target !== null) return [this.target]
+    // An impatient client, or a proxy, sends the same thing to two nodes at once.
+    return this.#random.chance(0.06) ? [this.#anyHost(), this.#anyHost()] : [this.#anyHost()]
   }
 
   #anyHost(): Host {

@@ -57,7 +57,7 @@ export class OrderBook {
     this.all.push(order)
     await this.#ask(order, model)
     // At once and at any node, where it may not have been applied yet: what was answered must be found.
-    if (order.decided && this.#options.random.chance(0.5)) await this.#read(order, model)
+    if (order.decided && this.#options.random.chance(0.5)) await this.read(order, model)
     return order
   }
 
@@ -66,7 +66,7 @@ export class OrderBook {
     const mine = this.all.filter((order) => order.user === user)
     if (mine.length === 0) return
     const order = this.#options.random.pick(mine)
-    if (order.id !== null && this.#options.random.chance(0.5)) await this.#read(order, model)
+    if (order.id !== null && this.#options.random.chance(0.5)) await this.read(order, model)
     else await this.#ask(order, model)
   }
 
@@ -86,9 +86,9 @@ export class OrderBook {
   async settleAll(model: CartModel): Promise<void> {
     for (const order of this.all) {
       if (order.decided) continue
-      if (order.id !== null) await this.#read(order, model)
+      if (order.id !== null) await this.read(order, model)
       else await this.#ask(order, model)
-      if (!order.decided && order.id !== null) await this.#read(order, model)
+      if (!order.decided && order.id !== null) await this.read(order, model)
     }
   }
 
@@ -120,7 +120,8 @@ export class OrderBook {
       )
   }
 
-  async #read(order: PlacedOrder, model: CartModel): Promise<void> {
+  /** Reads an order whose id is known, and checks the response against all earlier ones. */
+  async read(order: PlacedOrder, model: CartModel): Promise<void> {
     const { client, cluster } = this.#options
     const { outcome } = await client.anywhere((api) => api.orders.get(order.id as OrderId))
     if (outcome.kind === 'done') this.#heard(order, outcome.value.order, model, null)

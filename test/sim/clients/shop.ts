@@ -46,6 +46,12 @@ export class Shop {
     return await this.open()
   }
 
+  /** Gives one product a new price. Returns true if the change was acknowledged. */
+  async reprice(sku: Sku): Promise<boolean> {
+    const { outcome } = await this.#change([this.#replace(sku, 'active')])
+    return outcome.kind === 'done'
+  }
+
   async #change(changes: ProductChange[]) {
     this.#commands += 1
     const id = commandIdOf(this.#commands)

@@ -61,14 +61,13 @@ export class SimShopper {
 
   async #act(): Promise<unknown> {
     const { random, hasAccount } = this.#options
-    if (this.user === null) return await this.#arrive()
+    if (this.user === null) return await this.arrive()
     const draw = random.next()
     if (hasAccount && !this.isAccount && draw < 0.08) return await this.#register()
-    if (draw < 0.5) return await this.#change(this.#anyAddition())
-    if (draw < 0.58)
-      return await this.#change({ kind: 'set', sku: this.#anySku(), quantity: random.below(6) })
-    if (draw < 0.66) return await this.#change({ kind: 'remove', sku: this.#anySku() })
-    if (draw < 0.68) return await this.#change({ kind: 'clear' })
+    if (draw < 0.5) return await this.change(this.#anyAddition())
+    if (draw < 0.58) return await this.change({ kind: 'set', sku: this.#anySku(), quantity: random.below(6) })
+    if (draw < 0.66) return await this.change({ kind: 'remove', sku: this.#anySku() })
+    if (draw < 0.68) return await this.change({ kind: 'clear' })
     if (draw < 0.8) return await this.look()
     if (draw < 0.86) return await this.#settleOrders()
     if (draw < 0.88) return await this.orders.cancelOne(this.user, this.model)
@@ -91,7 +90,8 @@ export class SimShopper {
 
   // ---------------------------------------------------------------- who
 
-  async #arrive(): Promise<void> {
+  /** Creates this shopper's guest user. `user` stays null if the request fails. */
+  async arrive(): Promise<void> {
     const { client, cluster } = this.#options
     const { outcome } = await client.anywhere((api) => api.users.createGuest())
     if (outcome.kind !== 'done') return
@@ -130,7 +130,8 @@ export class SimShopper {
 
   // ---------------------------------------------------------------- carts
 
-  async #change(change: CartChange): Promise<void> {
+  /** Changes the cart, records the change in the model, and checks the cart in the response. */
+  async change(change: CartChange): Promise<void> {
     const { client, cluster } = this.#options
     const user = this.user as UserId
     const key = this.#key()
@@ -242,7 +243,7 @@ export class SimShopper {
     const request: OrderRequest = { key: this.#key(), hash: random.chance(0.8) ? seen.cart.hash : '*' }
     if (random.chance(0.3)) request.note = `for ${this.name}`
     // Between looking and ordering things happen.
-    if (random.chance(0.1)) await this.#change(this.#anyAddition())
+    if (random.chance(0.1)) await this.change(this.#anyAddition())
     return await this.orders.place(user, request, this.model, seen.cart)
   }
 
@@ -263,9 +264,9 @@ export class SimShopper {
     let oldPrices = 0
     for (let attempt = 0; attempt < buyingAttemptsMax + oldPrices; attempt += 1) {
       if (attempt > 0) await cluster.sleep(500)
-      if (this.user === null) await this.#arrive()
+      if (this.user === null) await this.arrive()
       if (this.user === null) continue
-      await this.#change(this.#anyAddition())
+      await this.change(this.#anyAddition())
       const seen = await this.look()
       if (seen === null || seen.cart.items.length === 0) continue
       const request: OrderRequest = { key: this.#key(), hash: seen.cart.hash }

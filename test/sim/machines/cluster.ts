@@ -76,6 +76,8 @@ export class Cluster {
   readonly #recordsBegan = new Map<string, number>()
   readonly #totals = new Map<CounterName, number>()
   observer: Observer | null = null
+  /** Matches the error message that a scenario provokes on purpose. Logging it is not a violation. */
+  expectedError: RegExp | null = null
   /** A node found out that its directory must not be used any more, and ended. */
   onGivenUp: (host: Host) => void = () => undefined
 
@@ -138,6 +140,14 @@ export class Cluster {
   async runFor(durationMs: number): Promise<void> {
     const untilMs = this.nowMs + durationMs
     await this.until(() => this.nowMs >= untilMs, durationMs)
+  }
+
+  /** Runs until the promise resolves and returns its value, or null if `limitMs` of virtual time pass first. */
+  async finish<T>(promise: Promise<T>, limitMs: number): Promise<T | null> {
+    let result: { value: T } | null = null
+    void promise.then((value) => (result = { value }))
+    await this.until(() => result !== null, limitMs)
+    return (result as { value: T } | null)?.value ?? null
   }
 
   /** First moment at which a disk held this record of a home; null when none did. */
@@ -258,6 +268,7 @@ export class Cluster {
         if (level !== 'error') return
         // An error in the log of a node is a bug, or something that an operator must see; neither belongs here.
         const text = `${message} ${describe(data)}`
+        if (this.expectedError?.test(text) === true) return
         if (!isExpected(host(), text)) this.violation(`P9: ${host().name} logged: ${text}`)
       },
     }

@@ -41,7 +41,11 @@ describe('determinism', () => {
     expect(one.fork('a').next()).toBe(other.fork('a').next())
     expect(one.fork('a').next()).not.toBe(one.fork('b').next())
     const counts = [0, 0, 0, 0]
-    for (let draw = 0; draw < 4000; draw += 1) counts[one.below(4)] = (counts[one.below(4)] ?? 0) + 1
+    for (let draw = 0; draw < 4000; draw += 1) {
+      const value = one.below(4)
+      counts[value] = (counts[value] ?? 0) + 1
+    }
+    expect(counts.map((count) => Math.abs(count - 1000) < 150)).toEqual([true, true, true, true])
     for (let draw = 0; draw < 100; draw += 1) expect(one.next()).toBeLessThan(1)
   })
 })

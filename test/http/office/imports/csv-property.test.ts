@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { asAdmin, ask, openShop, startShop } from '../../../worlds/shop.ts'
 import type { Door, Json } from '../../../worlds/shop.ts'
+import { cases } from '../../../harness/settings.ts'
 
 const currencies = ['USD', 'JPY', 'BHD']
 const word = fc
@@ -89,7 +90,7 @@ test('export, import into an empty shop, export: the same file; import where it 
         await Promise.all(shops.map(({ close }) => close()))
       },
     ),
-    { numRuns: 40 },
+    { numRuns: cases(40) },
   )
 })
 
@@ -111,6 +112,6 @@ test('no file breaks the import', async () => {
       const { status } = await ask(door, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })
       expect([200, 400]).toContain(status)
     }),
-    { numRuns: 300 },
+    { numRuns: cases(300) },
   )
 })

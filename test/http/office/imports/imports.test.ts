@@ -9,6 +9,7 @@ import { Spool, linesOf } from '../../../../http/office/imports/spool.ts'
 import { asAdmin, ask, startShop, stock } from '../../../worlds/shop.ts'
 import type { Door } from '../../../worlds/shop.ts'
 import { remove } from '../../../worlds/store-world.ts'
+import { cases } from '../../../harness/settings.ts'
 
 async function shop(nodes = 1) {
   const made = await startShop({ nodes })
@@ -30,6 +31,16 @@ function csv(count: number, price = '1'): string {
 
 async function* pieces(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
   for (let at = 0; at < bytes.length; at += size) yield await Promise.resolve(bytes.subarray(at, at + size))
+}
+
+/** The events of an import, up to the one that says it is done. */
+async function readUntilDone({ body }: Response): Promise<string> {
+  let text = ''
+  for await (const chunk of body as ReadableStream<Uint8Array>) {
+    text += Buffer.from(chunk).toString()
+    if (text.includes('"state":"done"')) return text
+  }
+  throw new Error(`the stream ended before the import was done: ${text}`)
 }
 
 describe('a dry run', () => {
@@ -83,10 +94,7 @@ describe('an import as a job', () => {
     expect(accepted.headers.get('preference-applied')).toBe('respond-async')
     const address = accepted.headers.get('location') ?? ''
     const stream = await door.door.fetch(new Request(`${door.url}${address}/events`, { headers: asAdmin }))
-    const reader = stream.body?.pipeThrough(new TextDecoderStream()).getReader()
-    let text = ''
-    while (!text.includes('"state":"done"')) text += (await reader?.read())?.value ?? ''
-    await reader?.cancel()
+    const text = await readUntilDone(stream)
     const { json } = await get(address)
     expect(json).toMatchObject({
       state: 'done',
@@ -119,10 +127,7 @@ describe('an import as a job', () => {
     expect((await get(address, other)).json).toMatchObject({ answer: null, endedAt: null })
     const stream = await other.door.fetch(new Request(`${other.url}${address}/events`, { headers: asAdmin }))
     gate.resolve()
-    const reader = stream.body?.pipeThrough(new TextDecoderStream()).getReader()
-    let text = ''
-    while (!text.includes('"state":"done"')) text += (await reader?.read())?.value ?? ''
-    await reader?.cancel()
+    await readUntilDone(stream)
     const { json } = await get(address, other)
     expect(json).toMatchObject({ state: 'done', answer: { created: 3, rejected: [{}] } })
     expect((await get('/api/admin/imports', other)).json['items']).toMatchObject([
@@ -136,7 +141,7 @@ describe('an import as a job', () => {
     expect((await load(broken)).status).toBe(400)
     const accepted = await load(broken, '', { prefer: 'respond-async' })
     const address = accepted.headers.get('location') ?? ''
-    await vi.waitFor(async () => expect((await get(address)).json['state']).toBe('failed'))
+    await vi.waitFor(async () => expect((await get(address)).json['state']).toBe('failed'), 10_000)
     expect((await get(address)).json['problem']).toMatchObject({ type: '/problems/invalid-request' })
     expect(door.replica.catalog.version()).toBe(0)
   })
@@ -186,7 +191,7 @@ describe('reading', () => {
         const bytes = Buffer.from(text)
         expect(await read(bytes, size)).toEqual(await read(bytes, bytes.length))
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     )
   })
 

@@ -140,7 +140,10 @@ test('two administrators at two nodes can’t overwrite each other unseen', asyn
   expect([stale.status, stale.text.includes('Not deleted')]).toEqual([412, true])
   expect((await post('/admin/products/lamp/delete', { version: '5', key: 'k' })).status).toBe(303)
   expect((await product('lamp'))['type']).toBe('/problems/not-found')
-  await vi.waitFor(async () => expect((await product('lamp', other))['type']).toBe('/problems/not-found'))
+  await vi.waitFor(
+    async () => expect((await product('lamp', other))['type']).toBe('/problems/not-found'),
+    10_000,
+  )
   expect((await post('/admin/products/lamp', again, other)).status).toBe(404)
 })
 

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import type { MemberId } from '../../../../node/kit/ids.ts'
 import { Formation } from '../../../../node/cluster/joining/formation-rules.ts'
 import type { Answer, Proposal } from '../../../../node/cluster/joining/formation-rules.ts'
+import { cases } from '../../../harness/settings.ts'
 
 const id = (text: string): MemberId => text as MemberId
 const addresses = ['a:1', 'b:1', 'c:1']
@@ -214,7 +215,7 @@ class World {
 
 describe('several of them', () => {
   test('begin one cluster and never two, in any order of events', () => {
-    const runs = 2_000
+    const runs = cases(2_000)
     let begun = 0
     const event = fc.tuple(fc.nat(99), fc.nat(2), fc.nat(8))
     fc.assert(

@@ -3,7 +3,7 @@ import { appendBytesMax } from '../../../../node/raft/replication.ts'
 import { encodeConfig } from '../../../../node/raft/config.ts'
 import type { LogEntry, RaftEffects, RaftInput, RaftMessage } from '../../../../node/raft/types.ts'
 import type { MemberId } from '../../../../node/kit/ids.ts'
-import { memberId, RaftCluster, type ClusterNode, type Envelope } from '../cluster.ts'
+import { memberId, RaftCluster, type ClusterNode, type DriverMutant, type Envelope } from '../cluster.ts'
 
 /** Deliveries of one `settle`: far more than any transcript needs. */
 const deliveriesMax = 10_000
@@ -14,11 +14,15 @@ type Command = (words: string[]) => void
 export class GoldenCluster {
   #cluster = new RaftCluster({ ids: [] })
   #queue: Envelope[] = []
+  #held: Envelope[] = []
   #lines: string[] = []
   #seen = new Map<MemberId, string>()
   readonly #commands: ReadonlyMap<string, Command>
 
-  constructor() {
+  readonly #driverMutant: DriverMutant | undefined
+
+  constructor(driverMutant?: DriverMutant) {
+    this.#driverMutant = driverMutant
     this.#commands = new Map<string, Command>([
       ['voters', (names) => this.#create(names)],
       ['log', ([name = '', ...terms]) => this.#log(name, terms)],
@@ -26,17 +30,20 @@ export class GoldenCluster {
       ['config', ([name = '', ...words]) => this.#appendConfig(name, words)],
       ['start', (names) => this.#start(names)],
       ['crash', ([name = '']) => this.#cluster.crash(this.#node(name))],
+      ['crash-after-send', ([name = '']) => this.#crashAfterSend(name)],
       ['tick', ([name = '', times = '1']) => this.#tick(name, Number(times))],
       ['campaign', ([name = '']) => this.#campaign(name)],
       ['time', ([ms]) => void (this.#cluster.nowMs += Number(ms))],
       ['deliver', (words) => this.#deliver(words)],
       ['drop', (words) => void this.#take(words)],
+      ['hold', (words) => void this.#held.push(...this.#take(words))],
+      ['release', () => void this.#queue.push(...this.#held.splice(0))],
       ['settle', (names) => this.#settle(names)],
       [
         'propose',
         ([name = '', ...data]) => this.#input(name, { kind: 'propose', ref: 0, data: data.join(' ') }),
       ],
-      ['read', ([name = '', ref]) => this.#input(name, { kind: 'read', ref: Number(ref) })],
+      ['read', ([name = '', ref]) => this.#read(name, Number(ref))],
       ['transfer', ([name = '', to]) => this.#transfer(name, to)],
       ['change', ([name = '', ...words]) => this.#change(name, words)],
       [
@@ -70,8 +77,14 @@ export class GoldenCluster {
     const split = names.indexOf('others')
     const voters = (split < 0 ? names : names.slice(0, split)).map(memberId)
     const ids = names.filter((name) => name !== 'others')
-    this.#cluster = new RaftCluster({ ids, config: { voters, learners: [] }, random: () => 0.5 })
+    this.#cluster = new RaftCluster({
+      ids,
+      config: { voters, learners: [] },
+      random: () => 0.5,
+      driverMutant: this.#driverMutant,
+    })
     this.#queue = []
+    this.#held = []
     this.#seen.clear()
     this.#cluster.onSend = (envelope) => void this.#queue.push(envelope)
     this.#cluster.onEffects = (node, effects) => this.#report(node, effects)
@@ -117,6 +130,10 @@ export class GoldenCluster {
     this.#cluster.turn(this.#node(name), [input])
   }
 
+  #crashAfterSend(name: string): void {
+    this.#cluster.crashesAt = (node, moment) => node.id === name && moment === 'sent'
+  }
+
   #tick(name: string, times: number): void {
     for (let time = 0; time < times; time += 1) this.#input(name, { kind: 'tick' })
   }
@@ -127,6 +144,11 @@ export class GoldenCluster {
       this.#queue.some(({ from, message }) => from === name && message.kind.endsWith('vote'))
     for (let times = 0; times < ticksMax && !isAsking(); times += 1) this.#input(name, { kind: 'tick' })
     if (!isAsking()) throw new Error(`${name} does not campaign`)
+  }
+
+  #read(name: string, ref: number): void {
+    this.#cluster.checks.readBegins(ref)
+    this.#input(name, { kind: 'read', ref })
   }
 
   #transfer(name: string, to: string | undefined): void {
@@ -198,6 +220,7 @@ export class GoldenCluster {
   }
 
   #showLease(name: string): void {
+    this.#cluster.checks.leases(this.#cluster.nodes, this.#cluster.nowMs)
     const { leaseUntilMs } = this.#cluster.raft(name)
     this.#lines.push(leaseUntilMs > this.#cluster.nowMs ? `until ${leaseUntilMs}` : 'none')
   }

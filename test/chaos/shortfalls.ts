@@ -1,0 +1,23 @@
+/** The checkers find nothing wrong in an empty history, so a run must also show that it tested something. */
+import { cartChangeKinds } from './history.ts'
+import type { History, Kind } from './history.ts'
+
+/** A shorter run on a busy machine may have no order and no catalog read by chance. */
+const longRunMinutesMin = 1
+
+/** Returns the reasons why a history does not count as a test. Empty if it counts. */
+export function findShortfalls(history: History): string[] {
+  const hasSucceeded = (...kinds: readonly Kind[]): boolean =>
+    history.operations.some(({ kind, outcome }) => outcome === 'ok' && kinds.includes(kind))
+  const isLong = history.run.minutes >= longRunMinutesMin
+  const found: string[] = []
+  // A run records what the programs heard last of all.
+  if (history.final('program').length === 0) found.push('the run did not reach its end')
+  for (const part of ['orders', 'products', 'cart'] as const)
+    if (history.final(part).length === 0) found.push(`no final state of "${part}" was recorded`)
+  if (history.faults.length === 0) found.push('no fault happened')
+  if (isLong && !hasSucceeded('catalog.read', 'catalog.list')) found.push('no catalog read succeeded')
+  if (!hasSucceeded(...cartChangeKinds)) found.push('no cart change succeeded')
+  if (isLong && !hasSucceeded('order.place')) found.push('no order succeeded')
+  return found
+}

@@ -1,0 +1,125 @@
+/** Assigns every test file to one Vitest project, and selects the projects and files of each tier. */
+import { globSync, readFileSync } from 'node:fs'
+import { join, matchesGlob } from 'node:path'
+import type { Tier } from './settings.ts'
+
+/** Test files that need the same conditions. */
+export type Project = {
+  readonly name: string
+  /** Globs below `test/`. A file belongs to the first project that matches it. */
+  readonly globs: readonly string[]
+  /** Whether `npm test` runs it. */
+  readonly isQuick: boolean
+  /** Groups run one after the other, lowest first, so that CPU-bound tests never run beside tests with deadlines. */
+  readonly group: number
+  /** How many files of the group run at once. */
+  readonly workers: 1 | 2
+  /** Whether each file gets a new process, and can mock modules. Otherwise a worker loads the product once for all its files. */
+  readonly isIsolated: boolean
+  /** The timeout of each test and hook. */
+  readonly timeoutMs: number
+}
+
+const inProcess = { group: 0, workers: 2, timeoutMs: 120_000 } as const
+const withDeadlines = { group: 2, workers: 2, timeoutMs: 300_000, isIsolated: false } as const
+
+const projects: readonly Project[] = [
+  // These replace exports of modules, or measure their whole process.
+  {
+    name: 'isolated',
+    globs: ['node/sqlite/flush.test.ts', 'node/process/memory.test.ts', 'node/raft/mutants.test.ts'],
+    isQuick: true,
+    isIsolated: true,
+    ...inProcess,
+  },
+  {
+    name: 'directed',
+    globs: ['sim/mutants/**', 'sim/{order-steps,simulator}.test.ts'],
+    isQuick: false,
+    isIsolated: true,
+    ...inProcess,
+  },
+  // The simulator starts one process per core.
+  {
+    name: 'simulator',
+    globs: ['sim/sim.test.ts'],
+    isQuick: true,
+    isIsolated: true,
+    group: 1,
+    workers: 1,
+    timeoutMs: 1_200_000,
+  },
+  {
+    name: 'smoke',
+    globs: ['processes/launcher/tour.test.ts', 'browser/smoke.test.ts'],
+    isQuick: true,
+    ...withDeadlines,
+  },
+  // These need both cores, or have deadlines of a second or less.
+  {
+    name: 'exclusive',
+    globs: [
+      'chaos/chaos.test.ts',
+      'processes/snapshot.test.ts',
+      'processes/balancers/balanced-shoppers.test.ts',
+      'node/network/{costs,libp2p}.test.ts',
+      '{node,http}/catalog/text-costs.test.ts',
+      'http/{shared-port,kit/event-streams,guard/slow-clients}.test.ts',
+    ],
+    isQuick: false,
+    ...withDeadlines,
+    isIsolated: true,
+    group: 3,
+    workers: 1,
+  },
+  {
+    name: 'end-to-end',
+    globs: ['{processes,browser,examples}/**', 'node/network/{probe,strangers,transport}.test.ts'],
+    isQuick: false,
+    ...withDeadlines,
+  },
+  { name: 'modules', globs: ['**'], isQuick: true, isIsolated: false, ...inProcess },
+]
+
+const root = join(import.meta.dirname, '../..')
+
+/**
+ * Returns the projects that have files in a tier, each with those files, as paths from the repository's root.
+ *
+ * @throws If a glob matches no file, as after a rename. The file would otherwise change its project unnoticed.
+ */
+export function selectProjects(tier: Tier): (Project & { readonly files: string[] })[] {
+  const files = globSync('test/**/*.test.ts', { cwd: root }).toSorted()
+  const matches = (file: string, glob: string): boolean => matchesGlob(file, `test/${glob}`)
+  const stale = projects
+    .flatMap(({ globs }) => globs)
+    .find((glob) => !files.some((file) => matches(file, glob)))
+  if (stale !== undefined) throw new Error(`no test file matches ${stale}`)
+  const byProject = Map.groupBy(files, (file) =>
+    projects.find(({ globs }) => globs.some((glob) => matches(file, glob))),
+  )
+  return projects
+    .map((project) => ({
+      ...project,
+      files: (byProject.get(project) ?? []).filter((file) => isInTier(tier, project, file)),
+    }))
+    .filter((project) => project.files.length > 0)
+}
+
+function isInTier(tier: Tier, project: Project, file: string): boolean {
+  switch (tier) {
+    case 'all':
+      return true
+    case 'quick':
+      return project.isQuick
+    case 'rest':
+      // The quick tier ran only a part of the cases of a randomized file.
+      return !project.isQuick || isRandomized(file)
+    case 'soak':
+      return isRandomized(file)
+  }
+}
+
+function isRandomized(file: string): boolean {
+  return /from '(fast-check|.*\/harness\/settings\.ts)'/.test(readFileSync(join(root, file), 'utf8'))
+}

@@ -1,0 +1,60 @@
+/** The output of a test run: failures in full, one line per project, how to replay a failure, and what was skipped. */
+import { DefaultReporter } from 'vitest/node'
+import type { SerializedError, TestModule, TestRunEndReason, TestSpecification } from 'vitest/node'
+import { formatMissing } from './requirements.ts'
+import { seed, tier } from './settings.ts'
+
+type ProjectProgress = { files: number; filesLeft: number; startMs: number | null }
+
+/** Vitest's default reporter, without its line for each file that passes. */
+export class Reporter extends DefaultReporter {
+  readonly #projects = new Map<string, ProjectProgress>()
+
+  override onTestRunStart(specifications: readonly TestSpecification[]): void {
+    super.onTestRunStart(specifications)
+    for (const [name, { length }] of Map.groupBy(specifications, ({ project }) => project.name))
+      this.#projects.set(name, { files: length, filesLeft: length, startMs: null })
+  }
+
+  override onTestModuleQueued(module: TestModule): void {
+    super.onTestModuleQueued(module)
+    const progress = this.#projects.get(module.project.name)
+    if (progress !== undefined) progress.startMs ??= performance.now()
+  }
+
+  override onTestModuleEnd(module: TestModule): void {
+    super.onTestModuleEnd(module)
+    const progress = this.#projects.get(module.project.name)
+    if (progress === undefined || --progress.filesLeft > 0) return
+    const seconds = Math.round((performance.now() - (progress.startMs ?? 0)) / 1_000)
+    this.log(` ${module.project.name}: ${count(progress.files, 'file')} in ${seconds} s`)
+  }
+
+  protected override printTestModule(module: TestModule): void {
+    // The details follow at the end of the run.
+    if (module.state() === 'failed') this.log(` FAIL ${module.relativeModuleId}`)
+  }
+
+  override onTestRunEnd(
+    modules: readonly TestModule[],
+    errors: readonly SerializedError[],
+    reason: TestRunEndReason,
+  ): void {
+    super.onTestRunEnd(modules, errors, reason)
+    const failed = modules.filter((module) => module.state() === 'failed')
+    if (failed.length > 0) {
+      const files = failed.map(({ relativeModuleId }) => relativeModuleId).join(' ')
+      this.log(`Replay: SOUK_TEST_TIER=${tier} SOUK_TEST_SEED=${seed} npm run vitest -- ${files}`)
+    }
+    const skipped = modules
+      .flatMap(({ children }) => [...children.allTests()])
+      .map((test) => test.meta().missing ?? [])
+      .filter((missing) => missing.length > 0)
+    if (skipped.length > 0)
+      this.log(`Skipped all or part of ${count(skipped.length, 'test')}. ${formatMissing(skipped.flat())}`)
+  }
+}
+
+function count(number: number, noun: string): string {
+  return `${number} ${noun}${number === 1 ? '' : 's'}`
+}

@@ -1,0 +1,25 @@
+/** Runs another program from a test, without blocking the event loop. */
+import { spawn } from 'node:child_process'
+import type { SpawnOptions } from 'node:child_process'
+import { once } from 'node:events'
+import { text } from 'node:stream/consumers'
+
+/** The exit code and the output of a program. */
+export type Outcome = { readonly code: number; readonly stdout: string; readonly stderr: string }
+
+/**
+ * Runs a program to its end. The caller checks the exit code.
+ *
+ * @throws If the program does not start or a signal ends it, so that a killed program never looks like a quiet one.
+ */
+export async function runProgram(
+  file: string,
+  args: readonly string[],
+  options: Pick<SpawnOptions, 'cwd' | 'env' | 'signal'> = {},
+): Promise<Outcome> {
+  const child = spawn(file, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
+  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'exit')])
+  if (child.exitCode === null)
+    throw new Error(`${[file, ...args].join(' ')} was killed by ${child.signalCode}\n${stdout}${stderr}`)
+  return { code: child.exitCode, stdout, stderr }
+}

@@ -1,0 +1,212 @@
+/** Mutants of cart replication, takeover, compaction and expiry, with their scenarios. */
+import assert from 'node:assert/strict'
+import { baseFact } from '../../../crdt/facts.ts'
+import * as compaction from '../../../crdt/lineages.ts'
+import { CartCopies } from '../../../node/carts/delivery/copies.ts'
+import { Takeover } from '../../../node/carts/delivery/takeover.ts'
+import * as homeSelection from '../../../node/homes/decide.ts'
+import { Homes } from '../../../node/homes/homes.ts'
+import { dayMs } from '../../../node/kit/ids.ts'
+import * as clusterTime from '../../../node/log/time-rules.ts'
+import { LocalDatabase } from '../../../node/state/local.ts'
+import { checkCarts, checkTakeover } from '../checkers/client-checks.ts'
+import { unequalCarts } from '../checkers/settled.ts'
+import type { Host } from '../machines/host.ts'
+import { mutate } from './mutations.ts'
+import { otherSku, powerCuts, sku, stepLimitMs } from './simulation.ts'
+import type { Mutant, Scenario, ScriptedSimulation } from './simulation.ts'
+
+/** Longer than the interval at which nodes delete expired guests. */
+const sweepMs = 15_000
+/** Several times the number of edits after which a cart is compacted. */
+const editsMax = 1_000
+/** Anti-entropy does not run during the scenario, so it can't repair a replica before the takeover reads it. */
+const withoutAntiEntropy = { cartSyncIntervalMs: 600_000 }
+
+/** Creates a cart with one unit and waits until its whole server set has it, so that the next home server gets epoch 2. */
+async function createReplicatedCart(simulation: ScriptedSimulation, home: Host): Promise<void> {
+  await simulation.createCart(home)
+  await simulation.addToCart()
+  await simulation.poll(
+    'all replicas have the cart',
+    () => unequalCarts(simulation.cluster, [simulation.user]) === null,
+  )
+}
+
+/** The primary's wall clock jumps far beyond the lifetime of a guest's cart. */
+const clockJump: Scenario = {
+  async run(simulation) {
+    const { cluster, primary } = simulation
+    await simulation.createCart(primary)
+    await simulation.addToCart()
+    primary.setClock(1_000 * dayMs)
+    // A log entry carries the cluster time to all voters.
+    await simulation.reprice(otherSku)
+    await cluster.runFor(sweepMs)
+    await checkCarts(cluster, [simulation.shopper], stepLimitMs)
+  },
+}
+
+/** A partitioned home server accepts a change and dies. The change may be lost only if its response reported one ack. */
+const isolatedHomeDies: Scenario = {
+  async run(simulation) {
+    const { cluster, primary } = simulation
+    const home = simulation.otherThan(primary)
+    await createReplicatedCart(simulation, home)
+    simulation.isolate(home)
+    await simulation.addToCart()
+    home.kill()
+    simulation.client.target = primary
+    await checkTakeover(cluster, home.name, [simulation.shopper], stepLimitMs)
+  },
+}
+
+/** All nodes lose power right after a change is acknowledged. */
+const powerCutAfterChange: Scenario = {
+  async run(simulation) {
+    const { cluster } = simulation
+    await simulation.createCart(simulation.primary)
+    for (let cut = 0; cut < powerCuts; cut += 1) {
+      await simulation.addToCart()
+      await simulation.cutPowerAndRestart()
+      await checkCarts(cluster, [simulation.shopper], stepLimitMs)
+    }
+  },
+}
+
+/**
+ * Adds to a new cart while one member of its server set is unreachable, then kills the home server. Returns the dead `home`
+ * and the `holder` of the only other copy. The member that missed the change gets further requests and becomes home next.
+ */
+async function loseHomeAfterChange(simulation: ScriptedSimulation): Promise<{ home: Host; holder: Host }> {
+  const { cluster } = simulation
+  const home = simulation.otherThan(simulation.primary)
+  await createReplicatedCart(simulation, home)
+  const set = home.parts.homes.serverSet(simulation.user)
+  const [holder, stale] = cluster.hosts.filter((host) => host !== home && set.includes(host.id))
+  assert(holder !== undefined && stale !== undefined, 'a server set has three members')
+  await simulation.preferAsHome(stale)
+  cluster.network.block(home.id, stale.id)
+  await simulation.addToCart()
+  home.kill()
+  cluster.network.heal()
+  simulation.client.target = stale
+  return { home, holder }
+}
+
+/** The home server dies, and the member that missed the last change takes over. */
+const takeoverByStaleReplica: Scenario = {
+  cluster: { settings: withoutAntiEntropy },
+  async run(simulation) {
+    const { home } = await loseHomeAfterChange(simulation)
+    await checkTakeover(simulation.cluster, home.name, [simulation.shopper], stepLimitMs)
+  },
+}
+
+/** The home server dies, and the only other node with the last change leaves the server set before the takeover. */
+const takeoverAfterSetChange: Scenario = {
+  cluster: { nodes: 4, settings: withoutAntiEntropy },
+  async run(simulation) {
+    const { cluster } = simulation
+    const { home, holder } = await loseHomeAfterChange(simulation)
+    await simulation.finish(holder.api.cluster.patchMember(holder.name, { capacity: 0 }))
+    await simulation.poll('all nodes know the new server set', () =>
+      cluster.lives().every(({ host }) => !host.parts.homes.serverSet(simulation.user).includes(holder.id)),
+    )
+    await checkTakeover(cluster, home.name, [simulation.shopper], stepLimitMs)
+  },
+}
+
+/** The only other replica is down while a cart entry is removed and the cart is compacted. It returns with that entry. */
+const replicaMissesCompaction: Scenario = {
+  cluster: { settings: { serverSetSize: 2 } },
+  async run(simulation) {
+    const { cluster, primary: home, shopper } = simulation
+    await createReplicatedCart(simulation, home)
+    const set = home.parts.homes.serverSet(simulation.user)
+    const replica = simulation.otherThan(home, ...cluster.hosts.filter(({ id }) => !set.includes(id)))
+    replica.kill()
+    await simulation.finish(shopper.change({ kind: 'remove', sku }))
+    const lineage = (): string | undefined => home.parts.carts.peek(simulation.user)?.lineage
+    const uncompacted = lineage()
+    for (let edit = 0; lineage() === uncompacted; edit += 1) {
+      assert(edit < editsMax, 'the cart was not compacted')
+      await simulation.finish(shopper.change({ kind: 'set', sku: otherSku, quantity: 1 + (edit % 2) }))
+    }
+    replica.start()
+    await simulation.settle()
+    await checkCarts(cluster, [shopper], stepLimitMs)
+  },
+}
+
+const lostAtTakeover = /P5: shopper sees .* epoch 2 1 of SKU-0, at least 2 were acknowledged/
+const lostInTheEnd = /P5: .* of SKU-0, at least \d were acknowledged/
+
+/** Mutants that lose an acknowledged change, bring back a removed entry, or prevent a takeover (P5, P6). */
+export const cartMutants: readonly Mutant[] = [
+  {
+    name: 'carts expire by the wall clock of the primary',
+    scenario: clockJump,
+    violation: lostInTheEnd,
+    apply: () =>
+      mutate(clusterTime, 'advancedLogTimeMs', (_advance, timeMs, wallMs) => Math.max(timeMs, wallMs)),
+  },
+  {
+    name: 'a cart change is acknowledged before a second replica has it',
+    scenario: isolatedHomeDies,
+    violation: lostAtTakeover,
+    apply: () =>
+      mutate(CartCopies.prototype, 'push', async (push, user, change, wanted) => {
+        void push(user, change, wanted)
+        return wanted
+      }),
+  },
+  {
+    name: 'a cart change is acknowledged before it is flushed',
+    scenario: powerCutAfterChange,
+    violation: lostInTheEnd,
+    apply: () => mutate(LocalDatabase.prototype, 'flushed', async () => undefined),
+  },
+  {
+    name: 'a takeover does not pull the cart from the other replicas',
+    scenario: takeoverByStaleReplica,
+    violation: lostAtTakeover,
+    apply: () => mutate(Takeover.prototype, 'pull', async () => true),
+  },
+  {
+    name: 'a takeover ignores the server sets from before a membership change',
+    scenario: takeoverAfterSetChange,
+    violation: lostAtTakeover,
+    apply: () => mutate(Homes.prototype, 'earlierSets', () => []),
+  },
+  {
+    name: 'compaction keeps only the live cart entries',
+    scenario: replicaMissesCompaction,
+    violation: /P6: .* 1 of SKU-0, at most 0 can be there/,
+    apply: () =>
+      mutate(compaction, 'rebaseFacts', (compact, operations, options) => {
+        const emptySummary = baseFact(options.lineage, {
+          seen: new Map(),
+          live: new Set(),
+          goneDots: new Set(),
+          goneTags: new Map(),
+          folded: [],
+        })
+        return compact(operations, options).map((fact) =>
+          fact.map === 'b' && fact.key === options.lineage ? emptySummary : fact,
+        )
+      }),
+  },
+  {
+    name: 'the home server with the lower epoch wins',
+    scenario: takeoverByStaleReplica,
+    violation: /P5: without n\d shopper finds no home/,
+    apply: () =>
+      mutate(
+        homeSelection,
+        'isHigher',
+        (_isHigher, one, than) =>
+          one !== null && (than === null || homeSelection.compareRecords(one, than) < 0),
+      ),
+  },
+]

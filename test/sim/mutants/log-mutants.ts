@@ -1,0 +1,110 @@
+/** Mutants of the replicated log, with their scenarios. */
+import assert from 'node:assert/strict'
+import { productionBounds } from '../../../node/log/bounds.ts'
+import { Consensus } from '../../../node/log/driver.ts'
+import { VoterReads } from '../../../node/log/reads.ts'
+import { LogRows } from '../../../node/log/rows.ts'
+import { LogStore } from '../../../node/log/store.ts'
+import { mutate } from './mutations.ts'
+import { powerCuts, sku } from './simulation.ts'
+import type { Mutant, Scenario } from './simulation.ts'
+
+/** A node wins an election, which takes its own vote, and then restarts. */
+const restartAfterElection: Scenario = {
+  async run(simulation) {
+    simulation.primary.kill()
+    const winner = await simulation.waitForPrimary()
+    winner.kill()
+    winner.start()
+    await simulation.waitForPrimary()
+  },
+}
+
+/** All nodes lose power right after a command is committed. */
+const powerCutAfterCommit: Scenario = {
+  async run(simulation) {
+    for (let cut = 0; cut < powerCuts; cut += 1) {
+      await simulation.reprice(sku)
+      await simulation.cutPowerAndRestart()
+    }
+  },
+}
+
+/** The log grows until it is compacted. */
+const logCompaction: Scenario = {
+  cluster: { bounds: { ...productionBounds, logEntriesMax: 20, logStepEntriesMax: 5 } },
+  async run(simulation) {
+    const { log } = simulation.primary.stores
+    const lastIndex = log.lastIndex()
+    for (let change = 0; change < 30; change += 1) await simulation.reprice(sku)
+    await simulation.until('the new entries are compacted', () => log.snapshotIndex() > lastIndex)
+  },
+}
+
+/** The primary transfers its role to another voter. */
+const primaryTransfer: Scenario = {
+  async run(simulation) {
+    const { primary } = simulation
+    await simulation.finish(primary.api.cluster.handOver(simulation.otherThan(primary).name))
+  },
+}
+
+/** The shopper reads a placed order at a voter that was partitioned away before the order was committed. */
+const readAtStaleVoter: Scenario = {
+  async run(simulation) {
+    const { primary, shopper } = simulation
+    const stale = simulation.otherThan(primary)
+    await simulation.createCart(primary)
+    await simulation.addToCart()
+    const place = await simulation.beginCheckout()
+    simulation.isolate(stale)
+    const order = await simulation.finish(place('key'))
+    assert.equal(order.record?.status, 'placed')
+    simulation.client.target = stale
+    await simulation.finish(shopper.orders.read(order, shopper.model))
+  },
+}
+
+/** Mutants that break durability, the lease, or linearizable reads (P1, P2). */
+export const logMutants: readonly Mutant[] = [
+  {
+    name: 'the vote is not persisted',
+    scenario: restartAfterElection,
+    violation: /P1: the disk of n\d forgot its vote/,
+    apply: () =>
+      mutate(LogStore.prototype, 'persist', (persist, write, durability) => {
+        const hardState = write.hardState === null ? null : { ...write.hardState, vote: null }
+        persist({ ...write, hardState }, durability)
+      }),
+  },
+  {
+    name: 'log entries are acknowledged before they are flushed',
+    scenario: powerCutAfterCommit,
+    violation: /P1: (the disk of n\d forgot (entry|its vote)|n\d, primary .* lacks the committed entry)/,
+    apply: () => mutate(LogStore.prototype, 'flushed', async () => undefined),
+  },
+  {
+    name: 'the log is compacted before the applied rows are flushed',
+    scenario: logCompaction,
+    violation: /P2: n\d cut its log through \d+, but its rows are on disk through/,
+    apply: () => mutate(LogRows.prototype, 'flush', () => undefined),
+  },
+  {
+    name: 'the primary keeps its lease during a transfer',
+    scenario: primaryTransfer,
+    violation: /P1: n\d keeps its lease/,
+    apply: () =>
+      mutate(Consensus.prototype, 'leaseRemainingMs', function (leaseRemainingMs) {
+        return this.raft.isTransferring ? 100 : leaseRemainingMs()
+      }),
+  },
+  {
+    name: 'a linearizable read is not confirmed by a quorum',
+    scenario: readAtStaleVoter,
+    violation: /P2: key was answered placed, and is not found later/,
+    apply: () =>
+      mutate(VoterReads.prototype, 'queryHere', (queryHere, query, _current, timeoutMs) =>
+        queryHere(query, false, timeoutMs),
+      ),
+  },
+]

@@ -1,0 +1,30 @@
+/** Tests the simulator's checkers. Each mutant must violate a guarantee in its scenario, and the intact product must not. */
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { seed } from '../../harness/settings.ts'
+import { cartMutants } from './cart-mutants.ts'
+import { catalogMutants } from './catalog-mutants.ts'
+import { logMutants } from './log-mutants.ts'
+import { orderMutants } from './order-mutants.ts'
+import { securityMutants } from './security-mutants.ts'
+import { runScenario } from './simulation.ts'
+
+const groups = {
+  log: logMutants,
+  orders: orderMutants,
+  catalog: catalogMutants,
+  carts: cartMutants,
+  security: securityMutants,
+}
+
+afterEach(() => void vi.restoreAllMocks())
+
+describe.each(Object.entries(groups))('%s', (_group, mutants) => {
+  // test.each would shorten the names.
+  for (const { name, scenario, violation, apply } of mutants)
+    test(`catches: ${name}`, async () => {
+      expect(await runScenario(scenario, seed), `the intact product, seed ${seed}`).toEqual([])
+      apply()
+      const [first = 'no violation'] = await runScenario(scenario, seed)
+      expect(first, `the mutant, seed ${seed}`).toMatch(violation)
+    })
+})

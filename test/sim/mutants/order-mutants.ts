@@ -1,0 +1,163 @@
+/** Mutants of checkout and of the order state machine, with their scenarios. */
+import assert from 'node:assert/strict'
+import type { OrderIntent } from '../../../crdt/cart.ts'
+import * as orderApply from '../../../node/orders/decide.ts'
+import { orderIdOf } from '../../../node/orders/freezing.ts'
+import type { OrderRows } from '../../../node/orders/orders-table.ts'
+import * as outboxPlan from '../../../node/orders/outbox-plan.ts'
+import { OutboxTable } from '../../../node/orders/outbox-table.ts'
+import { checkOrderPrices } from '../checkers/catalog-checks.ts'
+import { checkOrders, undecided } from '../checkers/settled.ts'
+import { calmNetwork } from '../machines/network.ts'
+import { mutate, withOverrides } from './mutations.ts'
+import { sku, stepLimitMs } from './simulation.ts'
+import type { Mutant, Scenario } from './simulation.ts'
+
+/** Several times the timeout of one attempt of the outbox. */
+const outageMs = 15_000
+
+/** Two devices show the same cart, and each orders it under its own idempotency key. */
+const sameCartTwice: Scenario = {
+  async run(simulation) {
+    await simulation.createCart(simulation.primary)
+    await simulation.addToCart()
+    const place = await simulation.beginCheckout()
+    await simulation.finish(place('first'))
+    await simulation.finish(place('second'))
+    await simulation.settle()
+    checkOrders(simulation.cluster, [simulation.shopper])
+  },
+}
+
+/** The primary places an order, but its response is lost. The home server, a non-voter, proposes the order again. */
+const lostResponse: Scenario = {
+  cluster: { nodes: 4 },
+  async run(simulation) {
+    const { cluster, primary, shopper } = simulation
+    const home = cluster.host('n4')
+    await simulation.createCart(home)
+    await simulation.addToCart()
+    const place = await simulation.beginCheckout()
+    cluster.network.block(primary.id, home.id)
+    const placing = place('key')
+    const id = orderIdOf(simulation.user, 'key')
+    await simulation.until('the order is placed', () => primary.stores.shop.orders.get(id) !== null)
+    simulation.isolate(home)
+    const order = await simulation.finish(placing)
+    assert.equal(order.record?.status, 'pending')
+    simulation.client.target = primary
+    await simulation.finish(shopper.orders.read(order, shopper.model))
+    assert.equal(order.record?.status, 'placed')
+    cluster.network.heal()
+    await simulation.settle()
+    await simulation.finish(shopper.orders.read(order, shopper.model))
+  },
+}
+
+/** The price changes after the shopper has seen the cart and before the order is sent. */
+const priceChangeDuringCheckout: Scenario = {
+  async run(simulation) {
+    await simulation.createCart(simulation.primary)
+    await simulation.addToCart()
+    const place = await simulation.beginCheckout()
+    await simulation.reprice(sku)
+    await simulation.finish(place('key'))
+    await simulation.settle()
+    checkOrderPrices(simulation.cluster)
+  },
+}
+
+/**
+ * All RPCs are lost for a while after the shopper orders. The primary stays the same and the cart has no other replica,
+ * so only the outbox's own retries can get the order decided.
+ */
+const outageDuringCheckout: Scenario = {
+  cluster: { settings: { serverSetSize: 1, cartAcks: 1 } },
+  async run(simulation) {
+    const { cluster, shopper } = simulation
+    await simulation.createCart(simulation.otherThan(simulation.primary))
+    await simulation.addToCart()
+    const place = await simulation.beginCheckout()
+    cluster.network.settings = { ...calmNetwork, requestLoss: 1 }
+    const order = await simulation.finish(place('key'))
+    assert.equal(order.record?.status, 'pending')
+    await cluster.runFor(outageMs)
+    cluster.network.settings = { ...calmNetwork }
+    // If the order stays undecided, checkOrders reports it.
+    const isDecided = await cluster.until(() => undecided(cluster, shopper.users) === null, stepLimitMs)
+    if (isDecided) await simulation.settle()
+    await simulation.finish(shopper.settleAll())
+    checkOrders(cluster, [shopper])
+  },
+}
+
+/** Makes `order.place` apply against the tables that `overrides` returns. */
+function mutateOrderTables(overrides: (tables: OrderRows, intent: OrderIntent) => Partial<OrderRows>): void {
+  mutate(orderApply, 'applyOrderPlace', (apply, tables, intent, ...rest) =>
+    apply(withOverrides(tables, overrides(tables, intent)), intent, ...rest),
+  )
+}
+
+/** Mutants that sell twice, change a decision, charge a wrong price, or drop an order (P2, P3, P4, P7). */
+export const orderMutants: readonly Mutant[] = [
+  {
+    name: 'applying an order does not check whether a cart entry is sold',
+    scenario: sameCartTwice,
+    violation: /P4: entry \S+ was sold to \S+ and to/,
+    apply: () =>
+      mutateOrderTables(({ orders }) => ({
+        orders: withOverrides(orders, {
+          soldTo: () => null,
+          insertSold: (tag, index) => {
+            if (orders.soldTo(tag) === null) orders.insertSold(tag, index)
+          },
+        }),
+      })),
+  },
+  {
+    name: 'applying an order does not check whether its id is decided',
+    scenario: lostResponse,
+    violation: /P2: key changed from/,
+    apply: () => {
+      mutate(orderApply, 'placedBefore', () => null)
+      mutateOrderTables(({ orders }) => ({
+        orders: withOverrides(orders, {
+          insert: (order, index, tags) => {
+            if (orders.get(order.id) === null) orders.insert(order, index, tags)
+            else orders.update(order, index)
+          },
+        }),
+      }))
+    },
+  },
+  {
+    name: 'applying an order accepts a price that has changed',
+    scenario: priceChangeDuringCheckout,
+    violation: /P7: order \S+ takes SKU-0 at/,
+    apply: () =>
+      mutateOrderTables(({ products }, intent) => ({
+        products: withOverrides(products, {
+          sku: (wanted) => {
+            const known = products.sku(wanted)
+            const price = intent.lines.find((line) => line.sku === wanted)?.unitPrice
+            return known === null || price === undefined ? known : { ...known, price }
+          },
+        }),
+      })),
+  },
+  {
+    name: 'the outbox gives up an order after one failed attempt',
+    scenario: outageDuringCheckout,
+    violation: /P3: key was answered 202 and is still pending/,
+    apply: () => {
+      // The cart holds the intent too, so a lost row alone violates no guarantee. The retries have to go as well.
+      mutate(OutboxTable.prototype, 'put', () => undefined)
+      mutate(outboxPlan, 'planOutbox', (plan, entries, nowMs) =>
+        plan(
+          [...entries].filter(({ stage, dueAtMs }) => stage !== 'open' || dueAtMs === 0),
+          nowMs,
+        ),
+      )
+    },
+  },
+]

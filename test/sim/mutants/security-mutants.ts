@@ -1,0 +1,55 @@
+/** Mutants that trust a non-member or a revoked session, with their scenarios. */
+import assert from 'node:assert/strict'
+import { EndedSessionTable } from '../../../node/accounts/ended-sessions-table.ts'
+import { ListSources } from '../../../node/cluster/joining/list-sources.ts'
+import { checkSessions } from '../checkers/client-checks.ts'
+import { AccountOwner } from '../clients/account-owner.ts'
+import { Intruder } from '../faults/intruder.ts'
+import { mutate } from './mutations.ts'
+import { stepLimitMs } from './simulation.ts'
+import type { Mutant, Scenario } from './simulation.ts'
+
+/** Long enough for every node to fetch a member list and act on it. */
+const intrusionMs = 5_000
+
+/** A non-member with the cluster secret connects to all nodes and announces a member list that removes them. */
+const intrusion: Scenario = {
+  async run(simulation) {
+    const { cluster } = simulation
+    const intruder = new Intruder(cluster, 1)
+    await simulation.finish(intruder.come())
+    await simulation.until('the intruder is connected', () => intruder.peers > 0)
+    intruder.speak()
+    await cluster.runFor(intrusionMs)
+    intruder.leave()
+    await simulation.settle()
+  },
+}
+
+/** The owner of an account logs out on all devices. */
+const logOutEverywhere: Scenario = {
+  async run(simulation) {
+    const { cluster, client } = simulation
+    const owner = new AccountOwner(cluster, client, cluster.random.fork('owner'))
+    const user = await simulation.finish(owner.register())
+    assert(user !== null, 'the account was not created')
+    await simulation.finish(owner.logOffEverywhere(user))
+    await checkSessions(cluster, owner, stepLimitMs)
+  },
+}
+
+/** Mutants that let an intruder stop the cluster, or accept a revoked session (P9, P10). */
+export const securityMutants: readonly Mutant[] = [
+  {
+    name: 'a node takes the member list from anyone who has the cluster secret',
+    scenario: intrusion,
+    violation: /P9: n\d logged: this node was removed from the cluster/,
+    apply: () => mutate(ListSources.prototype, 'for', (_for, peer) => peer),
+  },
+  {
+    name: 'a node does not store that all sessions of an account are revoked',
+    scenario: logOutEverywhere,
+    violation: /P10: n\d takes session-1, which is over/,
+    apply: () => mutate(EndedSessionTable.prototype, 'endBefore', () => undefined),
+  },
+]

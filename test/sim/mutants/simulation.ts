@@ -1,0 +1,219 @@
+/** A simulation that follows a script. It has the machines, clients and checkers of the random one, but no nemesis. */
+import assert from 'node:assert/strict'
+import type { Sku, UserId } from '../../../node/kit/ids.ts'
+import { Watch } from '../checkers/checkers.ts'
+import { undecided, unequalCarts, unsettled, voters } from '../checkers/settled.ts'
+import { Client } from '../clients/client.ts'
+import type { PlacedOrder } from '../clients/order-book.ts'
+import { Shop } from '../clients/shop.ts'
+import { SimShopper } from '../clients/shopper.ts'
+import { Cluster } from '../machines/cluster.ts'
+import type { ClusterOptions } from '../machines/cluster.ts'
+import type { Host } from '../machines/host.ts'
+
+/** A script of requests and faults that forces the situation in which one rule matters. It must work for any seed. */
+export type Scenario = {
+  /** Overrides the default cluster: three voters with production settings. */
+  readonly cluster?: Partial<Pick<ClusterOptions, 'nodes' | 'eligible' | 'settings' | 'bounds'>>
+  /** Starts on a healthy cluster with a catalog. */
+  readonly run: (simulation: ScriptedSimulation) => Promise<void>
+}
+
+/** The product with one rule broken, and the scenario that catches it. */
+export type Mutant = {
+  readonly name: string
+  readonly scenario: Scenario
+  /** Matches the first violation that the checkers report. */
+  readonly violation: RegExp
+  /** Breaks the rule (see mutations.ts). */
+  readonly apply: () => void
+}
+
+/** The longest that one step of a scenario may take, in virtual time. */
+export const stepLimitMs = 60_000
+/** How often a scenario cuts the power. A periodic write may happen to flush a database just before any one cut. */
+export const powerCuts = 4
+/** Two SKUs of the simulated catalog, in different products. */
+export const sku = 'SKU-0' as Sku
+export const otherSku = 'SKU-1' as Sku
+
+/** Interval between checks of a condition that reads databases. */
+const pollIntervalMs = 50
+/** High enough to lose every choice of a home server, too low to count as overload. */
+const busyPercent = 40
+
+/** The steps from which scenarios are built. Each step runs the simulation until it is done, and throws if it can't be. */
+export class ScriptedSimulation {
+  readonly cluster: Cluster
+  readonly watch: Watch
+  /** Sends every request to `client.target`. */
+  readonly client: Client
+  readonly shop: Shop
+  readonly shopper: SimShopper
+
+  constructor(options: ClusterOptions) {
+    const cluster = new Cluster(options)
+    const { random } = cluster
+    this.cluster = cluster
+    this.watch = new Watch(cluster)
+    cluster.observer = this.watch
+    this.client = new Client(cluster, random.fork('client'), {})
+    this.shop = new Shop(cluster, this.client, random.fork('shop'))
+    const { client, shop } = this
+    this.shopper = new SimShopper({
+      name: 'shopper',
+      cluster,
+      client,
+      shop,
+      random: random.fork('shopper'),
+      hasAccount: false,
+    })
+  }
+
+  /** The node that holds the lease. */
+  get primary(): Host {
+    const primary = this.#findPrimary()
+    assert(primary !== undefined, 'there is no primary')
+    return primary
+  }
+
+  /** The shopper's user, after `createCart`. */
+  get user(): UserId {
+    assert(this.shopper.user !== null, 'the shopper has no cart')
+    return this.shopper.user
+  }
+
+  /** Returns the first running node that is not among `excluded`. */
+  otherThan(...excluded: Host[]): Host {
+    const other = this.cluster.hosts.find((host) => host.isUp && !excluded.includes(host))
+    assert(other !== undefined, 'there is no other node')
+    return other
+  }
+
+  /** Starts all nodes, fills the catalog, and waits until every node has it and every eligible node votes. */
+  async start(): Promise<void> {
+    const { cluster } = this
+    assert(await cluster.boot(stepLimitMs), 'the cluster did not come up')
+    await this.poll(
+      'all eligible nodes vote',
+      () => voters(cluster.lives()).length === cluster.options.eligible,
+    )
+    this.client.target = this.primary
+    assert(await this.finish(this.shop.open()), 'the catalog was not filled')
+    await this.poll('the cluster is healthy', () => unsettled(cluster) === null)
+  }
+
+  /** Runs until the promise settles, and returns its value or throws its error. */
+  async finish<T>(promise: Promise<T>): Promise<T> {
+    const ended = await this.cluster.finish(Promise.allSettled([promise]), stepLimitMs)
+    assert(ended !== null, 'a request did not end')
+    return await promise
+  }
+
+  /** Runs until the condition holds, checking it after every event. */
+  async until(what: string, condition: () => boolean): Promise<void> {
+    assert(await this.cluster.until(condition, stepLimitMs), `timed out waiting until ${what}`)
+  }
+
+  /** Runs until the condition holds, checking it at intervals. For expensive conditions that stay true. */
+  async poll(what: string, condition: () => boolean): Promise<void> {
+    let dueMs = 0
+    await this.until(what, () => {
+      if (this.cluster.nowMs < dueMs) return false
+      dueMs = this.cluster.nowMs + pollIntervalMs
+      return condition()
+    })
+  }
+
+  /** Waits until a node holds the lease and returns it. */
+  async waitForPrimary(): Promise<Host> {
+    await this.until('there is a primary', () => this.#findPrimary() !== undefined)
+    return this.primary
+  }
+
+  /** Waits until all nodes are healthy, all orders are decided, and all replicas are equal. */
+  async settle(): Promise<void> {
+    const { cluster } = this
+    const { users } = this.shopper
+    await this.poll(
+      'the cluster has settled',
+      () => (unsettled(cluster) ?? undecided(cluster, users) ?? unequalCarts(cluster, users)) === null,
+    )
+  }
+
+  /** Cuts the power of all nodes at once, which drops their unflushed writes. Then starts them and waits for `settle`. */
+  async cutPowerAndRestart(): Promise<void> {
+    for (const host of this.cluster.hosts) host.kill({ dark: true })
+    for (const host of this.cluster.hosts) host.start()
+    await this.settle()
+  }
+
+  /** Cuts all links of a node, in both directions. */
+  isolate(host: Host): void {
+    const others = this.cluster.hosts.filter((other) => other !== host)
+    this.cluster.network.partition([[host.id], others.map(({ id }) => id)])
+  }
+
+  /** Makes `home` the least loaded node, so that it is the next home server chosen in any server set that has it. */
+  async preferAsHome(home: Host): Promise<void> {
+    const { cluster } = this
+    for (const host of cluster.hosts) host.loadPercent = host === home ? 0 : busyPercent
+    const knowsLoads = (observer: Host): boolean =>
+      cluster.hosts.every(
+        ({ id, loadPercent }) => observer.parts.homes.loadOf(id).loadPercent === loadPercent,
+      )
+    await this.poll('all nodes know the loads', () => cluster.hosts.every(knowsLoads))
+  }
+
+  /** Makes the shopper a guest with an empty cart at the home server `home`, and sends further requests there. */
+  async createCart(home: Host): Promise<void> {
+    await this.preferAsHome(home)
+    this.client.target = home
+    // The server set follows from the guest's random id, so it may not have this node.
+    do await this.finish(this.shopper.arrive())
+    while (!home.parts.homes.isHome(this.user))
+  }
+
+  /** Adds one unit of `sku` to the cart. */
+  async addToCart(): Promise<void> {
+    await this.finish(this.shopper.change({ kind: 'add', sku, quantity: 1 }))
+    assert(this.shopper.model.entries.at(-1)?.stamp, 'the addition was not acknowledged')
+  }
+
+  /** Reads the cart. Returns a function that orders the cart as it was shown, under the given idempotency key. */
+  async beginCheckout(): Promise<(key: string) => Promise<PlacedOrder>> {
+    const { shopper, user } = this
+    const seen = await this.finish(shopper.look())
+    assert(seen !== null, 'the cart could not be read')
+    return (key) => shopper.orders.place(user, { key, hash: seen.cart.hash }, shopper.model, seen.cart)
+  }
+
+  /** Changes the price of a product, which commits one log entry and one catalog version. */
+  async reprice(changed: Sku): Promise<void> {
+    assert(await this.finish(this.shop.reprice(changed)), 'the price was not changed')
+  }
+
+  #findPrimary(): Host | undefined {
+    return this.cluster.hosts.find((host) => host.isUp && host.parts.consensus.isPrimary())
+  }
+}
+
+/**
+ * Runs a scenario until its end or the first violation, and returns the violations.
+ * @throws if a step of the scenario fails although no guarantee was violated.
+ */
+export async function runScenario(scenario: Scenario, seed: number): Promise<string[]> {
+  const options = { seed, nodes: 3, eligible: 3, trace: false, endsAtViolation: true, ...scenario.cluster }
+  const simulation = new ScriptedSimulation(options)
+  const { cluster } = simulation
+  try {
+    await simulation.start()
+    await scenario.run(simulation)
+  } catch (error) {
+    // A violation aborts the current step with an error.
+    if (cluster.violations.length === 0) throw error
+  } finally {
+    cluster.close()
+  }
+  return cluster.violations
+}

@@ -1,0 +1,9 @@
+import { expect, test } from 'vitest'
+import { seed } from '../harness/settings.ts'
+import { runSimulator } from './run-simulator.ts'
+
+test('an order survives a crash of home, primary or both after each event and write', async ({ signal }) => {
+  const summary = await runSimulator('order-steps.ts', ['--seed', `${seed}`], { signal })
+  // Two ways to place an order, and four victims.
+  expect(summary).toMatch(/^8 cases, [1-9]\d* orders/)
+})

@@ -1,0 +1,20 @@
+/** Runs the simulator as a program of its own, because an unhandled rejection must fail it as it would end a node. */
+import { join } from 'node:path'
+import { runProgram } from '../harness/run-program.ts'
+
+/**
+ * Runs `main.ts` or `order-steps.ts`, and returns the last line of its output, which says how much ran.
+ *
+ * @throws If it does not exit with 0. The message has its output: each failure, and the command that replays it.
+ */
+export async function runSimulator(
+  program: 'main.ts' | 'order-steps.ts',
+  args: readonly string[],
+  { signal, env }: { readonly signal: AbortSignal; readonly env?: NodeJS.ProcessEnv },
+): Promise<string> {
+  const command = [join(import.meta.dirname, program), ...args]
+  const options = { signal, env: { ...process.env, ...env } }
+  const { code, stdout, stderr } = await runProgram(process.execPath, command, options)
+  if (code !== 0) throw new Error(`${program} exited with ${code}\n${stdout}${stderr}`)
+  return stdout.trimEnd().split('\n').at(-1) ?? ''
+}

@@ -1,0 +1,21 @@
+/** Tests the simulator itself. mutants/ shows that its checkers can fail. */
+import { expect, test } from 'vitest'
+import { seed } from '../harness/settings.ts'
+import { runSimulator } from './run-simulator.ts'
+import { runWorld } from './world.ts'
+
+test('one seed gives the same run every time', async () => {
+  const [one, other] = [await runWorld({ seed, trace: true }), await runWorld({ seed, trace: true })]
+  expect(one.events.length).toBeGreaterThan(50)
+  expect(other.events).toEqual(one.events)
+  expect(other.trace).toBe(one.trace)
+})
+
+test.for([
+  ['main.ts', '--seeds', '0'],
+  ['main.ts', '--seeds', 'many'],
+  ['main.ts', '--jobs', '0'],
+  ['order-steps.ts', '--victim', 'nobody'],
+] as const)('%s %s %s would run nothing, and fails', async ([program, flag, value], { signal }) => {
+  await expect(runSimulator(program, [flag, value], { signal })).rejects.toThrow(`${flag} must be`)
+})

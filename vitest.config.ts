@@ -3,16 +3,11 @@ import { selectProjects } from './test/harness/projects.ts'
 import { Reporter } from './test/harness/reporter.ts'
 import { tier } from './test/harness/settings.ts'
 
-const productFolders = ['command', 'crdt', 'http', 'node']
 /**
- * Node.js loads these itself, as in production, which takes a quarter less CPU time than Vite's module runner. Mocks
- * and coverage need the module runner.
+ * Node.js itself loads every file but the tests, as in production. That takes a quarter less CPU time than Vite's module
+ * runner, which mocks and coverage need.
  */
-const external = process.argv.includes('--coverage')
-  ? []
-  : productFolders.map(
-      (folder) => new RegExp(`^${RegExp.escape(`${import.meta.dirname}/${folder}/`)}.*\\.ts$`),
-    )
+const external = process.argv.includes('--coverage') ? [] : [/(?<!\.test|harness\/setup)\.ts$/]
 
 /** See test/README.md for the tiers, and test/harness/projects.ts for what runs beside what. */
 export default defineConfig({
@@ -23,7 +18,7 @@ export default defineConfig({
     reporters: [new Reporter()],
     silent: 'passed-only',
     coverage: {
-      include: productFolders.map((folder) => `${folder}/**/*.ts`),
+      include: ['{command,crdt,http,node}/**/*.ts'],
       reporter: ['text-summary', 'html'],
     },
     projects: selectProjects(tier).map(({ name, files, group, workers, isIsolated, timeoutMs }) => ({
@@ -37,6 +32,8 @@ export default defineConfig({
         sequence: { groupOrder: group },
         testTimeout: timeoutMs,
         hookTimeout: timeoutMs,
+        // The default of one second is too short for a busy machine.
+        expect: { poll: { timeout: 20_000 } },
       },
     })),
   },

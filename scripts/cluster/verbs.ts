@@ -73,9 +73,11 @@ export async function runNodeVerb(options: Options, verb: NodeVerb, name: string
       if (!signalNode(place, 'SIGCONT')) throw new Failure(`${name} is not running; use start`)
       return waitServing(target)
     case 'stop':
-      return stop(place)
+      await stop(place)
+      return waitShopTakeover(target)
     case 'kill':
-      return killNode(place)
+      await killNode(place)
+      return waitShopTakeover(target)
     case 'pause':
       return pauseNode(place)
     case 'wipe':
@@ -94,6 +96,13 @@ export async function runNodeVerb(options: Options, verb: NodeVerb, name: string
 async function waitServing({ directory, record, place }: Target): Promise<void> {
   await waitReady(readyWaitMs, place)
   await waitShop(directory, record)
+}
+
+/** Only Linux lets all nodes listen at the shop's address. Elsewhere the next node needs a moment to take it over. */
+async function waitShopTakeover({ directory, record }: Target): Promise<void> {
+  if (process.platform === 'linux') return
+  const { nodes } = await clusterStatus(directory, record)
+  if (nodes.some(({ state }) => state === 'ready')) await waitShop(directory, record)
 }
 
 async function start({ directory, record, place }: Target): Promise<void> {

@@ -7,7 +7,6 @@ import { expect, test } from 'vitest'
 import { runChaos } from './run.ts'
 import { findShortfalls } from './shortfalls.ts'
 import { markdownOf } from './summary.ts'
-import { findMissing, linux, program, type Requirement } from '../harness/requirements.ts'
 
 const seed = 7
 const nodes = 5
@@ -29,19 +28,8 @@ const more = [
 const operationsMin = 60
 const faultsMin = 1
 
-const root: Requirement = { name: 'root', isMet: process.getuid?.() === 0, remedy: null }
-// Without these the run still happens, with the faults that signals cause.
-const missing = findMissing([
-  linux,
-  root,
-  program('ip', 'iproute2'),
-  program('nft', 'nftables'),
-  program('strace'),
-  program('faketime'),
-])
-
-test('twelve seconds of chaos are clean', { meta: { missing } }, async ({ task }) => {
-  const { directory, history, summary, violations } = await runChaos({
+test('twelve seconds of chaos are clean', async ({ task }) => {
+  const { directory, history, summary, violations, missing } = await runChaos({
     seed,
     nodes,
     minutes,
@@ -52,14 +40,7 @@ test('twelve seconds of chaos are clean', { meta: { missing } }, async ({ task }
     command: `npm run chaos -- --nodes ${nodes} --minutes ${minutes} --seed ${seed}`,
     say: () => undefined,
   })
-  const denied = Object.entries(summary.abilities).filter(([, how]) => how.startsWith('not here'))
-  // In a container, even root may lack a capability.
-  if (missing.length === 0)
-    task.meta.missing = denied.map(([name, how]) => ({
-      name: `${name} (${how})`,
-      isMet: false,
-      remedy: null,
-    }))
+  task.meta.missing = missing
   if (violations.length > 0) console.error(`${markdownOf(summary)}\nhistory and logs are in ${directory}`)
   expect(violations).toEqual([])
   expect(findShortfalls(history)).toEqual([])

@@ -12,6 +12,7 @@ import { faultKinds } from './nemesis/nemesis.ts'
 import { runChaos } from './run.ts'
 import { findShortfalls } from './shortfalls.ts'
 import { markdownOf, summarize } from './summary.ts'
+import { formatMissing } from '../harness/requirements.ts'
 
 const usage = `npm run chaos -- [--nodes N] [--minutes M] [--seed S] [--shoppers N]
   --nodes N       nodes of the cluster (default 5, at least 3)
@@ -73,7 +74,7 @@ async function run(): Promise<number> {
   const command = ['npm run chaos --', `--nodes ${nodes} --minutes ${minutes} --seed ${seed}`, ...more].join(
     ' ',
   )
-  const { directory, history, summary, violations } = await runChaos({
+  const { directory, history, summary, violations, missing } = await runChaos({
     seed,
     nodes,
     minutes,
@@ -93,6 +94,7 @@ async function run(): Promise<number> {
   if (tooFew.length > 0) console.error(`chaos: too few ${tooFew.join(' and ')}: the machine was too busy`)
   const shortfalls = findShortfalls(history)
   for (const shortfall of shortfalls) console.error(`chaos: ${shortfall}`)
+  if (missing.length > 0) console.error(`chaos: Skipped some kinds of faults. ${formatMissing(missing)}`)
   const hasPassed = violations.length === 0 && tooFew.length === 0 && shortfalls.length === 0
   if (hasPassed && !values.keep) {
     rmSync(directory, { recursive: true, force: true })

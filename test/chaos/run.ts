@@ -6,7 +6,7 @@ import { seededRandom } from '../sim/machines/random.ts'
 import { checkHistory } from './checkers/all.ts'
 import type { Violation } from './checkers/violation.ts'
 import { recordEnd } from './final.ts'
-import { probeAbilities } from './harness/abilities.ts'
+import { explainUnavailable, probeAbilities } from './harness/abilities.ts'
 import type { Abilities, AbilityName } from './harness/abilities.ts'
 import { ChaosCluster } from './harness/cluster.ts'
 import { Recorder } from './history.ts'
@@ -22,6 +22,7 @@ import { intrude } from './workload/intruder.ts'
 import { Programs } from './workload/programs.ts'
 import { ChaosShopper } from './workload/shopper.ts'
 import { Wares } from './workload/wares.ts'
+import type { Requirement } from '../harness/requirements.ts'
 
 type RunOptions = {
   readonly seed: number
@@ -44,6 +45,8 @@ type RunResult = {
   readonly history: History
   readonly summary: Summary
   readonly violations: readonly Violation[]
+  /** The requirements for lack of which some kinds of faults were left out. */
+  readonly missing: readonly Requirement[]
 }
 
 const administratorsCount = 2
@@ -188,11 +191,12 @@ async function performed(options: RunOptions, cluster: ChaosCluster): Promise<vo
   }
 }
 
-/** Runs it and checks what happened. Throws only when the machine does not allow a run at all. */
+/** Runs it and checks what happened. Throws only when the machine does not allow a run, or CI lacks a program. */
 export async function runChaos(options: RunOptions): Promise<RunResult> {
   const { seed, nodes, minutes, command, patience } = options
-  const directory = mkdtempSync(join(tmpdir(), 'souk-chaos-'))
   const abilities: Abilities = await probeAbilities(options.abilities)
+  const missing = explainUnavailable(abilities, options.abilities)
+  const directory = mkdtempSync(join(tmpdir(), 'souk-chaos-'))
   const recorder = new Recorder(join(directory, 'history.jsonl'))
   recorder.add({ type: 'run', seed, nodes, minutes, command, patience, atMs: recorder.nowMs() })
   const cluster = await ChaosCluster.prepare(directory, recorder, abilities)
@@ -201,5 +205,5 @@ export async function runChaos(options: RunOptions): Promise<RunResult> {
   const violations = checkHistory(history)
   const summary = summarize(history, abilities, violations)
   write(directory, summary)
-  return { directory, history, summary, violations }
+  return { directory, history, summary, violations, missing }
 }

@@ -55,13 +55,10 @@ const projects: readonly Project[] = [
     isQuick: true,
     ...withDeadlines,
   },
-  // These need both cores, or have deadlines of a second or less.
+  // These mostly wait, and have deadlines of a second or less.
   {
-    name: 'exclusive',
+    name: 'deadlines',
     globs: [
-      'chaos/chaos.test.ts',
-      'processes/snapshot.test.ts',
-      'processes/balancers/balanced-shoppers.test.ts',
       'node/network/{costs,libp2p}.test.ts',
       '{node,http}/catalog/text-costs.test.ts',
       'http/{shared-port,kit/event-streams,guard/slow-clients}.test.ts',
@@ -70,6 +67,14 @@ const projects: readonly Project[] = [
     ...withDeadlines,
     isIsolated: true,
     group: 3,
+  },
+  // Each of these needs both cores.
+  {
+    name: 'load',
+    globs: ['chaos/chaos.test.ts', 'processes/{snapshot,balancers/balanced-shoppers}.test.ts'],
+    isQuick: false,
+    ...withDeadlines,
+    group: 4,
     workers: 1,
   },
   {

@@ -5,6 +5,9 @@
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
+// Debian installs nginx, haproxy and nft there, outside the PATH of users other than root.
+process.env['PATH'] = [process.env['PATH'], '/usr/sbin'].join(delimiter)
+
 /** Something that a test needs. */
 export type Requirement = {
   readonly name: string

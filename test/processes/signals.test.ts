@@ -50,7 +50,7 @@ async function alone(stopDelay = '0s'): Promise<Alone> {
     return answer?.status ?? null
   }
   return {
-    command: `exec ${join(root, 'scripts/souk')} start --name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`,
+    command: `exec "${join(root, 'scripts/souk')}" start --name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`,
     log,
     files: { secret, token, level },
     ask,

@@ -21,9 +21,10 @@ const nodes = ['n1', 'n2', 'n3']
 const testTimeoutMs = 300_000
 
 const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
-/** Its heading names the commit. That of the release that is being made can't. */
-const [, version, commit = ''] = /^## (\S+) – [\d-]+, commit (\w+)$/m.exec(changelog) ?? []
-assert(version !== undefined, 'CHANGELOG.md names no release with its commit')
+/** The first heading is this release. The second one names its commit. */
+const [, heading = ''] = changelog.match(/^## .*$/gm) ?? []
+const [, version, commit = ''] = /^## (\S+) – [\d-]+, commit (\w+)$/.exec(heading) ?? []
+assert(version !== undefined, `CHANGELOG.md must name the commit of the previous release: ${heading}`)
 const history: Requirement = {
   name: `the commit of release ${version}`,
   isMet: spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status === 0,

@@ -1,6 +1,6 @@
 /** The files that start nodes elsewhere agree with the program. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -89,7 +89,10 @@ test(
     const directory = mkdtempSync(join(tmpdir(), 'souk-unit-'))
     try {
       const path = join(directory, 'souk.service')
-      writeFileSync(path, read(unit).replaceAll('/opt/souk', root))
+      // A link, because the path of the repository may have spaces.
+      const installation = join(directory, 'installation')
+      symlinkSync(root, installation)
+      writeFileSync(path, read(unit).replaceAll('/opt/souk', installation))
       const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
       // It also reads the units of this machine, and may complain of them.
       expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])

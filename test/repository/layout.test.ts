@@ -51,8 +51,8 @@ describe('the repository', () => {
   })
 })
 
-/** Short roots such as /app are words in many a URL, so only deeper ones are looked for. */
-const machinePaths = [root, homedir()].filter((path) => path.split('/').length > 2)
+/** Short roots such as /app are words in many a URL, so only deeper ones are looked for. The guide installs to /opt/souk. */
+const machinePaths = [root, homedir()].filter((path) => path.split('/').length > 2 && path !== '/opt/souk')
 const foreign = /\bregistry\.[a-z0-9-]+\.[a-z]+|(?<![\w./:-])\/(work|root|Users|home)\/[\w.-]+\/[\w.-]+/i
 
 function foreignNames(path: string, text: string): string[] {

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { findMissing, linux, program, type Requirement } from '../../harness/requirements.ts'
 
 const run = promisify(execFile)
 /** Each of these takes milliseconds; a machine that is swapping may take longer. */
@@ -163,4 +164,31 @@ export async function probeAbilities(wanted: (name: AbilityName) => boolean): Pr
     'failing fsync': await one('failing fsync'),
     'clock jumps': await one('clock jumps'),
   }
+}
+
+const root: Requirement = { name: 'root', isMet: process.getuid?.() === 0, remedy: null }
+const requirements: { readonly [Name in AbilityName]: readonly Requirement[] } = {
+  partitions: [linux, root, program('ip', 'iproute2'), program('nft', 'nftables')],
+  'small disks': [linux, root],
+  'failing fsync': [linux, program('strace')],
+  'clock jumps': [linux, program('faketime')],
+}
+
+/**
+ * Returns what this machine lacks for the wanted abilities that it does not have.
+ *
+ * @throws In CI, if that is a program.
+ */
+export function explainUnavailable(
+  abilities: Abilities,
+  wanted: (name: AbilityName) => boolean,
+): Requirement[] {
+  return abilityNames
+    .filter((name) => wanted(name) && !abilities[name].available)
+    .flatMap((name) => {
+      const missing = findMissing(requirements[name])
+      // In a container, even root may lack a capability.
+      const denied = { name: `${name} (${abilities[name].why})`, isMet: false, remedy: null }
+      return missing.length > 0 ? missing : [denied]
+    })
 }

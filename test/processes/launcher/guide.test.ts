@@ -26,7 +26,7 @@ function commandsOf(section: string): string[] {
 
 /** Runs one line as an operator would, and gives back what it prints. */
 function type(line: string, directory: string, env: NodeJS.ProcessEnv): string {
-  const script = `souk() { ${souk} "$@"; }; ${line}`
+  const script = `souk() { "${souk}" "$@"; }; ${line}`
   const { status, stdout, stderr } = spawnSync('bash', ['-c', script], {
     cwd: directory,
     env,

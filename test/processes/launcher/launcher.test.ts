@@ -16,6 +16,7 @@ import {
   type TestCluster,
 } from '../../worlds/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
+import { needs, program } from '../../harness/requirements.ts'
 
 const entry = join(root, 'test/processes/launcher/fake-node.ts')
 const states = ({ nodes }: ClusterInfo): string[] => nodes.map(({ state }) => state)
@@ -85,7 +86,8 @@ describe('up', () => {
     })
   })
 
-  test('names a taken port and starts nothing', async () => {
+  // These three wait for the launcher to give up.
+  test.concurrent('names a taken port and starts nothing', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     const intruder = createServer().listen(cluster.basePort + 1002, '127.0.0.1')
     try {
@@ -100,7 +102,7 @@ describe('up', () => {
     }
   })
 
-  test('names the program that has the address of the shop, and starts nothing', async () => {
+  test.concurrent('names the program that has the address of the shop, and starts nothing', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     const intruder = createServer().listen(cluster.basePort, '127.0.0.1')
     try {
@@ -116,7 +118,7 @@ describe('up', () => {
     }
   })
 
-  test('says so when no node gets the address of the shop; the cluster is there all the same', async () => {
+  test.concurrent('says so when no node gets the address of the shop; the cluster is there all the same', async () => {
     const { cluster, close } = await prepareCluster({ entry, env: { FAKE_SHOP: 'no' } })
     try {
       const { code, stderr } = await cluster.run('up', '1')
@@ -260,27 +262,31 @@ describe('one node', () => {
 })
 
 describe('processes', () => {
-  test('live in their own session and hold nothing of the caller', async () => {
-    const { cluster, close } = await prepareCluster({ entry })
-    try {
-      const script = join(root, 'scripts/launch-cluster.sh')
-      const place = ['--data', cluster.directory, '--base-port', String(cluster.basePort)]
-      const child = spawn(script, ['up', '1', '--no-sample', ...place], {
-        env: { ...process.env, SOUK_ENTRY: entry },
-        stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe'],
-      })
-      // A pipe ends when nobody holds its other side any more: the node runs, but does not hold it.
-      const ends = child.stdio.filter((stream) => stream !== null && stream !== undefined) as Readable[]
-      expect(ends).toHaveLength(4)
-      await Promise.all(ends.map((stream) => finished(stream.resume(), { writable: false })))
-      expect(states(await cluster.status())).toEqual(['ready'])
-      const pid = cluster.pid('n1')
-      const session = execFileSync('ps', ['-o', 'sid=', '-p', String(pid)], { encoding: 'utf8' })
-      expect(Number(session)).toBe(pid)
-    } finally {
-      await close(false)
-    }
-  })
+  test(
+    'live in their own session and hold nothing of the caller',
+    needs(program('ps', 'procps')),
+    async () => {
+      const { cluster, close } = await prepareCluster({ entry })
+      try {
+        const script = join(root, 'scripts/launch-cluster.sh')
+        const place = ['--data', cluster.directory, '--base-port', String(cluster.basePort)]
+        const child = spawn(script, ['up', '1', '--no-sample', ...place], {
+          env: { ...process.env, SOUK_ENTRY: entry },
+          stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe'],
+        })
+        // A pipe ends when nobody holds its other side any more: the node runs, but does not hold it.
+        const ends = child.stdio.filter((stream) => stream !== null && stream !== undefined) as Readable[]
+        expect(ends).toHaveLength(4)
+        await Promise.all(ends.map((stream) => finished(stream.resume(), { writable: false })))
+        expect(states(await cluster.status())).toEqual(['ready'])
+        const pid = cluster.pid('n1')
+        const session = execFileSync('ps', ['-o', 'sid=', '-p', String(pid)], { encoding: 'utf8' })
+        expect(Number(session)).toBe(pid)
+      } finally {
+        await close(false)
+      }
+    },
+  )
 
   test('of two clusters live side by side', async () => {
     await withCluster({ nodes: 1, entry }, async (one) => {

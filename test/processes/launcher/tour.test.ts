@@ -7,6 +7,7 @@ import { expect, test } from 'vitest'
 import { withCluster } from '../../worlds/real-cluster.ts'
 import type { TestCluster } from '../../worlds/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
+import { needs, program } from '../../harness/requirements.ts'
 
 /** Shell examples of a document; with `section`, of that one alone. */
 function examplesOf(document: string, section?: string): string {
@@ -24,7 +25,7 @@ function paste(cluster: TestCluster, examples: string): string {
     const launcher = join(directory, 'launcher')
     writeFileSync(
       launcher,
-      `#!/bin/sh\nexec ${root}/scripts/launch-cluster.sh --data ${cluster.directory} "$@"\n`,
+      `#!/bin/sh\nexec "${root}/scripts/launch-cluster.sh" --data "${cluster.directory}" "$@"\n`,
     )
     chmodSync(launcher, 0o700)
     const commands = examples
@@ -46,19 +47,23 @@ function paste(cluster: TestCluster, examples: string): string {
 const problemsIn = (text: string): string[] =>
   [...text.matchAll(/\/problems\/([\w-]+)/g)].flatMap(([, code]) => code ?? [])
 
-test('the tour of the README and the examples for clients work as they are pasted', async () => {
-  await withCluster({ nodes: 3, sample: true }, async (cluster) => {
-    const tour = examplesOf('README.md', 'A tour')
-    expect(tour).toContain('launch-cluster.sh kill')
-    const seen = paste(cluster, tour)
-    expect(problemsIn(seen)).toEqual([])
-    const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
-    expect([orders.length, new Set(orders.map(([, id]) => id)).size]).toEqual([2, 1])
+test(
+  'the tour of the README and the examples for clients work as they are pasted',
+  needs(program('curl')),
+  async () => {
+    await withCluster({ nodes: 3, sample: true }, async (cluster) => {
+      const tour = examplesOf('README.md', 'A tour')
+      expect(tour).toContain('launch-cluster.sh kill')
+      const seen = paste(cluster, tour)
+      expect(problemsIn(seen)).toEqual([])
+      const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
+      expect([orders.length, new Set(orders.map(([, id]) => id)).size]).toEqual([2, 1])
 
-    const answers = paste(cluster, examplesOf('docs/http.md'))
-    // One example shows a problem.
-    expect(problemsIn(answers)).toEqual(['invalid-request'])
-    expect(answers).toContain('"number":"S-000002"')
-    expect(answers).toContain('{"created":0,"updated":0,"unchanged":300,"rejected":[],"catalogVersion":')
-  })
-})
+      const answers = paste(cluster, examplesOf('docs/http.md'))
+      // One example shows a problem.
+      expect(problemsIn(answers)).toEqual(['invalid-request'])
+      expect(answers).toContain('"number":"S-000002"')
+      expect(answers).toContain('{"created":0,"updated":0,"unchanged":300,"rejected":[],"catalogVersion":')
+    })
+  },
+)

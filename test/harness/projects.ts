@@ -13,7 +13,7 @@ export type Project = {
   /** Groups run one after the other, lowest first, so that CPU-bound tests never run beside tests with deadlines. */
   readonly group: number
   /** How many files of the group run at once. */
-  readonly workers: 1 | 2
+  readonly workers: number
   /** Whether each file gets a new process, and can mock modules. Otherwise a worker loads the product once for all its files. */
   readonly isIsolated: boolean
   /** The timeout of each test and hook. */
@@ -77,9 +77,22 @@ const projects: readonly Project[] = [
     group: 4,
     workers: 1,
   },
+  // These have no elections that a busy machine could disturb, and they often wait.
   {
     name: 'end-to-end',
-    globs: ['{processes,browser,examples}/**', 'node/network/{probe,strangers,transport}.test.ts'],
+    globs: [
+      'browser/!(console|purchase).test.ts',
+      'examples/**',
+      'processes/{signals,disk-failure,launcher/{compiled,launcher,orphans}}.test.ts',
+    ],
+    isQuick: false,
+    ...withDeadlines,
+    group: 5,
+    workers: 3,
+  },
+  {
+    name: 'clusters',
+    globs: ['{processes,browser}/**', 'node/network/{probe,strangers,transport}.test.ts'],
     isQuick: false,
     ...withDeadlines,
   },

@@ -25,7 +25,8 @@ const stored = (node: Host, user: UserId): Buffer =>
   Buffer.from(storedCart(node.stores.local, user)?.encode() ?? [])
 
 test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () => {
-  cluster = await stockedCluster(3, { seed })
+  // Without anti-entropy, which could change the cart, or be refused, during a round.
+  cluster = await stockedCluster(3, { seed, settings: { cartSyncIntervalMs: 3_600_000 } })
   const draw = generator(seed)
   const user = cluster.guest()
   const [node, peer] = cluster.hosts as [Host, Host]

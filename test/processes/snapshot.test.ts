@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { prepareCluster, until } from '../worlds/real-cluster.ts'
 import type { TestCluster } from '../worlds/real-cluster.ts'
-import { settled, viewOf, votersOf } from './cluster-state.ts'
+import { primaryOf, settled, viewOf, votersOf } from './cluster-state.ts'
 import { seedCatalog } from './large-catalog.ts'
 
 /** Made on the event loop, a copy of this many would hold it up for longer than a heartbeat. */
@@ -50,6 +50,8 @@ test('new and wiped nodes catch up by snapshot under load, without an election',
     await cluster.verb('stop', 'n1')
     seedCatalog(join(cluster.directory, 'n1'), products)
     await cluster.restart('n1')
+    // A node is ready before it has won the election that follows its start.
+    await primaryOf(cluster, ['n1'])
     const before = await viewOf(cluster, 'n1')
     const stop = writer(cluster)
     await cluster.verb('up', '3')

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'v
 import { seededRandom } from '../../sim/machines/random.ts'
 import { RawPeer } from './raw-peer.ts'
 import type { RawLane } from './raw-peer.ts'
-import { clusterA, introduce, mesh } from './transport-world.ts'
+import { clusterA, introduce } from './transport-world.ts'
 import type { TestNode } from './transport-world.ts'
 import { RealWorld, freePort, secret } from './real-world.ts'
 
@@ -277,7 +277,10 @@ describe('processes', () => {
 describe('many nodes on one host', () => {
   // More than libp2p's defaults let in at once from one host: 10 that are pending, 5 a second.
   test('12 nodes connect to each other and hear each other’s gossip', async () => {
-    const nodes = await mesh(world, 12)
+    const nodes: TestNode[] = []
+    while (nodes.length < 12) nodes.push(await world.node())
+    introduce(nodes)
+    await world.until(() => nodes.every((node) => node.transport.connected().length === 11), 'all connect')
     let round = 0
     await world.until(() => {
       round += 1

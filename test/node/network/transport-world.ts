@@ -126,19 +126,29 @@ export interface TransportWorld {
   close(): Promise<void>
 }
 
-/** Everybody knows everybody and is connected. */
+/**
+ * Starts `count` nodes that know each other, with exactly one connection between each pair.
+ *
+ * Only the later node of a pair dials. If both dialed, the second connection could finish its handshake after the first has
+ * closed, and a test would see a peer connect and disconnect twice.
+ */
 export async function mesh(world: TransportWorld, count: number): Promise<TestNode[]> {
   const nodes: TestNode[] = []
   for (let index = 0; index < count; index += 1) nodes.push(await world.node())
-  introduce(nodes)
+  for (const [index, node] of nodes.entries()) node.transport.setPeers(nodes.slice(0, index).map(toPeer))
   await world.until(
     () => nodes.every((node) => node.transport.connected().length === count - 1),
     `${count} nodes are connected`,
   )
+  introduce(nodes)
   return nodes
 }
 
+/** Tells every node about all others. Both nodes of a pair may dial at once. */
 export function introduce(nodes: readonly TestNode[]): void {
-  for (const node of nodes)
-    node.transport.setPeers(nodes.filter((other) => other !== node).map(({ id, p2p }) => ({ id, p2p })))
+  for (const node of nodes) node.transport.setPeers(nodes.filter((other) => other !== node).map(toPeer))
+}
+
+function toPeer({ id, p2p }: TestNode): { id: MemberId; p2p: string } {
+  return { id, p2p }
 }

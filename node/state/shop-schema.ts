@@ -319,30 +319,22 @@ export const clusterMeta = [
   'state_marks',
 ] as const
 
-/** Tables that a catalog snapshot must not hold. */
-export const votersOnlyTables = [
-  'orders',
-  'order_contacts',
-  'order_hours',
-  'sold',
-  'accounts',
-  'erased_accounts',
-  'revoked_tokens',
-  'addresses',
-  'adopted_guests',
-  'command_results',
-  'day_results',
-  'catalog_history',
-  'shop_events',
+/** The tables whose rows non-voters get in a catalog snapshot. Every other table arrives empty. */
+export const publicTables = [
+  'products',
+  'variants',
+  'product_search',
+  'catalog_versions',
+  'members',
+  'removed_members',
+  'preferences',
 ] as const
-/** The same for keys of `meta`. */
-export const votersOnlyMeta = [
-  'order_number',
-  'orders_digest',
-  'accounts_digest',
-  'feed_begun',
-  'webhooks',
-  'state_marks',
-  'diverged',
-  'applied',
+/** The keys of `meta` that non-voters get in a catalog snapshot. */
+export const publicMeta = [
+  'catalog',
+  'cluster_id',
+  'currency',
+  'log_time_ms',
+  'members_version',
+  'placements',
 ] as const

@@ -1,13 +1,12 @@
 /** Prepares a copy of `shop.db` before it is sent, and checks it before it is taken. */
 import type Database from 'better-sqlite3'
 import type { ClusterId, LogIndex } from '../../kit/ids.ts'
-import { nothingApplied } from '../../log/rows.ts'
 import type { AppliedState } from '../../log/rows.ts'
 import type { CatalogState } from '../../catalog/versions-table.ts'
 import { Connection } from '../../sqlite/connection.ts'
 import { Meta } from '../../sqlite/meta.ts'
 import { notTaken } from './format.ts'
-import { clusterMeta, clusterTables, votersOnlyMeta, votersOnlyTables } from '../shop-schema.ts'
+import { clusterMeta, clusterTables } from '../shop-schema.ts'
 import { ShopTables } from '../shop-tables.ts'
 import { catalogDigestOf } from '../../catalog/canonical.ts'
 
@@ -60,13 +59,6 @@ function dropOldVersions(database: Database.Database): void {
     database.prepare('DELETE FROM catalog_versions WHERE version <= ?').run(firstDropped.version)
 }
 
-/** Rows that a copy does not take along: orders and accounts go to voters alone, and a back-up begins another cluster. */
-const left: { readonly [K in CopyKind]: { tables: readonly string[]; meta: readonly string[] } } = {
-  full: { tables: [], meta: [] },
-  catalog: { tables: votersOnlyTables, meta: votersOnlyMeta },
-  backup: { tables: clusterTables, meta: clusterMeta },
-}
-
 /**
  * Makes a copy ready to be sent, and returns its state. With secure_delete it loses also the bytes of the rows that stay
  * behind. Nothing protects the copy from a crash, because it is worth nothing after one.
@@ -86,13 +78,15 @@ export function strip(database: Database.Database, kind: CopyKind): CopyState {
   }
   database.exec('BEGIN')
   dropOldVersions(database)
-  for (const table of left[kind].tables) database.exec(`DELETE FROM ${table}`)
-  for (const key of left[kind].meta) database.prepare('DELETE FROM meta WHERE key = ?').run(key)
+  if (kind === 'backup') {
+    for (const table of clusterTables) database.exec(`DELETE FROM ${table}`)
+    for (const key of clusterMeta) database.prepare('DELETE FROM meta WHERE key = ?').run(key)
+  }
   database.exec('COMMIT')
   const pages = Number(database.pragma('page_count', { simple: true }))
   const free = Number(database.pragma('freelist_count', { simple: true }))
   if (free > pages * freeShareMax) database.exec('VACUUM')
-  return { applied: kind === 'catalog' ? nothingApplied : applied, catalog, membersVersion, contents }
+  return { applied, catalog, membersVersion, contents }
 }
 
 /** Throws Fault when the copy is older than the node's rows, or of another cluster. Called before and after the long checks. */

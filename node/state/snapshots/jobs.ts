@@ -11,6 +11,7 @@ import { prepareDatabase } from '../../sqlite/open.ts'
 import { adopt, strip } from './copy.ts'
 import type { CopyKind, CopyState, ShopState, SnapshotKind } from './copy.ts'
 import { blockSizeBytes, notTaken, pack, unpack } from './format.ts'
+import { copyPublicRows } from './public-rows.ts'
 import { shopSchema } from '../shop-schema.ts'
 
 /** `path`: of the packed copy. */
@@ -106,7 +107,8 @@ export function makeCopy(job: MakeJob, freeBytes = freeBytesAt): MadeCopy {
     try {
       // The temporary file needs no fsync, whose writes the log's own would have to wait for.
       shop.pragma('synchronous = OFF')
-      shop.prepare('VACUUM INTO ?').run(file)
+      if (job.snapshot === 'catalog') copyPublicRows(shop, file).close()
+      else shop.prepare('VACUUM INTO ?').run(file)
     } finally {
       shop.close()
     }

@@ -11,6 +11,7 @@ import type { Connection } from '../../sqlite/connection.ts'
 import { strip } from './copy.ts'
 import type { CopyKind, CopyState, ShopContents } from './copy.ts'
 import { blocksOf, pack } from './format.ts'
+import { copyPublicRows } from './public-rows.ts'
 import type { SnapshotThreads } from './thread.ts'
 
 /** A consistent copy, readable in chunks until it is closed. */
@@ -83,7 +84,10 @@ class FileSource extends SnapshotSource {
 
 /** A copy of a database in memory. */
 export function memorySnapshot(connection: Connection, kind: CopyKind): SnapshotSource {
-  const copy = new Database(connection.serialize())
+  const copy =
+    kind === 'catalog'
+      ? copyPublicRows(connection.database, ':memory:')
+      : new Database(connection.serialize())
   try {
     const state = strip(copy, kind)
     return new BytesSource(state, Buffer.concat([...pack(blocksOf(copy.serialize()))]))

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createTransport } from 'nodemailer'
 import type { NodemailerError } from 'nodemailer'
 
-type Money = { readonly amount: number; readonly currency: string }
+type Money = { readonly amount: number; readonly currency: string; readonly digits: number }
 type Order = {
   readonly number: string
   readonly total: Money
@@ -42,9 +42,13 @@ const types = 'order.placed,order.shipped,account.password-forgotten'
 const pauseMs = 1_000
 
 function orderMail({ number, lines, total, contact = {} }: Order, { name, locale = 'en' }: Shop): Mail {
-  const money = ({ amount, currency }: Money): string => {
-    const format = new Intl.NumberFormat(locale, { style: 'currency', currency })
-    return format.format(amount / 10 ** (format.resolvedOptions().maximumFractionDigits ?? 2))
+  const money = ({ amount, currency, digits }: Money): string => {
+    const format = new Intl.NumberFormat(locale, {
+      style: 'currency',
+      currency,
+      minimumFractionDigits: digits,
+    })
+    return format.format(amount / 10 ** digits)
   }
   const items = lines.map(({ title, quantity, lineTotal }) => `${quantity} × ${title}: ${money(lineTotal)}`)
   const { email, phone: _phone, ...place } = contact

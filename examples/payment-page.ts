@@ -12,7 +12,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-type Money = { readonly amount: number; readonly currency: string }
+type Money = { readonly amount: number; readonly currency: string; readonly digits: number }
 /** `GET /api/payments/{reference}` */
 type Payment = {
   readonly order: string
@@ -77,9 +77,9 @@ async function settle(options: Options, { order }: Payment, payment: string): Pr
 const escapes: { readonly [sign: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
 const escape = (raw: string): string => raw.replace(/[&<>"]/g, (sign) => escapes[sign] ?? sign)
 
-function moneyText({ amount, currency }: Money): string {
-  const format = new Intl.NumberFormat('en', { style: 'currency', currency })
-  return format.format(amount / 10 ** (format.resolvedOptions().maximumFractionDigits ?? 2))
+function moneyText({ amount, currency, digits }: Money): string {
+  const format = new Intl.NumberFormat('en', { style: 'currency', currency, minimumFractionDigits: digits })
+  return format.format(amount / 10 ** digits)
 }
 
 function page(title: string, body: string): string {

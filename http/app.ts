@@ -194,7 +194,7 @@ function servicesOf(options: HttpOptions): Omit<Shop, 'app' | 'audience' | 'word
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
   const clients = new Clients({ trustedProxies, isPublicUrlSecure }, logger)
   const limits = addressLimits(options.shoppersPerAddress)
-  const look = new Look(replica.preferences)
+  const look = new Look(replica)
   const guarded = { replica, metrics, clients, logger }
   return {
     replica,

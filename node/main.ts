@@ -12,6 +12,7 @@ import { eventDocumentOf } from '../http/feed/document.ts'
 import { isSessionToken } from '../http/guard/tokens.ts'
 import { currentTrace } from '../http/kit/trace.ts'
 import type { Clock } from './kit/clock.ts'
+import { checkCurrencyFlag } from './kit/currencies.ts'
 import { every } from './kit/waits.ts'
 import { isFault } from './kit/faults.ts'
 import type { ScheduleSettings } from './backup/schedule.ts'
@@ -130,6 +131,19 @@ function hasTerminal(): boolean {
   return [0, 1, 2].some((descriptor) => isatty(descriptor))
 }
 
+/** Checks the flags against what the data directory holds. Throws UsageError. */
+function checkDirectory({ settings, dataDirectory }: NodeFlags, { log, shop }: OpenedStores): void {
+  const isAlone = settings.join.every((address) => address === settings.p2p)
+  if (log.identity().clusterId === null && isAlone && settings.expect !== 1) {
+    throw new UsageError(
+      `${dataDirectory} has no cluster's data: give --join with the addresses of all nodes, and --expect N ` +
+        'to begin a cluster when N have met',
+    )
+  }
+  const refusal = checkCurrencyFlag(settings.currency, shop.members.currency())
+  if (refusal !== null) throw new UsageError(refusal)
+}
+
 class Node {
   readonly #flags: NodeFlags
   readonly #keyring: Keyring
@@ -156,13 +170,7 @@ class Node {
       onFailure: (failure) => this.fail(failure, 'a database of this node can’t be trusted any more'),
     })
     const identity = this.#stores.log.identity()
-    const isAlone = settings.join.every((address) => address === settings.p2p)
-    if (identity.clusterId === null && isAlone && settings.expect !== 1) {
-      throw new UsageError(
-        `${flags.dataDirectory} has no cluster's data: give --join with the addresses of all nodes, and --expect N ` +
-          'to begin a cluster when N have met',
-      )
-    }
+    checkDirectory(flags, this.#stores)
     const transport = createTransport({
       identity,
       listen: flags.p2pListen,
@@ -206,7 +214,8 @@ class Node {
   #outside(): Pick<ReplicaOptions, 'post' | 'eventDocument'> {
     return {
       post: outgoingPosts({ toPrivate: this.#flags.webhooksToPrivateAddresses }),
-      eventDocument: (event, isNamed) => eventDocumentOf(event, isNamed ? this.#passwordLinks : null),
+      eventDocument: (event, isNamed) =>
+        eventDocumentOf(event, this.#replica.api.catalog.currency(), isNamed ? this.#passwordLinks : null),
     }
   }
 

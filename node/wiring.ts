@@ -33,6 +33,7 @@ import { HomeClient } from './homes/home-client.ts'
 import { HomeService } from './homes/home-service.ts'
 import { Homes } from './homes/homes.ts'
 import { Mover } from './homes/moving.ts'
+import { initialCurrency } from './kit/currencies.ts'
 import type { Environment } from './kit/environment.ts'
 import type { Bounds } from './log/bounds.ts'
 import { LogClient } from './log/client.ts'
@@ -119,7 +120,7 @@ function wireCatalog(cluster: ReturnType<typeof wireCluster>) {
   const catalog = new Catalog({
     ...cluster,
     feed: catalogFeed,
-    currency: () => members.currency() ?? settings.currency,
+    currency: () => members.currency() ?? initialCurrency(settings.currency),
     tryOut: (command) => tryOut(stores.shop, command),
   })
   return { catalogFeed, catalog }

@@ -48,8 +48,8 @@ const namesOf = new WeakMap<Words, Names>()
 function namesIn(words: Words): Names {
   const made = namesOf.get(words)
   if (made !== undefined) return made
-  const names = new Intl.DisplayNames(words.locale, { type: 'region' })
-  const { compare } = new Intl.Collator(words.locale)
+  const names = new Intl.DisplayNames(words.locales, { type: 'region' })
+  const { compare } = new Intl.Collator(words.locales)
   const sorted = codes
     .map((code) => [code, names.of(code) ?? code] as const)
     .toSorted(([, one], [, other]) => compare(one, other))

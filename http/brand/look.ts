@@ -10,16 +10,21 @@ import type { OwnPage } from './own-page.ts'
 
 export class Look {
   readonly changed = new Signal()
+  /** The admin pages are in English in every shop. */
+  readonly english: Words
+  readonly #currencyDigits: () => number
   readonly #preferences: Replica['preferences']
   #sources: readonly [theme: Brand, brand: Brand]
   #brand: WholeBrand
   #words: Words
 
-  constructor(preferences: Replica['preferences']) {
+  constructor({ preferences, catalog }: Pick<Replica, 'preferences' | 'catalog'>) {
+    this.#currencyDigits = () => catalog.currency().digits
+    this.english = new Words('en', this.#currencyDigits)
     this.#preferences = preferences
     this.#sources = this.#read()
     this.#brand = joined(...this.#sources)
-    this.#words = wordsOf(this.#brand)
+    this.#words = wordsOf(this.#brand, this.#currencyDigits)
     preferences.onChange(() => this.#follow())
   }
 
@@ -46,13 +51,13 @@ export class Look {
     if (sources.every((source, index) => source === this.#sources[index])) return
     this.#sources = sources
     this.#brand = joined(...sources)
-    this.#words = wordsOf(this.#brand)
+    this.#words = wordsOf(this.#brand, this.#currencyDigits)
     this.changed.tell()
   }
 }
 
 /** Another release may have taken texts that this one can't use. */
-function wordsOf({ locale, texts }: WholeBrand): Words {
+function wordsOf({ locale, texts }: WholeBrand, currencyDigits: () => number): Words {
   const usable = Object.entries(texts).filter(([name, text]) => textProblem(name, text) === null)
-  return new Words(locale, Object.fromEntries(usable))
+  return new Words(locale, currencyDigits, Object.fromEntries(usable))
 }

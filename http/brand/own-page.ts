@@ -26,7 +26,10 @@ export const ownPagesSchema = z
     'two pages have the same address',
   )
 
-export const ownPages: Preference<OwnPage[]> = { name: 'pages', schema: ownPagesSchema, initial: [] }
+/** Stored names are not checked again: a node whose runtime has an older Unicode version would reject all pages for one letter. */
+const storedPagesSchema = z.array(ownPageSchema.extend({ name: z.string() }))
+
+export const ownPages: Preference<OwnPage[]> = { name: 'pages', schema: storedPagesSchema, initial: [] }
 
 export function ownPageHref({ name }: Pick<OwnPage, 'name'>): string {
   return `/pages/${encodeURIComponent(name)}`

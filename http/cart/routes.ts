@@ -43,7 +43,9 @@ type Asked = { readonly shop: Shop; readonly context: Context; readonly user: Us
 
 async function changed({ shop, context, user }: Asked, change: CartChange): Promise<Response> {
   const { cart, acks, wanted } = await changeCart(shop, user, change, idempotencyKey(context))
-  return shop.answers.json(cartDocumentOf(cart), 200, { 'Souk-Cart-Acks': `${acks}/${wanted}` })
+  return shop.answers.json(cartDocumentOf(cart, shop.replica.catalog.currency()), 200, {
+    'Souk-Cart-Acks': `${acks}/${wanted}`,
+  })
 }
 
 const changing = {
@@ -58,7 +60,8 @@ export const cartRoutes: readonly Endpoint[] = [
     summary: 'The cart',
     answers: { 200: cartDocument },
     problems: ['no-home'],
-    handler: async ({ shop, user }) => shop.answers.json(cartDocumentOf(await shop.replica.carts.view(user))),
+    handler: async ({ shop, user }) =>
+      shop.answers.json(cartDocumentOf(await shop.replica.carts.view(user), shop.replica.catalog.currency())),
   }),
   shopper.post('/api/cart/items', {
     ...buying,

@@ -2,20 +2,21 @@
 import { html, raw } from 'hono/html'
 import type { z } from '@hono/zod-openapi'
 import type { FacetCount, ProductFacets } from '../../node/catalog/queries.ts'
-import { currencyDigits, formatPrice, parsePrice } from '../kit/price.ts'
+import { formatPrice, parsePrice } from '../kit/price.ts'
 import { invalidRequest } from '../kit/input.ts'
 import type { productsQuery } from '../kit/schemas.ts'
 import { queryText } from '../page/format.ts'
 import type { Html } from '../page/layout.ts'
 import { hidden } from '../page/parts.ts'
 import type { Words } from '../words/words.ts'
+import type { Currency } from '../../node/kit/currencies.ts'
 
 /** Parameters of a list's address. */
 export type Filter = { readonly [name: string]: string }
 export type Panel = {
   readonly path: string
   readonly filter: Filter
-  readonly currency: string
+  readonly currency: Currency
   readonly words: Words
 }
 type Facet = 'category' | 'vendor' | 'tag'
@@ -28,7 +29,7 @@ export function filterOf(query: z.output<typeof productsQuery>): Filter {
 }
 
 /** The query of a filled-in form. Empty fields don't count. `from` and `to` are prices as people write them. */
-export function filledIn(url: string, currency: string): { [name: string]: string } {
+export function filledIn(url: string, currency: Currency): { [name: string]: string } {
   const given = [...new URL(url).searchParams].filter(([, value]) => value !== '')
   const { from, to, ...rest } = Object.fromEntries(given)
   return {
@@ -39,8 +40,7 @@ export function filledIn(url: string, currency: string): { [name: string]: strin
 }
 
 /** People write `$1,000.50`, and `1.000,50 €`. */
-function minorUnits(name: string, text: string, currency: string): string {
-  const digits = currencyDigits(currency)
+function minorUnits(name: string, text: string, { digits }: Currency): string {
   const plain = text.replace(/[\s\p{Sc}]/gu, '')
   // Three digits behind a sign are thousands, unless the currency has as many behind its point.
   const whole = digits === 3 ? plain : plain.replace(/[.,](?=\d{3}(?!\d))/g, '')
@@ -93,7 +93,7 @@ function priceMenu(panel: Panel, price: ProductFacets['price']): Html | '' {
   const { minPrice, maxPrice, ...others } = panel.filter
   if (price === null && minPrice === undefined && maxPrice === undefined) return ''
   const bands = (price?.bands ?? []).map(({ count, ...band }) => {
-    const [from, to] = [words.money(band.minPrice, currency), words.money(band.maxPrice, currency)]
+    const [from, to] = [words.money(band.minPrice, currency.code), words.money(band.maxPrice, currency.code)]
     const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
     return choice(panel, range, from === to ? from : `${from} – ${to}`, count)
   })
@@ -103,7 +103,7 @@ function priceMenu(panel: Panel, price: ProductFacets['price']): Html | '' {
       inputmode="decimal"
       placeholder="${placeholder}"
       aria-label="${label}"
-      value="${amount === undefined ? '' : formatPrice(Number(amount), currencyDigits(currency))}"
+      value="${amount === undefined ? '' : formatPrice(Number(amount), currency.digits)}"
     />`
   return menu(
     words.say('catalog.price'),
@@ -125,7 +125,7 @@ export function facetPanel(panel: Panel, facets: ProductFacets): Html {
 }
 
 function priceRange({ filter: { minPrice, maxPrice }, currency, words }: Panel): string | undefined {
-  const money = (amount: string): string => words.money(Number(amount), currency)
+  const money = (amount: string): string => words.money(Number(amount), currency.code)
   if (minPrice === undefined)
     return maxPrice === undefined ? undefined : words.say('catalog.upTo', { price: money(maxPrice) })
   if (maxPrice === undefined) return words.say('catalog.over', { price: money(minPrice) })

@@ -7,6 +7,7 @@ import type { Encoding } from '../kit/compression.ts'
 import { checkQuery } from '../kit/input.ts'
 import type { Route } from '../kit/metrics.ts'
 import { traceOf } from '../kit/trace.ts'
+import { serializeProduct } from '../kit/views.ts'
 import { logAnswer } from '../requests.ts'
 import { isActive, listText, revalidate, versionOf } from './routes.ts'
 import { productsQuery } from '../kit/schemas.ts'
@@ -42,6 +43,7 @@ export class HotAnswers {
   /** Of the catalog that the answers come from. */
   #generation = -1
   #version = -1
+  #currencyDigits = -1
   #versionText = ''
 
   constructor(shop: Shop) {
@@ -75,11 +77,14 @@ export class HotAnswers {
     const { catalog } = this.#shop.replica
     const generation = catalog.generation()
     const version = catalog.version()
-    if (generation === this.#generation && version === this.#version) return
+    const { digits } = catalog.currency()
+    if (generation === this.#generation && version === this.#version && digits === this.#currencyDigits)
+      return
     this.#answers.clear()
     this.#sizeBytes = 0
     this.#generation = generation
     this.#version = version
+    this.#currencyDigits = digits
     this.#versionText = String(version)
   }
 
@@ -123,9 +128,10 @@ export class HotAnswers {
 
   #product(name: string): Answer | null {
     if (!/^[\w.-]+$/.test(name)) return null
-    const text = this.#shop.replica.catalog.productJson(parseHandle(name))
+    const { catalog } = this.#shop.replica
+    const text = catalog.productJson(parseHandle(name))
     if (text === null || !isActive(text)) return null
-    return this.#of(text, ['ETag', `"${versionOf(text)}"`])
+    return this.#of(serializeProduct(text, catalog.currency()), ['ETag', `"${versionOf(text)}"`])
   }
 
   #of(text: string, more: readonly string[]): Answer {

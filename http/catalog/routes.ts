@@ -11,6 +11,7 @@ import { categoriesDocument, facetsDocument, listOf, productDocument } from '../
 import { nearestDocument, suggestionsDocument } from './documents.ts'
 import { headerOf, pathHandle } from '../kit/input.ts'
 import { productsQuery, suggestionsQuery } from '../kit/schemas.ts'
+import { serializeProduct } from '../kit/views.ts'
 import type { Shop } from '../shop.ts'
 import { suggest } from './suggestions.ts'
 
@@ -47,7 +48,8 @@ export function listText(
   const { items, next, total, nearest: found } = catalog.products(wanted)
   const facets = query.facets === true ? `,"facets":${JSON.stringify(catalog.facets(wanted))}` : ''
   const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
-  return `{"items":[${items.join(',')}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}}`
+  const products = serializeProduct(items.join(','), catalog.currency())
+  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}}`
 }
 
 /** The number of `"catalogVersion":N`. No option or text can match: their values are quoted. */
@@ -71,7 +73,7 @@ export function isUnchanged(context: Context, etag: string): boolean {
 export function productAnswer(shop: Shop, context: Context, text: string): Response {
   const headers = { ETag: `"${versionOf(text)}"`, ...revalidate }
   if (isUnchanged(context, headers.ETag)) return shop.answers.empty(304, headers)
-  return shop.answers.jsonText(text, 200, headers)
+  return shop.answers.jsonText(serializeProduct(text, shop.replica.catalog.currency()), 200, headers)
 }
 
 /** The stored text of the active product that the path names. Fault `not-found`. */

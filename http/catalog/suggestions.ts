@@ -6,6 +6,7 @@ import type { FacetCount, Nearest } from '../../node/catalog/queries.ts'
 import type { Money } from '../../node/kit/money.ts'
 import { checkQuery } from '../kit/input.ts'
 import { suggestionsQuery } from '../kit/schemas.ts'
+import { serializeMoney } from '../kit/views.ts'
 import { queryText } from '../page/format.ts'
 import { picture } from '../page/picture.ts'
 import type { Html } from '../page/layout.ts'
@@ -39,7 +40,9 @@ export function suggest(catalog: Replica['catalog'], typed: string): Suggestions
   const products = items.map((text) => {
     const product = JSON.parse(text) as Product
     const { handle, title, images } = product
-    return { handle, title, image: images[0]?.src ?? null, ...priceOf(product) }
+    const { price, hasOtherPrices } = priceOf(product)
+    const image = images[0]?.src ?? null
+    return { handle, title, image, price: serializeMoney(price.amount, catalog.currency()), hasOtherPrices }
   })
   return { products, categories: catalog.facets(query).category.slice(0, categoriesMax), total, nearest }
 }

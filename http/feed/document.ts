@@ -2,9 +2,10 @@
 import { z } from '@hono/zod-openapi'
 import { eventTypes } from '../../node/feed/event.ts'
 import type { ShopEvent } from '../../node/feed/event.ts'
+import type { Currency } from '../../node/kit/currencies.ts'
 import type { PasswordLinks } from '../accounts/password-links.ts'
 import { orderDocument, productDocument } from '../kit/documents.ts'
-import { orderDocumentOf } from '../kit/views.ts'
+import { orderDocumentOf, serializeProduct } from '../kit/views.ts'
 
 const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
 const wanted: ReadonlySet<string> = new Set([...eventTypes, ...subjects])
@@ -53,19 +54,28 @@ export const eventDocument = z
   .openapi('ShopEvent')
 type EventDocument = z.input<typeof eventDocument>
 
-function dataOf(event: ShopEvent, links: PasswordLinks | null): object {
+function dataOf(event: ShopEvent, currency: Currency, links: PasswordLinks | null): object {
   const { type, subject, order, account, product } = event
-  if (order !== undefined) return { order: orderDocumentOf(order) }
+  if (order !== undefined) return { order: orderDocumentOf(order, currency) }
   if (type.startsWith('account.')) {
     const reset = links?.of(event) ?? null
     return { account: account ?? { id: subject }, ...(reset === null ? {} : { reset }) }
   }
   if (!type.startsWith('product.')) return {}
-  return { product: { handle: subject, now: product === undefined ? null : JSON.parse(product) } }
+  return {
+    product: {
+      handle: subject,
+      now: product === undefined ? null : JSON.parse(serializeProduct(product, currency)),
+    },
+  }
 }
 
 /** `links`: null for a reader who must not get into the accounts of shoppers. */
-export function eventDocumentOf(event: ShopEvent, links: PasswordLinks | null): EventDocument {
+export function eventDocumentOf(
+  event: ShopEvent,
+  currency: Currency,
+  links: PasswordLinks | null,
+): EventDocument {
   const { number, type, at } = event
-  return { id: String(number), type, timestamp: at, data: dataOf(event, links) }
+  return { id: String(number), type, timestamp: at, data: dataOf(event, currency, links) }
 }

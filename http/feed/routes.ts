@@ -104,7 +104,8 @@ class Follower {
   }
 
   send({ events }: FeedPage): void {
-    const documents = events.map((event) => eventDocumentOf(event, this.#links))
+    const currency = this.#shop.replica.catalog.currency()
+    const documents = events.map((event) => eventDocumentOf(event, currency, this.#links))
     this.#stream.sendAll(
       documents.map((event) => ({ id: event.id, event: event.type, data: JSON.stringify(event) })),
     )
@@ -137,7 +138,7 @@ export const feedRoutes: readonly Endpoint[] = [
       const page = await read(shop, { ...wanted, after })
       if (!isStream)
         return shop.answers.json({
-          items: page.events.map((event) => eventDocumentOf(event, links)),
+          items: page.events.map((event) => eventDocumentOf(event, shop.replica.catalog.currency(), links)),
           next: String(page.next),
           more: !page.isEnd,
         })

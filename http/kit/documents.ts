@@ -6,7 +6,14 @@ import { productStatusSchema } from '../../node/catalog/product.ts'
 
 export const time = z.string().openapi({ format: 'date-time' })
 export const moneyDocument = z
-  .object({ amount: z.int().openapi({ description: 'Minor units' }), currency: z.string() })
+  .object({
+    amount: z.int().openapi({ description: 'Minor units' }),
+    currency: z.string().openapi({ description: 'ISO 4217 code' }),
+    digits: z.int().openapi({
+      description:
+        'Digits after the decimal point: the value is `amount` / 10^`digits`. Never changes for a shop',
+    }),
+  })
   .openapi('Money')
 export const node = z.object({ node: z.string(), url: z.string() }).openapi('Node')
 

@@ -15,6 +15,11 @@ export function invalidRequest(detail: string, errors: readonly FieldError[] = [
   return new Fault('invalid-request', detail, errors.length === 0 ? {} : { errors })
 }
 
+/** Returns the `invalid-request` error for one field. */
+export function invalidField(path: string, message: string): Fault {
+  return invalidRequest(`${path}: ${message}`, [{ path, message }])
+}
+
 /** Errors listed for one request. */
 const errorsMax = 50
 

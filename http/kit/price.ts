@@ -1,19 +1,5 @@
 /** Decimal prices and minor units, exactly: no floating point touches money. */
 
-/** A format takes 50 µs to make, and a page has a hundred prices. There are some 300 currencies. */
-const digitsOf = new Map<string, number>()
-
-/** Digits after the point that a currency has: USD 2, JPY 0, BHD 3. */
-export function currencyDigits(currency: string): number {
-  let digits = digitsOf.get(currency)
-  if (digits === undefined) {
-    const format = new Intl.NumberFormat('en', { style: 'currency', currency })
-    digits = format.resolvedOptions().maximumFractionDigits ?? 2
-    digitsOf.set(currency, digits)
-  }
-  return digits
-}
-
 /** Minor units, or a sentence saying what is wrong with the text. */
 export function parsePrice(text: string, digits: number): number | string {
   const match = /^(\d{1,12})(?:\.(\d{0,12}))?$/.exec(text.trim())

@@ -274,7 +274,14 @@ const variantBody = z.object({
   sku: skuField,
   title: z.string().max(500).optional(),
   options: z.record(name, name).default({}),
-  price: z.object({ amount: z.int().min(0).max(priceAmountMax), currency: currencySchema }),
+  price: z.object({
+    amount: z.int().min(0).max(priceAmountMax),
+    currency: currencySchema,
+    digits: z
+      .int()
+      .optional()
+      .openapi({ description: 'If present, it must equal the `digits` of the shop’s amounts' }),
+  }),
 })
 /** CSV separates tags by commas. */
 const tagsField = z

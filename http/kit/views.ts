@@ -1,6 +1,6 @@
 /** The replica's records as the documents that clients get. */
 import { z } from 'zod'
-import type { Money } from '../../node/kit/money.ts'
+import type { Currency } from '../../node/kit/currencies.ts'
 import type { OrderRecord, OrderFound, OrderPage } from '../../node/orders/order.ts'
 import type { Assignment } from '../../node/api.ts'
 import type { CartView } from '../../node/carts/cart.ts'
@@ -8,9 +8,24 @@ import type { UserInfo } from '../../node/accounts/account.ts'
 import type { Shop } from '../shop.ts'
 import { trackingUrl } from './carriers.ts'
 import { cartDocument, orderDocument } from './documents.ts'
+import type { moneyDocument } from './documents.ts'
 
-function money(amount: number, currency: string): Money {
-  return { amount, currency }
+type Money = z.output<typeof moneyDocument>
+
+/** Returns an amount in minor units as the API shows it. */
+export function serializeMoney(amount: number, { code, digits }: Currency): Money {
+  return { amount, currency: code, digits }
+}
+
+/** Nothing else in a product matches: options are strings, and quotes inside strings are escaped. */
+const storedPrice = /"price":\{"amount":\d+,"currency":"[A-Z]{3}"/g
+
+/**
+ * Returns the stored JSON of products as the API shows it, with `digits` in each price. The stored JSON lacks them because the
+ * catalog's digest covers it. It is not parsed, because that would dominate the cost of a list.
+ */
+export function serializeProduct(storedJson: string, { digits }: Currency): string {
+  return storedJson.replace(storedPrice, `$&,"digits":${digits}`)
 }
 
 /** Only what the document names: the rest of a record is internal. */
@@ -20,36 +35,39 @@ function pick({ shape }: z.ZodObject, record: { readonly [name: string]: unknown
   return document
 }
 
-export function cartDocumentOf(cart: CartView): object {
-  const { currency } = cart
+export function cartDocumentOf(cart: CartView, currency: Currency): object {
   const items = cart.items.map((item) => ({
     ...item,
-    unitPrice: money(item.unitPrice, currency),
-    lineTotal: money(item.lineTotal, currency),
-    ...(item.previousPrice === undefined ? {} : { previousPrice: money(item.previousPrice, currency) }),
+    unitPrice: serializeMoney(item.unitPrice, currency),
+    lineTotal: serializeMoney(item.lineTotal, currency),
+    ...(item.previousPrice === undefined
+      ? {}
+      : { previousPrice: serializeMoney(item.previousPrice, currency) }),
   }))
-  return pick(cartDocument, { ...cart, items, total: money(cart.total, currency) })
+  return pick(cartDocument, { ...cart, items, total: serializeMoney(cart.total, currency) })
 }
 
 /** For staff and their programs. */
-export function orderDocumentOf(order: OrderRecord): object {
-  const { currency } = order
+export function orderDocumentOf(order: OrderRecord, currency: Currency): object {
   const lines = order.lines.map(({ unitPrice, ...line }) => ({
     ...line,
-    unitPrice: money(unitPrice, currency),
-    lineTotal: money(unitPrice * line.quantity, currency),
+    unitPrice: serializeMoney(unitPrice, currency),
+    lineTotal: serializeMoney(unitPrice * line.quantity, currency),
   }))
   const url = trackingUrl(order.shipment ?? {})
   const shipment = url === null ? order.shipment : { ...order.shipment, url }
-  return pick(orderDocument, { ...order, lines, shipment, total: money(order.total, currency) })
+  return pick(orderDocument, { ...order, lines, shipment, total: serializeMoney(order.total, currency) })
 }
 
 /** For shoppers, who don't learn who of the staff did what, nor why. */
-export function ownOrderDocumentOf(order: OrderRecord): object {
-  return orderDocumentOf({
-    ...order,
-    history: order.history.map(({ status, at, by }) => ({ status, at, by })),
-  })
+export function ownOrderDocumentOf(order: OrderRecord, currency: Currency): object {
+  return orderDocumentOf(
+    {
+      ...order,
+      history: order.history.map(({ status, at, by }) => ({ status, at, by })),
+    },
+    currency,
+  )
 }
 
 /** With the address at which it is paid, if it is to be paid there. */
@@ -83,27 +101,30 @@ type Telling = typeof orderDocumentOf
 
 export function orderFoundAnswer(shop: Shop, found: OrderFound, tell: Telling): Response {
   const { order } = found
-  return markStale(shop, withPaymentUrl(shop, order, tell(order)), found, orderHeaders(order))
+  const document = tell(order, shop.replica.catalog.currency())
+  return markStale(shop, withPaymentUrl(shop, order, document), found, orderHeaders(order))
 }
 
 export function orderPageAnswer(shop: Shop, page: OrderPage, tell: Telling): Response {
-  return markStale(shop, { items: page.items.map(tell), next: page.next }, page)
+  const currency = shop.replica.catalog.currency()
+  return markStale(shop, { items: page.items.map((order) => tell(order, currency)), next: page.next }, page)
 }
 
 /** `changes` of a refused order. */
-export function changesOf({ changes = [], currency }: OrderRecord): object[] {
+export function changesOf({ changes = [] }: OrderRecord, currency: Currency): object[] {
   return changes.map((change) => changeOf(change, currency))
 }
 
 const refusedChange = z.object({ sku: z.string(), old: z.number().nullable(), new: z.number().nullable() })
 
-function changeOf(change: z.output<typeof refusedChange>, currency: string): object {
-  const moneyOf = (amount: number | null): Money | null => (amount === null ? null : money(amount, currency))
+function changeOf(change: z.output<typeof refusedChange>, currency: Currency): object {
+  const moneyOf = (amount: number | null): Money | null =>
+    amount === null ? null : serializeMoney(amount, currency)
   return { sku: change.sku, old: moneyOf(change.old), new: moneyOf(change.new) }
 }
 
 /** `changes` of a cart change that was refused. */
-export function changesOfRefusal(raw: unknown, sku: string, currency: string): object[] {
+export function changesOfRefusal(raw: unknown, sku: string, currency: Currency): object[] {
   const parsed = z.array(refusedChange).safeParse(raw)
   const changes = parsed.success ? parsed.data : [{ sku, old: null, new: null }]
   return changes.map((change) => changeOf(change, currency))

@@ -73,8 +73,9 @@ export const eventRoutes: readonly Endpoint[] = [
     ...streaming,
     summary: 'Server-sent events of the user: cart, order. The first is the cart as it is',
     problems: ['no-home', 'overloaded', 'too-many-requests'],
-    handler: ({ shop, context, user, session }) =>
-      streamAnswer(shop, context, {
+    handler: ({ shop, context, user, session }) => {
+      const { catalog, carts } = shop.replica
+      return streamAnswer(shop, context, {
         kind: isGuest(user) ? 'guest' : 'account',
         subject: user,
         isGood: () => shop.gate.isGood(session.claims),
@@ -82,10 +83,15 @@ export const eventRoutes: readonly Endpoint[] = [
           shop.replica.onUserEvent(user, ({ kind, data }) =>
             channel.publish(
               kind,
-              JSON.stringify(kind === 'cart' ? cartDocumentOf(data) : ownOrderDocumentOf(data)),
+              JSON.stringify(
+                kind === 'cart'
+                  ? cartDocumentOf(data, catalog.currency())
+                  : ownOrderDocumentOf(data, catalog.currency()),
+              ),
             ),
           ),
-        snapshot: async () => [frameOf('cart', cartDocumentOf(await shop.replica.carts.view(user)))],
-      }),
+        snapshot: async () => [frameOf('cart', cartDocumentOf(await carts.view(user), catalog.currency()))],
+      })
+    },
   }),
 ]

@@ -4,7 +4,7 @@ import { isUnpaid } from '../../node/orders/order.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { anybody } from '../endpoint.ts'
 import { moneyDocument, orderDocument } from '../kit/documents.ts'
-import { orderDocumentOf } from '../kit/views.ts'
+import { orderDocumentOf, serializeMoney } from '../kit/views.ts'
 
 const known = orderDocument.pick({ number: true, status: true, lines: true, total: true })
 const paymentDocument = known
@@ -25,11 +25,11 @@ export const paymentRoutes: readonly Endpoint[] = [
       const { payments, replica } = shop
       const id = payments.orderOf(context.req.param('reference') ?? '')
       const { order } = await replica.orders.get(id)
-      const { total, currency } = order
+      const currency = replica.catalog.currency()
       return shop.answers.json({
-        ...known.parse(orderDocumentOf(order)),
+        ...known.parse(orderDocumentOf(order, currency)),
         order: id,
-        due: { amount: isUnpaid(order) ? total : 0, currency },
+        due: serializeMoney(isUnpaid(order) ? order.total : 0, currency),
         paidUrl: payments.returnUrl(id, '?new=true&paying=1'),
         unpaidUrl: payments.returnUrl(id, '?new=true'),
       })

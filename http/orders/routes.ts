@@ -22,14 +22,17 @@ import {
 
 /** The fault that tells the shopper why the order was refused. */
 async function refusalOf(shop: Shop, user: UserId, { order, cart }: OrderAnswer): Promise<Fault> {
+  const currency = shop.replica.catalog.currency()
   switch (order.reason) {
     case 'price-changed':
-      return new Fault('price-changed', 'prices are not those agreed to', { changes: changesOf(order) })
+      return new Fault('price-changed', 'prices are not those agreed to', {
+        changes: changesOf(order, currency),
+      })
     case 'not-for-sale':
-      return new Fault('not-for-sale', 'not everything is for sale', { changes: changesOf(order) })
+      return new Fault('not-for-sale', 'not everything is for sale', { changes: changesOf(order, currency) })
     case 'cart-changed':
       return new Fault('cart-changed', 'the cart is not the one agreed to', {
-        cart: cartDocumentOf(cart ?? (await shop.replica.carts.view(user))),
+        cart: cartDocumentOf(cart ?? (await shop.replica.carts.view(user)), currency),
       })
     case 'already-sold':
       return new Fault('already-sold', 'entries of the cart were taken by another order', {
@@ -39,7 +42,7 @@ async function refusalOf(shop: Shop, user: UserId, { order, cart }: OrderAnswer)
       return new Fault('empty-cart', 'there was nothing to order')
     case undefined:
       return new Fault('conflict', 'the order was cancelled before it was placed', {
-        order: ownOrderDocumentOf(order),
+        order: ownOrderDocumentOf(order, currency),
       })
     default: {
       const never: never = order.reason
@@ -99,7 +102,7 @@ export const orderRoutes: readonly Endpoint[] = [
         ])
       const order = await placeOrder(shop, user, key, body)
       const status = order.status === 'pending' ? 202 : 201
-      const document = withPaymentUrl(shop, order, ownOrderDocumentOf(order))
+      const document = withPaymentUrl(shop, order, ownOrderDocumentOf(order, shop.replica.catalog.currency()))
       return shop.answers.json(document, status, { Location: `/api/orders/${order.id}` })
     },
   }),
@@ -133,6 +136,11 @@ export const orderRoutes: readonly Endpoint[] = [
     answers: { 200: orderDocument },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, user }) =>
-      shop.answers.json(ownOrderDocumentOf(await shop.replica.orders.cancel(user, pathOrder(context)))),
+      shop.answers.json(
+        ownOrderDocumentOf(
+          await shop.replica.orders.cancel(user, pathOrder(context)),
+          shop.replica.catalog.currency(),
+        ),
+      ),
   }),
 ]

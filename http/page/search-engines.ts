@@ -1,7 +1,7 @@
 /** The metadata of a page for search engines and messengers. */
 import { html, raw } from 'hono/html'
 import type { Product } from '../../node/catalog/product.ts'
-import { currencyDigits, formatPrice } from '../kit/price.ts'
+import { formatPrice } from '../kit/price.ts'
 import type { Shop } from '../shop.ts'
 import { queryText } from './format.ts'
 import { imageUrl } from './picture.ts'
@@ -75,7 +75,7 @@ function dataOf(shop: Shop, product: Product): Html {
   const offers = variants.map(({ sku, price }) => ({
     '@type': 'Offer',
     sku,
-    price: formatPrice(price.amount, currencyDigits(price.currency)),
+    price: formatPrice(price.amount, shop.replica.catalog.currency().digits),
     priceCurrency: price.currency,
     availability: 'https://schema.org/InStock',
     url: base + path,

@@ -1,7 +1,7 @@
 /** All that shoppers read, in the language of the shop. Each language is one file, in the ICU message syntax. */
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
-import { currencyDigits, formatPrice } from '../kit/price.ts'
+import { formatPrice } from '../kit/price.ts'
 import de from './de.json' with { type: 'json' }
 import en from './en.json' with { type: 'json' }
 
@@ -21,18 +21,23 @@ export function textsIn(locale: string): Texts {
 export class Words {
   /** Such as `en` or `de-AT`. */
   readonly locale: string
+  /** The locales to give `Intl`. Without the second one, it would replace an unknown locale with the host's. */
+  readonly locales: string[]
+  readonly #currencyDigits: () => number
   readonly #texts: Texts
   readonly #formats = new Map<TextName, IntlMessageFormat>()
   readonly #money = new Map<string, Intl.NumberFormat>()
   readonly #day: Intl.DateTimeFormat
   readonly #time: Intl.DateTimeFormat
 
-  /** `own` stands in the place of the texts that it names. */
-  constructor(locale: string, own: Partial<Texts> = {}) {
+  /** `currencyDigits` returns the digits of the shop's currency. `own` stands in the place of the texts that it names. */
+  constructor(locale: string, currencyDigits: () => number, own: Partial<Texts> = {}) {
     this.locale = locale
+    this.locales = [locale, 'en']
+    this.#currencyDigits = currencyDigits
     this.#texts = { ...textsIn(locale), ...own }
-    this.#day = new Intl.DateTimeFormat(locale, { dateStyle: 'long' })
-    this.#time = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' })
+    this.#day = new Intl.DateTimeFormat(this.locales, { dateStyle: 'long' })
+    this.#time = new Intl.DateTimeFormat(this.locales, { dateStyle: 'medium', timeStyle: 'short' })
   }
 
   /** A plain text. */
@@ -49,13 +54,20 @@ export class Words {
 
   /** `amount` is in the minor units of the currency. */
   money(amount: number, currency: string): string {
-    let format = this.#money.get(currency)
+    const digits = this.#currencyDigits()
+    const key = `${currency}/${digits}`
+    let format = this.#money.get(key)
     if (format === undefined) {
-      format = new Intl.NumberFormat(this.locale, { style: 'currency', currency })
-      this.#money.set(currency, format)
+      format = new Intl.NumberFormat(this.locales, {
+        style: 'currency',
+        currency,
+        minimumFractionDigits: digits,
+        maximumFractionDigits: digits,
+      })
+      this.#money.set(key, format)
     }
     // A division would round large amounts.
-    return format.format(formatPrice(amount, currencyDigits(currency)) as Intl.StringNumericLiteral)
+    return format.format(formatPrice(amount, digits) as Intl.StringNumericLiteral)
   }
 
   day(iso: string): string {
@@ -69,7 +81,7 @@ export class Words {
   #format(name: TextName): IntlMessageFormat {
     let format = this.#formats.get(name)
     if (format === undefined) {
-      format = new IntlMessageFormat(this.#texts[name], this.locale, undefined, { ignoreTag: true })
+      format = new IntlMessageFormat(this.#texts[name], this.locales, undefined, { ignoreTag: true })
       this.#formats.set(name, format)
     }
     return format

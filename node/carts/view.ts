@@ -7,6 +7,7 @@ import type { CartItemView, CartView } from './cart.ts'
 import type { NodeAddress } from '../cluster/member.ts'
 import type { CartContext } from './context.ts'
 import type { Homes } from '../homes/homes.ts'
+import { initialCurrency } from '../kit/currencies.ts'
 
 const noContents: CartContents = { lines: [], ordering: [] }
 
@@ -57,7 +58,7 @@ export class CartViews {
     const contents = document?.contents() ?? noContents
     const agreed = document === null ? noPrices : refusedPrices(document)
     const items = contents.lines.map((line) => withRemark(this.#item(line), agreed.get(line.sku)))
-    const currency = shop.members.currency() ?? this.#context.settings.currency
+    const currency = shop.members.currency() ?? initialCurrency(this.#context.settings.currency).code
     return {
       user,
       items,

@@ -23,6 +23,7 @@ import { Fault, isFault } from '../kit/faults.ts'
 import type { CommandId, Handle, NodeName } from '../kit/ids.ts'
 import type { CatalogFeed } from './feed.ts'
 import type { Clock } from '../kit/clock.ts'
+import type { Currency } from '../kit/currencies.ts'
 
 /** A node that is behind waits this long for the broadcast before it says so. */
 const behindWaitMs = 1_500
@@ -64,7 +65,7 @@ type CatalogOptions = {
   preferences: PreferenceService
   feed: CatalogFeed
   log: Pick<LogClient, 'answer' | 'freshCommandId' | 'query' | 'run'>
-  currency: () => string
+  currency: () => Currency
   settings: { readonly node: NodeName }
   /** Decides a command on the present rows, and undoes it. */
   tryOut: (command: Command) => ApplyOutcome
@@ -110,7 +111,8 @@ export class Catalog {
     return this.#options.shop.products.generation
   }
 
-  currency(): string {
+  /** Returns the shop's currency, with the digits of all its amounts. */
+  currency(): Currency {
     return this.#options.currency()
   }
 

@@ -1,7 +1,7 @@
 /** Commands about the cluster and its members. */
 import { z } from 'zod'
 import { memberIdSchema } from '../kit/id-schemas.ts'
-import { currencySchema } from '../kit/money.ts'
+import { currencyDigitsSchema, currencySchema } from '../kit/money.ts'
 import type { BodiesOf, CommandRules } from '../log/commands.ts'
 import {
   applyClusterBegin,
@@ -21,6 +21,12 @@ const withoutZone = memberJoinSchema.omit({ zone: true })
 
 const bodies = {
   /** First command of a cluster. */
+  'cluster.create': z.object({
+    currency: currencySchema,
+    currencyDigits: currencyDigitsSchema,
+    member: memberJoinSchema,
+  }),
+  /** First command of a cluster that began before release 0.6.0. */
   'cluster.begin': z.object({ currency: currencySchema, member: withoutZone }),
   'member.join': z.object({ member: withoutZone }),
   /** A new member, or one whose flags have changed. */
@@ -49,6 +55,11 @@ declare module '../log/commands.ts' {
 }
 
 export const clusterCommands: CommandRules<keyof typeof bodies, ClusterRows> = {
+  'cluster.create': {
+    level: 9,
+    body: bodies['cluster.create'],
+    decide: (rows, body, { index }) => applyClusterBegin(rows, body, index),
+  },
   'cluster.begin': {
     level: 1,
     body: bodies['cluster.begin'],

@@ -62,7 +62,8 @@ export class ClusterControlService {
         return {}
       },
       // The new node shows the answer to its operator, so it says what helps.
-      join: (from, { member }) => this.#explained(() => options.admission.admit(from, member)),
+      join: (from, { member, currency = null }) =>
+        this.#explained(() => options.admission.admit(from, member, currency)),
     })
   }
 

@@ -1,4 +1,4 @@
-/** Decides `cluster.begin` and `member.*`. */
+/** Decides `cluster.*` and `member.*`. */
 import type { LogIndex, MemberId } from '../kit/ids.ts'
 import { lowestLevel } from '../log/commands.ts'
 import type { Commands } from '../log/commands.ts'
@@ -41,11 +41,11 @@ function sameMember(a: MemberRecord, b: MemberRecord): boolean {
 /** Sets the first member, once, and the currency, which a restored shop has already. Value: `{member}`. */
 export function applyClusterBegin(
   tables: ClusterRows,
-  begin: { readonly currency: string; readonly member: MemberJoin },
+  begin: { readonly currency: string; readonly currencyDigits?: number; readonly member: MemberJoin },
   index: LogIndex,
 ): ApplyOutcome {
   if (tables.members.all().length > 0) return refused('conflict', 'the cluster has begun already')
-  if (tables.members.currency() === null) tables.members.setCurrency(begin.currency)
+  if (tables.members.currency() === null) tables.members.setCurrency(begin.currency, begin.currencyDigits)
   return changed(tables, { ...begin.member, draining: false, joinedIndex: index }, index)
 }
 

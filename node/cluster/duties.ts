@@ -14,6 +14,7 @@ import { CapacityShares } from './capacity/shares.ts'
 import type { Draining } from './draining.ts'
 import type { Consensus } from '../log/driver.ts'
 import { every, noPrimary } from '../kit/waits.ts'
+import { initialCurrency } from '../kit/currencies.ts'
 
 /** How often the voters are looked at; a change that is under way goes on at once when its entry is committed. */
 const dutyIntervalMs = 200
@@ -118,12 +119,12 @@ export class PrimaryDuties {
     const { shop, settings, log, logger } = this.#options
     if (this.#beginning || shop.members.version() > 0) return
     this.#beginning = true
-    const { currency } = settings
-    // Its zone follows (joining/admission.ts): this kind of command is older than zones.
+    const { code: currency, digits: currencyDigits } =
+      shop.members.currencyWithDigits() ?? initialCurrency(settings.currency)
     const member = describeSelf(this.#options)
     log
-      .run('cluster.begin' as CommandId, { kind: 'cluster.begin', currency, member })
-      .then(() => logger.info({ currency }, 'the cluster has begun'))
+      .run('cluster.begin' as CommandId, { kind: 'cluster.create', currency, currencyDigits, member })
+      .then(() => logger.info({ currency, currencyDigits }, 'the cluster has begun'))
       .catch((error: unknown) => logger.warn({ reason: String(error) }, 'the cluster could not begin yet'))
       .finally(() => {
         this.#beginning = false

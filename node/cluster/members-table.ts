@@ -6,6 +6,8 @@ import type { CatalogVersion, ClusterId, Digest, LogIndex, MemberId } from '../k
 import type { LogRows } from '../log/rows.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
+import { legacyCurrency } from '../kit/currencies.ts'
+import type { Currency } from '../kit/currencies.ts'
 
 /** The part of `shop.db` that this room sees: its own tables, and how far those of the rooms above are. */
 export type ClusterRows = LogRows & {
@@ -39,7 +41,7 @@ export type ClusterStores = {
   readonly local: ClusterLocal
 }
 
-/** Tables `members` and `removed_members`, and what `cluster.begin` sets. */
+/** Tables `members` and `removed_members`, and the shop's currency. */
 export class MemberTable {
   readonly #connection: Connection
   readonly #meta: Meta
@@ -54,8 +56,17 @@ export class MemberTable {
     return this.#meta.get<string | null>('currency', null)
   }
 
-  setCurrency(currency: string): void {
-    this.#meta.set('currency', currency)
+  /** Returns the currency with the digits in which its amounts are stored, or null until the cluster has begun. */
+  currencyWithDigits(): Currency | null {
+    const code = this.currency()
+    if (code === null) return null
+    return { code, digits: this.#meta.get('currency_digits', legacyCurrency(code).digits) }
+  }
+
+  /** Stores the currency. Without `digits` it has those of a shop that began before release 0.6.0. */
+  setCurrency(code: string, digits?: number): void {
+    this.#meta.set('currency', code)
+    if (digits !== undefined) this.#meta.set('currency_digits', digits)
   }
 
   /** Log index of the newest change. */
@@ -98,7 +109,7 @@ export class MemberTable {
   /** Back to before the first command. */
   clear(): void {
     for (const table of ['members', 'removed_members']) this.#connection.run(`DELETE FROM ${table}`)
-    for (const key of ['members_version', 'currency', 'placements']) this.#meta.delete(key)
+    for (const key of ['members_version', 'currency', 'currency_digits', 'placements']) this.#meta.delete(key)
   }
 
   /** In the order in which they joined. */

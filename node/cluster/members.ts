@@ -13,6 +13,8 @@ import type { Settings } from '../kit/settings.ts'
 import { StoreFailure, isFault } from '../kit/faults.ts'
 import type { LogIndex, MemberId, NodeName } from '../kit/ids.ts'
 import type { LogClock } from '../log/log-clock.ts'
+import { legacyCurrency } from '../kit/currencies.ts'
+import type { Currency } from '../kit/currencies.ts'
 
 const memberListTimeoutMs = 1_500
 /** A node without an answer serves carts as incomplete, so it asks again soon. */
@@ -45,7 +47,7 @@ export class Members {
   #placements: readonly Placement[] = []
   #byId = new Map<MemberId, MemberRecord>()
   #removed = new Set<MemberId>()
-  #currency: string | null = null
+  #currency: Currency | null
   #fetching: Promise<void> | null = null
   /** A member was just removed, and will be refused in a moment. */
   #refusing = false
@@ -53,6 +55,7 @@ export class Members {
 
   constructor(options: MembersOptions) {
     this.#options = options
+    this.#currency = options.stores.shop.members.currencyWithDigits()
     const isVouchedFor = (peer: MemberId): boolean => this.#vouchedFor.has(peer)
     this.#sources = new ListSources({ ...options, members: () => this.#members, isVouchedFor })
     this.#acceptance = new Acceptance({ ...options, members: () => this.#members })
@@ -112,14 +115,15 @@ export class Members {
     return this.#acceptance.refusal()
   }
 
-  currency(): string | null {
+  /** Returns the shop's currency, or null while this node knows no cluster. */
+  currency(): Currency | null {
     return this.#currency
   }
 
   /** Reads the own rows again after applying or installing something. */
   refresh(): void {
     const tables = this.#options.stores.shop
-    this.#currency = tables.members.currency() ?? this.#currency
+    this.#currency = tables.members.currencyWithDigits() ?? this.#currency
     if (tables.members.version() <= this.#version && this.#version > 0) return
     this.#adopt({
       membersVersion: tables.members.version(),
@@ -177,7 +181,7 @@ export class Members {
     const { shop } = this.#options.stores
     if (shop.feed() !== 'log') {
       shop.transaction((tables) => {
-        if (tables.members.currency() === null) tables.members.setCurrency(list.currency)
+        if (tables.members.currency() === null) tables.members.setCurrency(list.currency, list.currencyDigits)
         const present = new Set(list.members.map((member) => member.id))
         for (const member of tables.members.all())
           if (!present.has(member.id)) tables.members.remove(member.id)
@@ -188,7 +192,10 @@ export class Members {
         tables.members.setPlacements(list.placements)
       })
     }
-    this.#currency ??= list.currency
+    this.#currency ??= {
+      code: list.currency,
+      digits: list.currencyDigits ?? legacyCurrency(list.currency).digits,
+    }
     this.#adopt(list)
   }
 

@@ -9,7 +9,7 @@ import {
   zoneSchema,
 } from '../kit/id-schemas.ts'
 import { logLevels } from '../kit/log-level.ts'
-import { currencySchema } from '../kit/money.ts'
+import { currencyDigitsSchema, currencySchema } from '../kit/money.ts'
 import type { RequestTypes, TopicTypes } from '../network/messages.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
@@ -24,6 +24,8 @@ const logTimeMs = z.int().min(0)
 const memberListSchema = z.object({
   clusterId: clusterIdSchema,
   currency: currencySchema,
+  /** Absent from release 0.5.0, which is a member only of shops without stored digits. */
+  currencyDigits: currencyDigitsSchema.optional(),
   /** Log index of the newest members change in the list; the newer list wins. */
   membersVersion: index,
   members: z.array(memberRecordSchema).max(1_000),
@@ -57,8 +59,12 @@ export const clusterRequests = {
       history: historySchema.optional(),
     }),
   },
-  /** A node asks to become a member. Any member takes this to the primary. */
-  join: { asked: z.object({ member: memberJoinSchema }), answer: memberListSchema, isForOutsiders: true },
+  /** A node asks to become a member. Any member takes this to the primary. `currency` is the node's `--currency`. */
+  join: {
+    asked: z.object({ member: memberJoinSchema, currency: currencySchema.optional() }),
+    answer: memberListSchema,
+    isForOutsiders: true,
+  },
   /** A node that names the version of its own list gets the members and placements only of a newer one. */
   members: { asked: z.object({ knownVersion: index.optional() }), answer: memberListSchema },
   /** A node without data has met `nodes`, and asks each of them whether it may begin a cluster (formation-rules.ts). */

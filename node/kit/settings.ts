@@ -16,7 +16,8 @@ export type Settings = {
   readonly join: readonly string[]
   /** So many nodes without data begin a cluster when they have met; null: this one only joins. */
   readonly expect: number | null
-  readonly currency: string
+  /** The code that `--currency` names; null without the flag. */
+  readonly currency: string | null
   readonly serverSetSize: number
   /** Disks (home included) that must have a cart change before it is answered. */
   readonly cartAcks: number

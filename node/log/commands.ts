@@ -19,7 +19,7 @@ export const commandVersion = 1
  * The level of this program. A kind is used only once every member has announced at least its level: a voter that met an
  * unknown one would have to halt.
  */
-export const commandLevel = 8
+export const commandLevel = 9
 
 /** The level that all of `members` have. Kinds up to it may be used now. */
 export function lowestLevel(members: readonly { readonly level?: number | undefined }[]): number {

@@ -37,6 +37,7 @@ import { OrderReads } from './reads.ts'
 import { lowestLevel } from '../log/commands.ts'
 import type { Applied } from '../log/commands.ts'
 import { earlierCommand } from './earlier-rules.ts'
+import { initialCurrency } from '../kit/currencies.ts'
 
 /** Orders whose newest event is remembered, so that listeners hear of it once. */
 const toldOrdersMax = 10_000
@@ -275,7 +276,7 @@ export class OrderService {
       request,
       complete,
       catalog: shop,
-      currency: shop.members.currency() ?? this.#context.settings.currency,
+      currency: shop.members.currency() ?? initialCurrency(this.#context.settings.currency).code,
       nowMs: this.#context.clock.wallMs(),
     })
     if (frozen.kind === 'incomplete') return frozen

@@ -2,6 +2,7 @@
 import { BlockList } from 'node:net'
 import { hostname } from 'node:os'
 import { z } from 'zod'
+import { defaultCurrencyCode } from '../kit/currencies.ts'
 import { zoneSchema } from '../kit/id-schemas.ts'
 import { currencySchema } from '../kit/money.ts'
 import type { LogLevel } from '../kit/log-level.ts'
@@ -167,9 +168,9 @@ export const nodeFlags = {
   },
   currency: {
     value: 'CODE',
-    help: 'the shop’s currency, fixed when the cluster begins',
+    help: `the shop’s currency (ISO 4217), fixed when the cluster begins; a node that names another one is refused (default: the shop’s, or ${defaultCurrencyCode} for a new shop)`,
     schema: currencySchema,
-    fallback: 'USD',
+    optional: true,
   },
   'server-set-size': {
     value: 'N',

@@ -85,7 +85,7 @@ export function openForRestore(
   }
 }
 
-/** As a new cluster, but with rows. Its first member joins when it starts (`cluster.begin`). */
+/** As a new cluster, but with rows. Its first member joins when it starts (`cluster.create`). */
 function begin({ log, shop, local }: Stores, clusterId: ClusterId, index: LogIndex): void {
   const config = { voters: [log.identity().memberId], learners: [] }
   shop.transaction(() => {

@@ -334,6 +334,7 @@ export const publicMeta = [
   'catalog',
   'cluster_id',
   'currency',
+  'currency_digits',
   'log_time_ms',
   'members_version',
   'placements',

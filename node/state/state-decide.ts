@@ -9,6 +9,8 @@ import type { ApplyOutcome } from '../log/outcome.ts'
 import { stateMarkSchema } from './messages.ts'
 import type { ShopTables } from './shop-tables.ts'
 import type { StateMark } from './messages.ts'
+import { legacyCurrency } from '../kit/currencies.ts'
+import type { Currency } from '../kit/currencies.ts'
 
 const bodies = {
   /** Every voter marks its state here; `claim` is the proposer's mark of an earlier check, to be compared. */
@@ -36,12 +38,19 @@ function memberText(member: MemberRecord): unknown[] {
   return [...text, ...[capacityShare, zone].filter((value) => value !== undefined)]
 }
 
+/** Release 0.5.0 hashes only the code, so the digits are added only where they differ from those that it assumes. */
+function currencyText(currency: Currency | null): string | null {
+  if (currency === null) return null
+  const { code, digits } = currency
+  return digits === legacyCurrency(code).digits ? code : `${code}/${digits}`
+}
+
 /** All rows that later commands are decided against, in 32 bytes. Large tables keep running digests, so this is cheap. */
 export function stateDigest(tables: ShopTables): Digest {
   const { version, digest } = tables.versions.current()
   const orders = tables.orders.state()
   const state: unknown[] = [
-    tables.members.currency(),
+    currencyText(tables.members.currencyWithDigits()),
     [version, digest],
     [orders.count, orders.digest],
     tables.accounts.digest(),

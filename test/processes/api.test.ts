@@ -12,7 +12,7 @@ let prepared: Prepared
 let api: ApiClient
 let started: ClusterInfo
 const nodes = ['n1', 'n2', 'n3']
-const usd = (amount: number): object => ({ amount, currency: 'USD' })
+const usd = (amount: number): object => ({ amount, currency: 'USD', digits: 2 })
 
 beforeAll(async () => {
   prepared = await prepareCluster({ env: { SOUK_ORDER_WAIT: '1s' } })

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import type { Product } from '../../../node/catalog/product.ts'
 import type { FileFormat } from '../../kit/answers.ts'
-import { currencyDigits } from '../../kit/price.ts'
+import { serializeProduct } from '../../kit/views.ts'
 import type { Shop } from '../../shop.ts'
 import { optionColumnsMin } from './csv/columns.ts'
 import { headerText, productText } from './csv/export.ts'
@@ -21,16 +21,17 @@ async function* products(shop: Shop): AsyncGenerator<string> {
 }
 
 async function* texts(shop: Shop, format: FileFormat): AsyncGenerator<string> {
+  const currency = shop.replica.catalog.currency()
   if (format === 'jsonl') {
-    for await (const text of products(shop)) yield `${text}\n`
+    for await (const text of products(shop)) yield `${serializeProduct(text, currency)}\n`
     return
   }
   let columns = optionColumnsMin
   for await (const text of products(shop))
     columns = Math.max(columns, (JSON.parse(text) as Product).options.length)
   yield headerText(columns)
-  const digits = currencyDigits(shop.replica.catalog.currency())
-  for await (const text of products(shop)) yield productText(JSON.parse(text) as Product, columns, digits)
+  for await (const text of products(shop))
+    yield productText(JSON.parse(text) as Product, columns, currency.digits)
 }
 
 export function exportCatalog(shop: Shop, context: Context, format: FileFormat): Response {

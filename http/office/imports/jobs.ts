@@ -91,7 +91,7 @@ export class ImportJobs {
   }
 
   async newestFirst(): Promise<ImportJob[]> {
-    return (await this.#find(null)).toSorted((a, b) => b.startedAt.localeCompare(a.startedAt))
+    return (await this.#find(null)).toSorted((a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt))
   }
 
   async #find(id: string | null): Promise<ImportJob[]> {

@@ -3,12 +3,12 @@ import { setImmediate } from 'node:timers/promises'
 import type { z } from 'zod'
 import type { Product } from '../../../node/catalog/product.ts'
 import { productChangeSchema } from '../../../node/catalog/product.ts'
+import type { Currency } from '../../../node/kit/currencies.ts'
 import { Fault, isFault } from '../../../node/kit/faults.ts'
 import { compiled } from '../../../node/kit/id-schemas.ts'
 import type { ImportJob } from '../../kit/documents.ts'
 import { parseJson } from '../../kit/input.ts'
 import { importProductsMax } from '../../kit/limits.ts'
-import { currencyDigits } from '../../kit/price.ts'
 import { productLine } from '../../kit/schemas.ts'
 import type { Shop } from '../../shop.ts'
 import { mergeOf } from '../products/documents.ts'
@@ -28,31 +28,35 @@ const lineLengthMax = 2_000_000
 
 /** The changes of a file, in order. Fault `invalid-request` for an unreadable file. */
 async function* changesOf(shop: Shop, { type, file }: Source, reject: Reject): AsyncGenerator<LineChange> {
-  if (type === 'application/jsonl')
-    return yield* jsonLines(linesOf(file.chunks(), 'the file', lineLengthMax), reject)
   const { catalog } = shop.replica
   const currency = catalog.currency()
+  if (type === 'application/jsonl')
+    return yield* jsonLines(linesOf(file.chunks(), 'the file', lineLengthMax), currency, reject)
   const current: CurrentProduct = (handle) => {
     const text = catalog.productJson(handle)
     return text === null ? null : (JSON.parse(text) as Product)
   }
   const rows = await Spool.open()
   try {
-    const reading = { currency, digits: currencyDigits(currency), current }
+    const reading = { currency: currency.code, digits: currency.digits, current }
     yield* productsOf(await readCsv(file.chunks()), rows, reading, reject)
   } finally {
     await rows.close()
   }
 }
 
-async function* jsonLines(lines: AsyncIterable<string>, reject: Reject): AsyncGenerator<LineChange> {
+async function* jsonLines(
+  lines: AsyncIterable<string>,
+  currency: Currency,
+  reject: Reject,
+): AsyncGenerator<LineChange> {
   const seen = new Set<string>()
   let line = 0
   for await (const raw of lines) {
     line += 1
     const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
     if (text.trim() === '') continue
-    const change = jsonChange(text)
+    const change = jsonChange(text, currency)
     if (typeof change === 'string') reject({ line, reason: change })
     else if (seen.has(change.handle)) reject({ line, reason: 'the handle occurs twice in the file' })
     else {
@@ -65,12 +69,12 @@ async function* jsonLines(lines: AsyncIterable<string>, reject: Reject): AsyncGe
 }
 
 /** The change, or what is wrong with the line. */
-function jsonChange(text: string): LineChange['change'] | string {
+function jsonChange(text: string, currency: Currency): LineChange['change'] | string {
   try {
     const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
     if (!parsed.success) return issueText(parsed.error)
     const { handle, ...patch } = parsed.data
-    return { op: 'merge', handle, fields: mergeOf(patch) }
+    return { op: 'merge', handle, fields: mergeOf(patch, currency) }
   } catch (error) {
     if (isFault(error)) return error.message
     throw error

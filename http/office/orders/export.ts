@@ -5,12 +5,13 @@ import type { Context } from 'hono'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/orders/order.ts'
 import { Fault } from '../../../node/kit/faults.ts'
 import type { FileFormat } from '../../kit/answers.ts'
-import { currencyDigits, formatPrice } from '../../kit/price.ts'
+import { formatPrice } from '../../kit/price.ts'
 import { orderExportPageMax } from '../../kit/limits.ts'
 import type { orderExportQuery } from '../../kit/schemas.ts'
 import type { Shop } from '../../shop.ts'
 import { orderDocumentOf, staleHeaders } from '../../kit/views.ts'
 import { orderQueryOf } from './query.ts'
+import type { Currency } from '../../../node/kit/currencies.ts'
 
 /** `line` is absent when the order was cancelled before the log saw its lines. */
 type Row = {
@@ -70,16 +71,15 @@ function csvText(rows: string[][]): string {
   return stringify(rows, { escape_formulas: true })
 }
 
-function rowsOf(order: OrderRecord): string[][] {
-  const digits = currencyDigits(order.currency)
+function rowsOf(order: OrderRecord, { digits }: Currency): string[][] {
   const price = (amount: number): string => formatPrice(amount, digits)
   const lines = order.lines.length === 0 ? [undefined] : order.lines
   return lines.map((line) => Object.values(columns).map((cell) => cell({ order, line, price }) ?? ''))
 }
 
-function textOf(orders: readonly OrderRecord[], format: FileFormat): string {
-  if (format === 'csv') return csvText(orders.flatMap(rowsOf))
-  return orders.map((order) => `${JSON.stringify(orderDocumentOf(order))}\n`).join('')
+function textOf(orders: readonly OrderRecord[], format: FileFormat, currency: Currency): string {
+  if (format === 'csv') return csvText(orders.flatMap((order) => rowsOf(order, currency)))
+  return orders.map((order) => `${JSON.stringify(orderDocumentOf(order, currency))}\n`).join('')
 }
 
 /** The first page is read before the answer begins, so that a failure is still a problem document. */
@@ -93,7 +93,7 @@ export async function exportOrders(
   const texts = async function* (): AsyncGenerator<string> {
     if (format === 'csv') yield csvText([Object.keys(columns)])
     for (let page: OrderPage = first; ;) {
-      yield textOf(page.items, format)
+      yield textOf(page.items, format, shop.replica.catalog.currency())
       if (page.next === null) return
       page = await shop.replica.orders.list({ ...filter, cursor: page.next })
       // The headers have gone out.

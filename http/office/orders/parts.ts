@@ -114,7 +114,7 @@ export async function ordersOf(shop: Shop, ids: readonly string[]): Promise<Orde
       .map(async (id) => (await shop.replica.orders.get(id)).order)
     found.push(...(await Promise.all(some)))
   }
-  return found.toSorted((one, other) => one.createdAt.localeCompare(other.createdAt))
+  return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
 }
 
 /** Why an order could not be changed. Throws what is no fault. */

@@ -110,7 +110,11 @@ export const adminOrderRoutes: readonly Endpoint[] = [
         ...withoutAbsent({ revision: numberToMatch(context) ?? (await shownRevision(orders, id, body)) }),
       }
       const order = await orders.change(id, change)
-      return shop.answers.json(orderDocumentOf(order), 200, orderHeaders(order))
+      return shop.answers.json(
+        orderDocumentOf(order, shop.replica.catalog.currency()),
+        200,
+        orderHeaders(order),
+      )
     },
   }),
   administrator.get('/api/admin/carts/{user}', {
@@ -123,7 +127,7 @@ export const adminOrderRoutes: readonly Endpoint[] = [
       const { carts } = shop.replica
       const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'look')
       if (cart === null) throw new Fault('not-found', 'this node holds no cart of the user')
-      return shop.answers.json(cartDocumentOf(cart))
+      return shop.answers.json(cartDocumentOf(cart, shop.replica.catalog.currency()))
     },
   }),
 ]

@@ -6,7 +6,7 @@ import { isFault } from '../../../node/kit/faults.ts'
 import type { BulkAnswer } from '../../kit/documents.ts'
 import { check, invalidRequest } from '../../kit/input.ts'
 import { productFormSizeBytesMax } from '../../kit/limits.ts'
-import { currencyDigits, parsePrice } from '../../kit/price.ts'
+import { parsePrice } from '../../kit/price.ts'
 import type { BulkBody } from '../../kit/schemas.ts'
 import { bulkBody } from '../../kit/schemas.ts'
 import { queryText } from '../../page/format.ts'
@@ -55,7 +55,7 @@ export function bulkActions({ sort: _sort, ...filter }: Filter, total: number, c
 
 /** A signed amount in the shop's currency. Fault `invalid-request`. */
 function amountOf(shop: Shop, text: string): number {
-  const digits = currencyDigits(shop.replica.catalog.currency())
+  const { digits } = shop.replica.catalog.currency()
   const amount = parsePrice(text.replace(/^[-+]/, ''), digits)
   if (typeof amount === 'string') throw invalidRequest(text === '' ? 'say by how much' : amount)
   return text.startsWith('-') ? -amount : amount

@@ -1,7 +1,9 @@
 /** Products as administrators write them, in JSON and in forms, as catalog changes. */
 import { productDefaults, singleVariantTitle } from '../../../node/catalog/product.ts'
 import type { ProductFields, ProductPatch, Variant } from '../../../node/catalog/product.ts'
+import type { Currency } from '../../../node/kit/currencies.ts'
 import { withoutAbsent } from '../../../node/kit/id-schemas.ts'
+import { invalidField } from '../../kit/input.ts'
 import type { ProductBody, ProductPatchBody } from '../../kit/schemas.ts'
 
 /** The name of a variant without one: its option values, or Shopify's words for an only variant. */
@@ -15,13 +17,16 @@ export function variantTitle(options: { readonly [name: string]: string }): stri
     .replace(/\p{Cs}$/u, '')
 }
 
-function variantsOf(variants: ProductBody['variants']): Variant[] {
-  return variants.map(({ sku, title, options, price }) => ({
-    sku,
-    title: title ?? variantTitle(options),
-    options,
-    price,
-  }))
+/** @throws `invalid-request` for a price with other digits than the shop's, because its amount would change its meaning. */
+function variantsOf(variants: ProductBody['variants'], currency: Currency): Variant[] {
+  return variants.map(({ sku, title, options, price: { digits = currency.digits, ...price } }, index) => {
+    if (digits !== currency.digits)
+      throw invalidField(
+        `variants.${index}.price.digits`,
+        `amounts in this shop have ${currency.digits} digits, not ${digits}`,
+      )
+    return { sku, title: title ?? variantTitle(options), options, price }
+  })
 }
 
 /** Names and values in the order in which the variants use them. */
@@ -39,16 +44,22 @@ export function optionsOf(
 }
 
 /** The order of the keys counts: a command's id is made of this text, and a repeat must have the same. */
-export function fieldsOf({ handle: _handle, options, variants, ...rest }: ProductBody): ProductFields {
-  return { ...rest, options: options ?? optionsOf(variants), variants: variantsOf(variants) }
+export function fieldsOf(
+  { handle: _handle, options, variants, ...rest }: ProductBody,
+  currency: Currency,
+): ProductFields {
+  return { ...rest, options: options ?? optionsOf(variants), variants: variantsOf(variants, currency) }
 }
 
 const defaults: { readonly [name: string]: unknown } = productDefaults
 
 /** RFC 7396: an absent field keeps its value, `null` resets it to the default, arrays are replaced whole. */
-export function mergeOf({ handle: _handle, variants, ...patch }: ProductPatchBody): ProductPatch {
+export function mergeOf(
+  { handle: _handle, variants, ...patch }: ProductPatchBody,
+  currency: Currency,
+): ProductPatch {
   const fields = Object.entries(withoutAbsent(patch)).map(([name, value]) => [name, value ?? defaults[name]])
   const merge = Object.fromEntries(fields) as ProductPatch
   if (variants === undefined) return merge
-  return { ...merge, variants: variantsOf(variants), options: merge.options ?? optionsOf(variants) }
+  return { ...merge, variants: variantsOf(variants, currency), options: merge.options ?? optionsOf(variants) }
 }

@@ -5,7 +5,7 @@
 import type { z } from 'zod'
 import type { Money } from '../../../node/kit/money.ts'
 import type { Product } from '../../../node/catalog/product.ts'
-import { currencyDigits, formatPrice, parsePrice } from '../../kit/price.ts'
+import { formatPrice, parsePrice } from '../../kit/price.ts'
 import { productBody } from '../../kit/schemas.ts'
 import type { ProductBody } from '../../kit/schemas.ts'
 import { optionColumnsMax } from '../imports/csv/columns.ts'
@@ -14,6 +14,7 @@ import { optionsOf, variantTitle } from './documents.ts'
 import { descriptionOf } from './plain-text.ts'
 import type { Line } from './variants-rule.ts'
 import { combined } from './variants-rule.ts'
+import type { Currency } from '../../../node/kit/currencies.ts'
 
 /** The inputs by name, as a browser sends them. */
 export type Draft = { readonly [name: string]: string }
@@ -37,7 +38,7 @@ function filled(texts: readonly string[]): string[] {
   return texts.map((text) => text.trim()).filter((text) => text !== '')
 }
 
-export function draftOf(product: Product, currency: string): Draft {
+export function draftOf(product: Product, currency: Currency): Draft {
   const { catalogVersion, title, description, vendor, category, status, tags, images, options } = product
   const draft: { [name: string]: string } = {
     version: String(catalogVersion),
@@ -57,7 +58,7 @@ export function draftOf(product: Product, currency: string): Draft {
     draft[`sku.${line}`] = variant.sku
     // A name that only repeats the values follows them.
     draft[`name.${line}`] = variant.title === variantTitle(variant.options) ? '' : variant.title
-    draft[`price.${line}`] = formatPrice(variant.price.amount, currencyDigits(currency))
+    draft[`price.${line}`] = formatPrice(variant.price.amount, currency.digits)
     options.forEach(({ name }, column) => (draft[`value.${line}.${column}`] = variant.options[name] ?? ''))
   })
   return draft
@@ -192,18 +193,18 @@ function sentenceOf(issue: Issue): string {
 type Read = { readonly body: ProductBody } | { readonly errors: Errors }
 
 /** The typed fields, checked like a PUT. A field that the administrator did not touch stays as it was. */
-export function readDraft(draft: Draft, before: Product | null, currency: string): Read {
+export function readDraft(draft: Draft, before: Product | null, currency: Currency): Read {
   const known = before === null ? null : draftOf(before, currency)
   const typed = <Value>(name: keyof Product, read: (text: string) => Value): unknown =>
     before !== null && isSame(draft[name] ?? '', known?.[name]) ? before[name] : read(draft[name] ?? '')
   const errors: { [name: string]: string } = {}
   const lines = linesOf(draft)
   const variants = lines.map((line) => {
-    const amount = parsePrice(draft[`price.${line}`] ?? '', currencyDigits(currency))
-    if (typeof amount === 'number') return variantOf(draft, line, { amount, currency })
+    const amount = parsePrice(draft[`price.${line}`] ?? '', currency.digits)
+    if (typeof amount === 'number') return variantOf(draft, line, { amount, currency: currency.code })
     errors[`price.${line}`] =
       trimmed(draft, `price.${line}`) === '' ? 'Give it a price.' : `${amount}. Write it like 129.99.`
-    return variantOf(draft, line, { amount: 0, currency })
+    return variantOf(draft, line, { amount: 0, currency: currency.code })
   })
   const parsed = productBody.safeParse({
     title: typed('title', (text) => plainBreaks(text).trim()),

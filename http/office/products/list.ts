@@ -12,7 +12,6 @@ import type { Html, View } from '../../page/layout.ts'
 import type { Page } from '../../page/pages.ts'
 import { hidden, more, table } from '../../page/parts.ts'
 import type { Shop } from '../../shop.ts'
-import { Words } from '../../words/words.ts'
 import type { OfficeVisit } from '../guard.ts'
 import { office } from '../guard.ts'
 import { pick, pickAll, tabs, when } from '../parts.ts'
@@ -20,8 +19,6 @@ import { bulkActions } from './bulk-page.ts'
 import { productHref } from './history.ts'
 
 const pageLength = 50
-/** The back office is in English in every shop. */
-const english = new Words('en')
 
 function priceRange({ words }: Shop, { variants }: Product): string {
   const amounts = variants.map(({ price }) => price.amount)
@@ -53,7 +50,7 @@ function productsView({ shop, context }: OfficeVisit): View {
   const found = catalog.products(wanted)
   const filter = filterOf(query)
   const path = '/admin/products'
-  const panel = { path, filter, currency, words: english }
+  const panel = { path, filter, currency, words: shop.look.english }
   const links = [undefined, ...productStatusSchema.options].map((status) => ({
     href: `${path}${queryText({ ...filter, status })}`,
     text: status === undefined ? 'All' : `${status.slice(0, 1).toUpperCase()}${status.slice(1)}`,
@@ -96,7 +93,7 @@ function productsView({ shop, context }: OfficeVisit): View {
       rows.length === 0
         ? html`<p class="nothing">No products here.</p>`
         : html`<form method="post" action="/admin/bulk" class="picking">
-            ${bulkActions(filter, found.total, currency)}
+            ${bulkActions(filter, found.total, currency.code)}
             ${table('list products amounts', [pickAll, '', 'Product', 'Status', 'Category', 'Changed', 'Price'], rows)}
           </form>`
     }

@@ -71,7 +71,7 @@ function formHtml(
   const { catalog } = shop.replica
   const action = handle === null ? newPath : productHref(handle)
   const categories = catalog.categories().map(({ name }) => name)
-  const currency = catalog.currency()
+  const currency = catalog.currency().code
   // A new product has no name yet.
   const preview = `${productHref(handle ?? '-')}/preview`
   return productForm({ draft, errors, action, key: randomUUID(), currency, preview, categories, aside })
@@ -162,7 +162,7 @@ async function saveProduct(visit: OfficeVisit): Promise<Response | View> {
     await save(visit, draft, {
       op: 'replace',
       handle,
-      fields: fieldsOf(read.body),
+      fields: fieldsOf(read.body, currency),
       ifMatch: seenVersion(draft),
     })
     return seeOther(shop, savedHref(handle))
@@ -195,14 +195,20 @@ async function createProduct(visit: OfficeVisit): Promise<Response | View> {
   if (remark !== null) return newView(shop, { draft, message: remark })
   if (draft['step'] === 'variants') return newView(shop, expanded(draft))
   const handle = newHandle(draft)
-  const read = readDraft(draft, null, shop.replica.catalog.currency())
+  const currency = shop.replica.catalog.currency()
+  const read = readDraft(draft, null, currency)
   if ('errors' in read || handle === null) {
     const own = handle === null ? { handle: 'Use letters, digits and dashes, like linen-shirt.' } : noErrors
     const errors = 'errors' in read ? { ...own, ...read.errors } : own
     return { ...newView(shop, { draft, errors, message: notSaved }), status: 400 }
   }
   try {
-    await save(visit, draft, { op: 'replace', handle, fields: fieldsOf(read.body), ifMatch: 'none' })
+    await save(visit, draft, {
+      op: 'replace',
+      handle,
+      fields: fieldsOf(read.body, currency),
+      ifMatch: 'none',
+    })
     return seeOther(shop, savedHref(handle))
   } catch (error) {
     if (isFault(error) && error.code === 'precondition-failed') {

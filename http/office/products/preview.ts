@@ -43,7 +43,7 @@ async function preview(visit: OfficeVisit, handle: Handle, before: Product | nul
       <p>Close this page, and look at the form again.</p>`
     return { title: 'Preview', body, status: 400 }
   }
-  const fields = fieldsOf(read.body)
+  const fields = fieldsOf(read.body, catalog.currency())
   const stamps = { catalogVersion: catalog.version(), updatedAt: new Date(shop.now()).toISOString() }
   const product: Product = { ...fields, status: 'active', handle, ...stamps }
   const page = catalogPages.find(({ path }) => path === productPath)

@@ -126,7 +126,7 @@ export const productRoutes: readonly Endpoint[] = [
     handler: async (asked) => {
       const handle = parseHandle(asked.context.req.param('handle'))
       requireSameHandle(handle, asked.body.handle)
-      const fields = fieldsOf(asked.body)
+      const fields = fieldsOf(asked.body, asked.shop.replica.catalog.currency())
       const changed = await run(asked, { op: 'replace', handle, fields, ...preconditionOf(asked, handle) })
       return changedProduct(asked, handle, changed)
     },
@@ -140,7 +140,8 @@ export const productRoutes: readonly Endpoint[] = [
       const handle = pathHandle(asked.context)
       requireSameHandle(handle, asked.body.handle)
       const given = preconditionOf(asked, handle)
-      const change = { op: 'merge', handle, fields: mergeOf(asked.body), ifMatch: '*', ...given } as const
+      const fields = mergeOf(asked.body, asked.shop.replica.catalog.currency())
+      const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
       const changed = await run(asked, change).catch((error: unknown) => {
         // Without a condition of its own, a patch only asks for a product that exists.
         const isMissing =

@@ -95,7 +95,7 @@ function changeText(now: number, before: number): string {
 }
 
 function figuresHtml(shop: Shop, { days, summary }: Sales): Html {
-  const money = (amount: number): string => shop.words.money(amount, shop.replica.catalog.currency())
+  const money = (amount: number): string => shop.words.money(amount, shop.replica.catalog.currency().code)
   const today = sumOf(days.slice(-1))
   const thisWeek = sumOf(days.slice(-week))
   const lastWeek = sumOf(days.slice(-2 * week, -week))
@@ -120,7 +120,7 @@ function figuresHtml(shop: Shop, { days, summary }: Sales): Html {
 }
 
 function chartsHtml(shop: Shop, { days }: Sales): Html {
-  const currency = shop.replica.catalog.currency()
+  const currency = shop.replica.catalog.currency().code
   const turnover = days.map(({ at, total }) => ({
     at,
     value: total,
@@ -144,7 +144,7 @@ function waitingHtml(shop: Shop, waiting: Today['waiting']): Html {
 }
 
 function bestHtml(shop: Shop, { best, lookedAt }: OrderSummary): Html {
-  const currency = shop.replica.catalog.currency()
+  const currency = shop.replica.catalog.currency().code
   const rows = best.map(({ sku, title, quantity, total }) => [
     html`<a href="/admin/products${queryText({ q: sku })}">${title}</a>`,
     quantity,

@@ -1,4 +1,5 @@
 import type { Environment } from '../../kit/environment.ts'
+import { checkCurrencyFlag } from '../../kit/currencies.ts'
 import { Fault } from '../../kit/faults.ts'
 import { every } from '../../kit/waits.ts'
 import type { CommandId, MemberId } from '../../kit/ids.ts'
@@ -106,7 +107,8 @@ export class Admission {
     const primary = log.primary()
     return {
       clusterId,
-      currency,
+      currency: currency.code,
+      currencyDigits: currency.digits,
       membersVersion: members.version(),
       members: [...members.list()],
       removed: members.removed().slice(-removedToldMax),
@@ -120,11 +122,13 @@ export class Admission {
   }
 
   /** A node with the secret asks to become a member. The log decides. A request that it would refuse is not written to it. */
-  async admit(from: MemberId, member: MemberJoin): Promise<MemberList> {
+  async admit(from: MemberId, member: MemberJoin, currency: string | null): Promise<MemberList> {
     const { members, log, random } = this.#options
     if (member.id !== from) throw new Fault('forbidden', 'a node can only ask for itself')
     // The first member begins the cluster. With another one before it nobody would.
     if (!members.selfIsMember()) throw notInCluster()
+    const refusal = checkCurrencyFlag(currency, members.currency()?.code ?? null)
+    if (refusal !== null) throw new Fault('conflict', refusal)
     if (!isSame(members.get(from), member)) {
       const bearer = members.byName(member.node)
       if (bearer !== null && bearer.id !== from) this.#mayReplace(bearer)

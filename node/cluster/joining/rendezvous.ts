@@ -9,6 +9,7 @@ import { describeSelf } from '../member.ts'
 import type { Peers } from '../../network/peers.ts'
 import type { PeerInfo, Transport } from '../../network/port.ts'
 import type { ClusterStores } from '../members-table.ts'
+import { initialCurrency } from '../../kit/currencies.ts'
 import { isFault } from '../../kit/faults.ts'
 import type { ClusterId, MemberId } from '../../kit/ids.ts'
 import { prepareStores } from './start-up.ts'
@@ -63,7 +64,7 @@ export class Rendezvous {
   constructor(options: RendezvousOptions) {
     this.#options = options
     const { settings, selfId: self } = options
-    this.#formation = new Formation({ ...settings, self })
+    this.#formation = new Formation({ ...settings, self, currency: initialCurrency(settings.currency).code })
     this.#addresses = new Map(settings.join.map((entry) => [entry, [entry]]))
     for (const address of settings.join)
       this.#answers.set(address, address === settings.p2p ? { kind: 'self' } : silent)
@@ -247,9 +248,10 @@ export class Rendezvous {
   }
 
   async #join(through: MemberId): Promise<void> {
-    const { peers, members, logger, stores } = this.#options
+    const { peers, members, logger, stores, settings } = this.#options
     const member = describeSelf(this.#options)
-    const list = await peers.ask(through, { kind: 'join', member }, { timeoutMs: joinTimeoutMs })
+    const currency = settings.currency ?? undefined
+    const list = await peers.ask(through, { kind: 'join', member, currency }, { timeoutMs: joinTimeoutMs })
     if (this.#options.clock.isStopped || this.#hasData) return
     stores.log.setClusterId(list.clusterId)
     this.#formation.end()

@@ -32,7 +32,7 @@ describe('the cart', () => {
       home: { node: 'n1' },
     })
     const set = await ask(n1, '/api/cart/items/SHIRT-S', { method: 'PUT', token, json: { quantity: 5 } })
-    expect(set.json['total']).toEqual({ amount: 24_500, currency: 'USD' })
+    expect(set.json['total']).toEqual({ amount: 24_500, currency: 'USD', digits: 2 })
     expect(
       (await ask(n1, '/api/cart/items/SHIRT-S', { method: 'PUT', token, json: { quantity: 0 } })).json[
         'items'
@@ -62,7 +62,7 @@ describe('the cart', () => {
     expect([draft.status, draft.json['type'], draft.json['changes']]).toEqual([
       409,
       '/problems/not-for-sale',
-      [{ sku: 'SECRET', old: { amount: 1, currency: 'USD' }, new: null }],
+      [{ sku: 'SECRET', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
     ])
     await add('LAMP', { 'idempotency-key': 'k' })
     const again = await add('LAMP', { 'idempotency-key': 'k' })
@@ -142,7 +142,7 @@ describe('orders', () => {
     const gone = await order({ hash: '*' }, 'k2')
     expect([gone.json['type'], gone.json['changes']]).toEqual([
       '/problems/not-for-sale',
-      [{ sku: 'LAMP', old: { amount: 1, currency: 'USD' }, new: null }],
+      [{ sku: 'LAMP', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
     ])
     await ask(n1, '/api/cart', { method: 'DELETE', token })
     expect((await order({ hash: '*' }, 'k3')).json['type']).toBe('/problems/empty-cart')

@@ -117,7 +117,7 @@ test.each([
   ['49.9', '4990'],
 ])('the price %j, as a shopper types it, is %s cents', (typed, cents) => {
   const url = `http://shop.example/?from=${encodeURIComponent(typed)}`
-  expect(filledIn(url, 'USD')).toEqual({ minPrice: cents })
+  expect(filledIn(url, { code: 'USD', digits: 2 })).toEqual({ minPrice: cents })
 })
 
 test('an empty list offers a way on', async () => {
@@ -137,7 +137,7 @@ test('suggestions: products with prices and categories, in the API and for the s
         handle: 'shirt',
         title: 'Linen Shirt',
         image: 'https://images.example/shirt.jpg',
-        price: { amount: 4_900, currency: 'USD' },
+        price: { amount: 4_900, currency: 'USD', digits: 2 },
         hasOtherPrices: true,
       },
     ],

@@ -21,15 +21,20 @@ test('every language has every text, with the same values in it', () => {
 })
 
 test('money and dates are written as in the country; own texts replace ours', () => {
-  const words = new Words('de-AT', { 'frame.cart': 'Wagerl' })
+  const words = new Words('de-AT', () => 2, { 'frame.cart': 'Wagerl' })
   expect([words.say('frame.cart'), words.say('frame.search')]).toEqual(['Wagerl', 'Suchen'])
   expect(words.money(123_456, 'EUR').replace(/\s/, ' ')).toBe('€ 1.234,56')
   expect(words.day('2026-12-24T12:00:00Z')).toBe('24. Dezember 2026')
-  expect(new Words('fr').say('frame.cart')).toBe('Cart')
+  expect(new Words('fr', () => 2).say('frame.cart')).toBe('Cart')
+})
+
+test('amounts have the digits of the shop, whatever the runtime assumes for the currency', () => {
+  const money = (digits: number): string => new Words('en', () => digits).money(499_050, 'HUF')
+  expect([0, 2].map((digits) => money(digits).slice(4))).toEqual(['499,050', '4,990.50'])
 })
 
 test('what a shopper has typed can’t become an element of the page', async () => {
-  const words = new Words('en', { 'frame.cart': 'See {link} of {name}' })
+  const words = new Words('en', () => 2, { 'frame.cart': 'See {link} of {name}' })
   const written = words.write('frame.cart', { link: html`<a href="/cart">the cart</a>`, name: '<b>' })
   expect((await written).toString()).toBe('See <a href="/cart">the cart</a> of &lt;b&gt;')
 })

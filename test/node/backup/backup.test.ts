@@ -42,9 +42,9 @@ test('the restored shop has orders, accounts, carts and catalog, and nothing of 
   expect(shop.includes('ada@example.test')).toBe(true)
   for (const { id, settings } of cluster.hosts)
     expect([shop.includes(id), shop.includes(settings.p2p)]).toEqual([false, false])
-  const restored = await restoredCluster(file, { settings: { currency: 'EUR' } })
+  const restored = await restoredCluster(file)
   const other = (restored.hosts[1] as Host).api
-  expect([other.catalog.currency(), other.catalog.digest()]).toEqual(['USD', api.catalog.digest()])
+  expect(other.catalog.digest()).toBe(api.catalog.digest())
   expect(
     restored.up[0]?.parts.members
       .list()

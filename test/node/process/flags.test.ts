@@ -30,7 +30,7 @@ describe('flags', () => {
       heartbeatMs: 200,
       electionTimeoutMinMs: 600,
       electionTimeoutMaxMs: 1_000,
-      currency: 'USD',
+      currency: null,
     })
   })
 

@@ -213,7 +213,7 @@ export class Cluster {
       zone: null,
       join,
       expect: nodes,
-      currency: 'USD',
+      currency: null,
       serverSetSize: 3,
       cartAcks: 2,
       guestCartDays: 30,

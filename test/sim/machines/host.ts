@@ -248,7 +248,7 @@ export class Host {
       loadPercent: () => this.loadPercent,
       diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
       post: (request) => network.post(request, clock),
-      eventDocument: (event) => eventDocumentOf(event, null),
+      eventDocument: (event): object => eventDocumentOf(event, replica.api.catalog.currency(), null),
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,
       onFatal: (error) => this.#fatal(clock, error),

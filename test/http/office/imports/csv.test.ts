@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { importBatchProductsMax } from '../../../../http/kit/limits.ts'
-import { currencyDigits, formatPrice, parsePrice } from '../../../../http/kit/price.ts'
+import { formatPrice, parsePrice } from '../../../../http/kit/price.ts'
+import { initialCurrency } from '../../../../node/kit/currencies.ts'
 import { asAdmin, ask, startShop, stock } from '../../../worlds/shop.ts'
 import type { Door } from '../../../worlds/shop.ts'
 
@@ -36,7 +37,7 @@ describe('prices', () => {
     ['BHD', '1.234', 1_234],
     ['USD', '90071992547.99', 9_007_199_254_799],
   ])('%s %s is %i', (currency, text, amount) => {
-    expect(parsePrice(text, currencyDigits(currency))).toBe(amount)
+    expect(parsePrice(text, initialCurrency(currency).digits)).toBe(amount)
   })
 
   test.each([
@@ -49,7 +50,7 @@ describe('prices', () => {
     ['USD', '.5'],
     ['USD', '$5'],
   ])('%s %s is none', (currency, text) => {
-    expect(typeof parsePrice(text, currencyDigits(currency))).toBe('string')
+    expect(typeof parsePrice(text, initialCurrency(currency).digits)).toBe('string')
   })
 
   test('are written so that they read the same', () => {

@@ -59,7 +59,7 @@ import { pictureRoutes } from './pictures/routes.ts'
 import { Uploads } from './pictures/uploads.ts'
 import { answering, serve } from './requests.ts'
 import type { Answering } from './requests.ts'
-import type { HttpServer } from './server.ts'
+import type { Fence, HttpServer } from './server.ts'
 import { listen } from './server.ts'
 import type { Audience, Shop } from './shop.ts'
 
@@ -96,6 +96,8 @@ export type HttpDoor = {
   setTheme(theme: Brand): void
   /** The first step of a stop: sends clients to other nodes with their next answer. */
   leave(): void
+  /** Breaks off all requests, and refuses later ones. */
+  fence(fence: Fence): void
   /** Stops listening, ends event streams, and resolves when the requests in flight are answered. */
   close(): Promise<void>
 }
@@ -244,6 +246,9 @@ export function createHttp(options: HttpOptions): HttpDoor {
     setTheme: (theme) => themes.publish(theme),
     leave: () => {
       for (const server of servers) server.leave()
+    },
+    fence: (fence) => {
+      for (const server of servers) server.fence(fence)
     },
     close: async () => {
       themes.stop()

@@ -17,6 +17,13 @@ import { SharedPort } from './shared-port.ts'
 import type { Address } from './shared-port.ts'
 import type { Shop } from './shop.ts'
 
+/** Why a node serves nothing any more. */
+export type Fence = {
+  readonly fault: Fault
+  /** `/healthz` fails only when this returns true, because a supervisor then kills the process. */
+  readonly isSafeToKill: () => boolean
+}
+
 export type HttpServer = {
   readonly host: string
   /** The real port, also when 0 was asked for. */
@@ -25,6 +32,8 @@ export type HttpServer = {
   share(address: Address, reusePort?: boolean): void
   /** The first step of closing: gives up the shared address, and sends clients elsewhere with their next answer. */
   leave(): void
+  /** Breaks off the requests in flight, gives up the shared address, and refuses all later requests. */
+  fence(fence: Fence): void
   /** Answers the requests in flight, for at most `closeGraceMs`. Resolves when no socket is open. */
   close(): Promise<void>
 }
@@ -154,6 +163,24 @@ function isPlainHost({ headers: { host }, rawHeaders }: IncomingMessage): boolea
   return true
 }
 
+/** Replaces the app and its guards, which read the databases. */
+function refuseAll({ replica, connections }: Shop, server: Server, { fault, isSafeToKill }: Fence): void {
+  const problem = problemOf(fault)
+  const common = {
+    'Souk-Node': replica.self.node,
+    'Souk-Catalog-Version': replica.catalog.version(),
+    'Cache-Control': 'no-store',
+    Connection: 'close',
+  }
+  server.removeAllListeners('request').on('request', ({ url }: IncomingMessage, response: ServerResponse) => {
+    const isAlive = url === '/healthz' && !isSafeToKill()
+    const { status, body, headers } = isAlive ? { status: 200, body: { status: 'ok' }, headers: {} } : problem
+    const type = isAlive ? 'application/json' : 'application/problem+json'
+    response.writeHead(status, { ...common, ...headers, 'Content-Type': type }).end(JSON.stringify(body))
+  })
+  connections.closeAll()
+}
+
 /** Rejects when the port is not free. */
 export async function listen(shop: Shop, host: string, port: number): Promise<HttpServer> {
   const { server, closing } = build(shop)
@@ -191,6 +218,10 @@ export async function listen(shop: Shop, host: string, port: number): Promise<Ht
       shared.start()
     },
     leave: () => void leave(),
+    fence: (fence) => {
+      refuseAll(shop, server, fence)
+      void shared?.close()
+    },
     close: async () => {
       shop.streams.stop()
       closed ??= leave().then(() => closing.close(server))

@@ -31,6 +31,7 @@ import { outgoingPosts } from './process/outgoing.ts'
 import { PictureDirectory, picturesOf } from './process/picture-directory.ts'
 import { runRecovery } from './process/recover.ts'
 import { runRestore } from './process/restore.ts'
+import { StorageGuard } from './process/storage-guard.ts'
 import { openStores } from './state/databases.ts'
 import type { OpenedStores } from './state/databases.ts'
 import { openForRecovery } from './state/recovery.ts'
@@ -149,6 +150,7 @@ class Node {
   readonly #keyring: Keyring
   readonly #passwordLinks: PasswordLinks
   readonly #logger: ProcessLog
+  readonly #storage: StorageGuard
   readonly #stores: OpenedStores
   readonly #replica: ReplicaNode
   readonly #door: HttpDoor
@@ -164,11 +166,13 @@ class Node {
     this.#logger = systemLogger({ level: logLevel, base: { node: settings.node } })
     const clock = systemClock()
     const random = systemRandom()
+    this.#storage = new StorageGuard(clock, this.#logger, (error, what) => this.fail(error, what))
     this.#stores = openStores(flags.dataDirectory, {
       createIdentity,
       drawLife: () => lifeId(random.bytes(16)),
-      onFailure: (failure) => this.fail(failure, 'a database of this node can’t be trusted any more'),
+      onFailure: (failure) => this.#storage.failed(failure),
     })
+    this.#storage.opened(this.#stores)
     const identity = this.#stores.log.identity()
     checkDirectory(flags, this.#stores)
     const transport = createTransport({
@@ -199,15 +203,8 @@ class Node {
     })
     this.#door = this.#createDoor(keyring, adminToken)
     if (theme !== null) this.#door.setTheme(theme)
-    this.#logger.info(
-      {
-        member: identity.memberId,
-        starts: this.#stores.log.life().starts,
-        version,
-        runtime: process.version,
-      },
-      'starting',
-    )
+    const { starts } = this.#stores.log.life()
+    this.#logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
   }
 
   /** How events get to programs outside of the cluster. */
@@ -246,8 +243,8 @@ class Node {
       if (hadTerminal && !hasTerminal()) void this.stop('SIGHUP')
       else this.#readAgain()
     })
-    process.on('uncaughtException', (error) => this.fail(error, 'an unexpected error'))
-    process.on('unhandledRejection', (error) => this.fail(error, 'an unexpected rejection'))
+    process.on('uncaughtException', (error) => this.#unexpected(error, 'an unexpected error'))
+    process.on('unhandledRejection', (error) => this.#unexpected(error, 'an unexpected rejection'))
     const server = await this.#door.listen(
       http.host,
       http.port,
@@ -256,12 +253,21 @@ class Node {
     if (adminHttp !== null) await this.#door.listen(adminHttp.host, adminHttp.port, 'everybody')
     if (shop !== null) server.share(shop)
     await this.#replica.start()
+    this.#storage.watch(this.#stores.monitor, picturesOf(this.#flags.dataDirectory), (fence) => {
+      this.#door.fence(fence)
+      this.#replica.fence()
+    })
     this.#logger.info({ http: settings.nodeUrl, p2p: settings.p2p }, 'listening')
     if (publicUrl === null)
       this.#logger.warn(
         { shopUrl },
         'links in mails lead to this node; give --public-url, the address of the shop',
       )
+  }
+
+  /** Work that was under way fails when the node is fenced, and that must not end the process. */
+  #unexpected(error: unknown, what: string): void {
+    if (!this.#storage.isFenced) this.fail(error, what)
   }
 
   #readAgain(): void {
@@ -287,8 +293,9 @@ class Node {
     this.#stopping = true
     const { stopDelayMs } = this.#flags
     this.#logger.info({ signal, stopDelayMs }, 'stopping')
+    if (!this.#storage.beforeStop()) return
     const timer = setTimeout(
-      () => this.fail(new Error('stopping took too long'), 'cut off'),
+      () => this.#unexpected(new Error('stopping took too long'), 'cut off'),
       stopDelayMs + stopTimeoutMs,
     )
     try {
@@ -296,12 +303,13 @@ class Node {
       await Promise.all([this.#replica.drain(), Promise.race([sleep(stopDelayMs), this.#hurry.promise])])
       await this.#door.close()
       await this.#replica.stop()
+      if (!this.#storage.beforeStop()) return
       this.#stores.close()
       clearTimeout(timer)
       this.#logger.info({}, 'stopped')
       process.exit(0)
     } catch (error) {
-      this.fail(error, 'stopping failed')
+      this.#unexpected(error, 'stopping failed')
     }
   }
 

@@ -42,6 +42,7 @@ export class ReplicaNode {
   /** The part of the node that `http/` may use. */
   readonly api: Replica
   readonly #clock: NodeClock
+  #isFenced = false
 
   constructor(outer: ReplicaOptions) {
     this.#clock = new NodeClock(outer.clock)
@@ -143,6 +144,25 @@ export class ReplicaNode {
       this.#options.logger.warn({}, 'no other voter took the lease in time; the voters will elect one')
   }
 
+  /**
+   * Stops the node at once because its storage is lost or damaged, and tells the other members why. Writes nothing.
+   * The process stays, because it may hold the last copy of its databases.
+   */
+  fence(): void {
+    if (this.#clock.isStopped) return
+    const { clock, logger, transport } = this.#options
+    this.#isFenced = true
+    try {
+      this.parts.draining.storageFailed()
+      this.parts.presence.sayGoodbye({ isCopy: false })
+    } catch (error) {
+      // The heartbeat reads the databases.
+      logger.warn({ reason: String(error) }, 'the other members could not be told why this node stops')
+    }
+    this.#end()
+    clock.timer(farewellMs, () => void transport.stop())
+  }
+
   /** As if the process were killed: nothing is said, nothing more is done. */
   crash(): void {
     this.#end()
@@ -213,6 +233,8 @@ export class ReplicaNode {
     try {
       return await this.#peers.handle(from, request)
     } catch (error) {
+      // As after a crash, the peer gets no response, and retries elsewhere when the connection closes.
+      if (this.#isFenced) return await new Promise<never>(() => undefined)
       if (!isFault(error))
         this.#options.logger.error({ from, kind: request.kind, error }, 'a request from a peer failed')
       throw error

@@ -201,6 +201,13 @@ export const problemKinds = {
     remedy: 'Try another server. The operator must free disk space.',
     retryAfterSeconds: 10,
   },
+  'storage-failed': {
+    status: 503,
+    title: 'Storage failed',
+    meaning: 'The files of this server were deleted, replaced or damaged. The request was not processed.',
+    remedy: 'Try another server. The operator must restart or replace this one.',
+    retryAfterSeconds: 10,
+  },
 } as const satisfies { readonly [code in FaultCode]: ProblemKind }
 
 export type Problem = {

@@ -13,6 +13,7 @@ const words: { readonly [Reason in Exclude<OwnTrouble, 'halted'>]: string } = {
   stopping: 'it is being stopped',
   starting: 'it is starting',
   'disk-full': 'the disk is full',
+  'storage-failed': 'its files are lost or damaged',
   behind: 'the catalog is behind',
 }
 /** A full disk is tried again this often. */
@@ -33,6 +34,7 @@ export class Draining {
   #hasBeenReady = false
   #isLocalFull = false
   #isStopping = false
+  #hasStorageFailed = false
   readonly #troubles: (() => OwnTrouble | null)[] = []
   #trouble: OwnTrouble | null = null
 
@@ -68,6 +70,11 @@ export class Draining {
   beforeStop(): void {
     this.#isStopping = true
     this.ownTrouble()
+  }
+
+  /** Records that the node's files are lost or damaged, so that its last heartbeat says so. */
+  storageFailed(): void {
+    this.#hasStorageFailed = true
   }
 
   /** A write for a shopper found no space. */
@@ -107,6 +114,7 @@ export class Draining {
 
   #findTrouble(): OwnTrouble | null {
     const { consensus, readiness } = this.#options
+    if (this.#hasStorageFailed) return 'storage-failed'
     if (this.#isStopping) return 'stopping'
     if (this.#isLocalFull || consensus.isFull) return 'disk-full'
     if (consensus.halted !== null) return 'halted'

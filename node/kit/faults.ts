@@ -32,6 +32,7 @@ export const faultCodes = [
   'behind',
   'overloaded',
   'disk-full',
+  'storage-failed',
 ] as const
 
 export type FaultCode = (typeof faultCodes)[number]
@@ -86,12 +87,21 @@ export class StoreFailure extends Error {
   override readonly name = 'StoreFailure'
   /** The file (or directory) that it is about. */
   readonly file: string
+  /** The message without the path. */
+  readonly reason: string
 
   constructor(file: string, message: string, cause?: unknown) {
     super(`${file}: ${message}`, cause === undefined ? undefined : { cause })
     this.file = file
+    this.reason = message
   }
 }
+
+/** The content of a database is damaged, or is not Souk's. Such a `shop.db` is set aside, and the others are refused. */
+export class DamagedDatabase extends StoreFailure {}
+
+/** The path of an open file no longer leads to it. The content is intact, but only until the process ends. */
+export class LostFile extends StoreFailure {}
 
 /**
  * The directory must not be used any more: the node has gone on elsewhere, or its cluster has. The message says what to

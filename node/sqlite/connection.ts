@@ -2,8 +2,9 @@
 import { close, fdatasync, openSync } from 'node:fs'
 import { promisify } from 'node:util'
 import Database from 'better-sqlite3'
-import { Fault, InvariantError, StoreFailure, assert } from '../kit/faults.ts'
+import { DamagedDatabase, Fault, InvariantError, StoreFailure, assert } from '../kit/faults.ts'
 import { Checkpoints } from './checkpoints.ts'
+import { DatabaseFiles } from './files.ts'
 
 const synchronize = promisify(fdatasync)
 
@@ -20,14 +21,15 @@ const transactionsPerLook = 16
 const diskFullRetryAfterSeconds = 5
 
 /** After these the file can't be trusted or used; SQLite itself would happily go on. */
-const fatalCodes = /^SQLITE_(IOERR|CORRUPT|NOTADB|CANTOPEN|READONLY|PERM|AUTH|NOLFS|PROTOCOL)/
+const fatalCodes = /^SQLITE_(IOERR|CANTOPEN|READONLY|PERM|AUTH|NOLFS|PROTOCOL)/
+const damageCodes = /^SQLITE_(CORRUPT|NOTADB)/
 
 /** The statement breaks a rule of the tables. It does so at every node with these rows. */
 const brokenRuleCodes = /^SQLITE_(CONSTRAINT|MISMATCH|TOOBIG|RANGE|ERROR)/
 
 /**
- * SQLITE_FULL becomes Fault `disk-full`, I/O errors and damage become StoreFailure, broken rules InvariantError. Anything
- * else stays.
+ * SQLITE_FULL becomes Fault `disk-full`, I/O errors StoreFailure, damage DamagedDatabase, and broken rules InvariantError.
+ * Anything else stays.
  */
 export function translateError(file: string, error: unknown): unknown {
   const code = (error as { code?: unknown } | null)?.code
@@ -39,6 +41,7 @@ export function translateError(file: string, error: unknown): unknown {
       {},
       { retryAfterSeconds: diskFullRetryAfterSeconds, cause: error },
     )
+  if (damageCodes.test(code)) return new DamagedDatabase(file, `damaged (${code})`, error)
   const isFileError = error instanceof Error && 'errno' in error && 'syscall' in error
   if (fatalCodes.test(code) || isFileError) return new StoreFailure(file, `can't be used (${code})`, error)
   if (brokenRuleCodes.test(code))
@@ -65,6 +68,10 @@ export class Connection {
   /** The write-ahead log, opened once more to be flushed. SQLite locks other files, so closing it releases no lock. */
   #writeAheadLog: number | null = null
   readonly #checkpoints: Checkpoints
+  /** Null unless `watchFiles` was called. */
+  #files: DatabaseFiles | null = null
+  /** Why writes are refused; null while they are allowed. */
+  #refusal: StoreFailure | null = null
   #transactions = 0
   readonly #resetListeners: (() => void)[] = []
   #failed: (failure: StoreFailure) => void = () => undefined
@@ -90,6 +97,22 @@ export class Connection {
     this.#failed = listener
   }
 
+  /** From now on, every durable write verifies that a restart would find it. Only for a file in WAL mode. */
+  watchFiles(): this {
+    this.#files = this.#guard(() => new DatabaseFiles(this.file))
+    return this
+  }
+
+  /** Returns what another program did to the files of this database, or null. Does not call the `onFailure` listener. */
+  findFileFailure(): StoreFailure | null {
+    return this.#files?.findFailure() ?? null
+  }
+
+  /** Makes all later writes and flushes throw `failure`. Reads go on. */
+  refuseWrites(failure: StoreFailure): void {
+    this.#refusal = failure
+  }
+
   one<T>(sql: string, ...values: Value[]): T | undefined {
     return this.#guard(() => this.#statement(sql).get(...values) as T | undefined)
   }
@@ -113,7 +136,12 @@ export class Connection {
 
   /** Returns the number of rows changed. */
   run(sql: string, ...values: Value[]): number {
-    return this.#guard(() => this.#statement(sql).run(...values).changes)
+    return this.#guard(() => {
+      if (this.#refusal !== null) throw this.#refusal
+      const { changes } = this.#statement(sql).run(...values)
+      if (!this.#database.inTransaction) this.#verifyDurable()
+      return changes
+    })
   }
 
   /** Rows written since this database was opened. */
@@ -127,8 +155,11 @@ export class Connection {
    */
   transaction<T>(work: () => T, { isFlushed = true }: Durability = {}): T {
     try {
+      if (this.#refusal !== null) throw this.#refusal
       const result = (isFlushed ? this.#transaction.immediate(work) : this.#withoutFlush(work)) as T
-      if (!this.#database.memory && !this.#database.inTransaction) this.#checkpoint()
+      if (this.#database.memory || this.#database.inTransaction) return result
+      if (isFlushed) this.#verifyDurable()
+      this.#checkpoint()
       return result
     } catch (error) {
       this.#reset()
@@ -142,6 +173,7 @@ export class Connection {
       // SQLite flushes only a commit that writes a page. This one does, though the value stays the same.
       const version = Number(this.#database.pragma('user_version', { simple: true }))
       this.#database.exec(`PRAGMA user_version = ${version}`)
+      this.#verifyDurable()
     })
   }
 
@@ -157,6 +189,13 @@ export class Connection {
       this.#failed(failure)
       throw failure
     }
+    this.#guard(() => this.#verifyDurable())
+  }
+
+  /** An fsync also succeeds for a file that has no name any more. */
+  #verifyDurable(): void {
+    const failure = this.#refusal ?? this.findFileFailure()
+    if (failure !== null) throw failure
   }
 
   #checkpoint(): void {
@@ -164,7 +203,10 @@ export class Connection {
     this.#transactions += 1
     if (this.#transactions % transactionsPerLook !== 0 || !this.#checkpoints.isIdle) return
     const pages = this.one<{ log: number; checkpointed: number }>('PRAGMA wal_checkpoint(NOOP)')
-    if (pages !== undefined && pages.log - pages.checkpointed >= checkpointPages) this.#checkpoints.begin()
+    if (pages === undefined || pages.log - pages.checkpointed < checkpointPages) return
+    // The thread opens the file by its path.
+    this.#verifyDurable()
+    this.#checkpoints.begin()
   }
 
   /** Waits, within this turn, until no thread has the file open. */
@@ -203,6 +245,8 @@ export class Connection {
     this.#closeLog()
     this.#statements = new Map()
     this.#guard(() => this.#database.close())
+    this.#files?.close()
+    this.#files = null
   }
 
   #closeLog(): void {

@@ -1,7 +1,7 @@
 /** Opens one database: checks, settings, migrations. A file that is refused stays as it is. */
 import { closeSync, fsyncSync, openSync, statSync } from 'node:fs'
 import Database from 'better-sqlite3'
-import { StoreFailure } from '../kit/faults.ts'
+import { DamagedDatabase, StoreFailure } from '../kit/faults.ts'
 import { translateError } from './connection.ts'
 
 export type Schema = {
@@ -34,9 +34,6 @@ export function formatOf(database: Database.Database): Format {
 function setFormat(database: Database.Database, { version, readableSince }: Format): void {
   pragma(database, `user_version = ${readableSince * formatBase + version}`)
 }
-
-/** The file is damaged, or none of ours. Such a `shop.db` is set aside, and the others are refused. */
-export class DamagedDatabase extends StoreFailure {}
 
 /** The wait for a lock. Only a tool in which an operator reads the file holds one for longer than a moment. */
 const busyTimeoutMs = 5_000
@@ -121,14 +118,6 @@ function configure(database: Database.Database, file: string): void {
   pragma(database, `journal_size_limit = ${journalSizeBytesMax}`)
 }
 
-/** SQLite's error for a file that is torn, or no database, as DamagedDatabase. */
-function asDamage(file: string, error: unknown): unknown {
-  const code = (error as { code?: unknown } | null)?.code
-  if (typeof code === 'string' && /^SQLITE_(NOTADB|CORRUPT)/.test(code))
-    return new DamagedDatabase(file, `damaged (${code})`, error)
-  return translateError(file, error)
-}
-
 /** Checks, configures and migrates; closes the database again when it is refused. */
 export function prepareDatabase(
   database: Database.Database,
@@ -143,7 +132,7 @@ export function prepareDatabase(
     return database
   } catch (error) {
     database.close()
-    throw asDamage(file, error)
+    throw translateError(file, error)
   }
 }
 
@@ -156,7 +145,7 @@ export function openFile(path: string, schema: Schema, isNew: boolean): Database
     const database = new Database(path, { timeout: busyTimeoutMs })
     return prepareDatabase(database, path, schema, isNew ? 'none' : 'small')
   } catch (error) {
-    throw error instanceof StoreFailure ? error : asDamage(path, error)
+    throw translateError(path, error)
   }
 }
 
@@ -172,7 +161,7 @@ export function openMemory(name: string, schema: Schema, image: Uint8Array | und
     const database = image === undefined ? new Database(':memory:') : new Database(Buffer.from(image))
     return prepareDatabase(database, name, schema, image === undefined ? 'none' : 'small')
   } catch (error) {
-    throw error instanceof StoreFailure ? error : asDamage(name, error)
+    throw translateError(name, error)
   }
 }
 

@@ -1,13 +1,13 @@
 /** Opens the three databases of a node together, and checks them against each other. */
-import { StoreFailure, SupersededData, assert } from '../kit/faults.ts'
+import { DamagedDatabase, StoreFailure, SupersededData, assert } from '../kit/faults.ts'
 import type { ClusterId, LifeId, MemberId } from '../kit/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { LocalDatabase } from './local.ts'
 import { LogStore, createNode } from '../log/store.ts'
-import { DamagedDatabase } from '../sqlite/open.ts'
 import { DirectoryPlace, MemoryPlace, storeNames } from './places.ts'
-import type { Place, StoreImages } from './places.ts'
+import type { Place, StoreImages, StoreName } from './places.ts'
 import { ShopDatabase } from './shop.ts'
+import { StorageMonitor } from './storage-monitor.ts'
 
 export { StoreFailure } from '../kit/faults.ts'
 export type { StoreImages } from './places.ts'
@@ -19,7 +19,7 @@ export type OpenOptions = {
   readonly drawLife: () => LifeId
   /** Data of another cluster is refused. */
   readonly clusterIdExpected?: ClusterId
-  /** One of the databases can't be used or trusted any more: the process must end before anything else leaves it. */
+  /** Called once, when a database can't be used or trusted any more. The node must stop before anything else leaves it. */
   readonly onFailure?: (failure: StoreFailure) => void
 }
 
@@ -37,6 +37,9 @@ export type OpenedStores = Stores & {
   readonly connections: Connections
   /** `shop.db` was missing or damaged and begins empty: applied index 0, to be rebuilt from the log or a snapshot. */
   readonly shopWasRebuilt: boolean
+  /** Databases that were lost while the node last ran, and come from the copies that it made then. */
+  readonly rescued: readonly StoreName[]
+  readonly monitor: StorageMonitor
   /** All three databases as bytes: a crash image for `{memory: …}`. Only between transactions, only in memory. */
   image(): { log: Buffer; shop: Buffer; local: Buffer }
   /** Closes all three and lets another process in. */
@@ -133,6 +136,7 @@ function openAt(place: Place, options: OpenOptions): OpenedStores {
   const closeAll = (): void => {
     for (const name of storeNames) connections[name].close()
   }
+  const monitor = new StorageMonitor(place, connections, options.onFailure)
   try {
     checkClusterIds(place, connections, options.clusterIdExpected)
     checkSuperseded(place, connections.log)
@@ -142,12 +146,12 @@ function openAt(place: Place, options: OpenOptions): OpenedStores {
       local: new LocalDatabase(connections.local),
     }
     completeClusterIds(stores)
-    if (options.onFailure !== undefined)
-      for (const name of storeNames) connections[name].onFailure(options.onFailure)
     return {
       ...stores,
       connections,
       shopWasRebuilt: opened.wasRebuilt,
+      rescued: place.rescued,
+      monitor,
       image: () => ({
         log: connections.log.serialize(),
         shop: connections.shop.serialize(),

@@ -13,11 +13,12 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import Database from 'better-sqlite3'
-import { StoreFailure } from '../kit/faults.ts'
+import { DamagedDatabase, LostFile, StoreFailure } from '../kit/faults.ts'
 import type { ClusterId } from '../kit/ids.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
+import { OpenFile } from '../sqlite/files.ts'
 import { logSchema } from '../log/store.ts'
 import { localSchema } from './local-schema.ts'
 import { openFile, openMemory, syncDirectory } from '../sqlite/open.ts'
@@ -40,11 +41,19 @@ export interface Place {
   readonly title: string
   /** Of the files; null in memory. */
   readonly directory: string | null
+  /** Databases whose rescued copies were put in place when this was opened. */
+  readonly rescued: readonly StoreName[]
   has(name: StoreName): boolean
   open(name: StoreName): Connection
   create(name: StoreName): Connection
   /** Renames a damaged database, so that an operator can still look into it. */
   setAside(name: StoreName): void
+  /** Makes `open` throw DamagedDatabase from now on, also after a restart, until the database is set aside. */
+  markUnusable(name: StoreName, failure: StoreFailure): void
+  /** Copies an open database if its files are lost and no copy exists. The next start uses it. Returns true if it copied. */
+  rescue(name: StoreName, connection: Connection): Promise<boolean>
+  /** Returns why the lock no longer keeps other processes out, or null. */
+  findLockLoss(): StoreFailure | null
   /** Makes a database of the bytes of one. */
   fill(name: StoreName, bytes: Iterable<Uint8Array>): Connection
   /** The three databases are created together. After a crash in between they are created again. */
@@ -56,6 +65,7 @@ export interface Place {
 export class MemoryPlace implements Place {
   readonly title = 'memory'
   readonly directory = null
+  readonly rescued = []
   readonly #images: StoreImages
 
   constructor(images: StoreImages) {
@@ -81,6 +91,18 @@ export class MemoryPlace implements Place {
 
   setAside(): void {
     // The image stays with its owner.
+  }
+
+  markUnusable(): void {
+    // The image stays with its owner.
+  }
+
+  async rescue(): Promise<boolean> {
+    return false
+  }
+
+  findLockLoss(): null {
+    return null
   }
 
   beginCreation(): void {
@@ -113,6 +135,11 @@ export type RecoveryMarker = {
   readonly addresses: readonly string[]
 }
 
+/** Suffix of the marker that says why a database must not be opened again. */
+const unusableSuffix = '.unusable'
+/** Suffix of the complete copy of a database whose files were lost while the node ran. */
+const rescuedSuffix = '.rescued'
+
 const sidecars = ['', '-wal', '-shm', '-journal'] as const
 
 const isDirectory = (path: string): boolean =>
@@ -130,14 +157,22 @@ export function makeDirectory(path: string): void {
   }
 }
 
+type Lock = { readonly file: OpenFile; release(): void }
+
 /** Keeps other processes out: SQLite's lock on a small file. The system releases it however the process ends. */
-function lockDirectory(directory: string): Database.Database {
+function lockDirectory(directory: string): Lock {
   const file = join(directory, 'lock.db')
   const lock = new Database(file, { timeout: 0 })
   try {
     chmodSync(file, 0o600)
     lock.exec('BEGIN EXCLUSIVE')
-    return lock
+    const opened = new OpenFile(file)
+    const release = (): void => {
+      if (!lock.open) return
+      lock.close()
+      opened.close()
+    }
+    return { file: opened, release }
   } catch (error) {
     lock.close()
     const code = (error as { code?: unknown }).code
@@ -150,7 +185,8 @@ function lockDirectory(directory: string): Database.Database {
 export class DirectoryPlace implements Place {
   readonly title: string
   readonly directory: string
-  readonly #lock: Database.Database
+  readonly rescued: readonly StoreName[]
+  #lock: Lock
 
   /**
    * Makes the directory if need be (not to recover it), locks it, and clears what a crash left over. Throws StoreFailure,
@@ -185,29 +221,74 @@ export class DirectoryPlace implements Place {
         for (const sidecar of sidecars) rmSync(this.#path(name) + sidecar, { force: true })
       this.endCreation()
     }
+    this.rescued = storeNames.filter((name) => existsSync(this.#path(name) + rescuedSuffix))
+    for (const name of this.rescued) {
+      // The node has made promises from exactly these rows, so whatever took their place can't be used.
+      this.setAside(name, 'replaced')
+      renameSync(this.#path(name) + rescuedSuffix, this.#path(name))
+      syncDirectory(directory)
+    }
   }
 
   has(name: StoreName): boolean {
-    return existsSync(this.#path(name))
+    return existsSync(this.#path(name)) || existsSync(this.#path(name) + unusableSuffix)
   }
 
   open(name: StoreName): Connection {
-    return new Connection(this.#path(name), openFile(this.#path(name), schemas[name], false))
+    const path = this.#path(name)
+    if (existsSync(path + unusableSuffix))
+      throw new DamagedDatabase(path, `unusable (${readFileSync(path + unusableSuffix, 'utf8')})`)
+    return new Connection(path, openFile(path, schemas[name], false)).watchFiles()
   }
 
   create(name: StoreName): Connection {
     const connection = new Connection(this.#path(name), openFile(this.#path(name), schemas[name], true))
     syncDirectory(this.directory)
-    return connection
+    return connection.watchFiles()
   }
 
-  setAside(name: StoreName): void {
+  setAside(name: StoreName, label: 'damaged' | 'replaced' = 'damaged'): void {
     const path = this.#path(name)
     let number = 1
-    while (existsSync(`${path}.damaged-${number}`)) number += 1
+    while (existsSync(`${path}.${label}-${number}`)) number += 1
     for (const sidecar of sidecars)
-      if (existsSync(path + sidecar)) renameSync(path + sidecar, `${path}.damaged-${number}${sidecar}`)
+      if (existsSync(path + sidecar)) renameSync(path + sidecar, `${path}.${label}-${number}${sidecar}`)
     syncDirectory(this.directory)
+    this.#unmark(`${name}.db${unusableSuffix}`)
+  }
+
+  markUnusable(name: StoreName, { file, reason }: StoreFailure): void {
+    makeDirectory(this.directory)
+    const text = `${basename(file)}: ${reason}`
+    writeFileSync(this.#path(name) + unusableSuffix, text, { mode: 0o600, flush: true })
+    syncDirectory(this.directory)
+  }
+
+  async rescue(name: StoreName, connection: Connection): Promise<boolean> {
+    const path = this.#path(name) + rescuedSuffix
+    const loss = connection.findFileFailure()
+    if (!(loss instanceof LostFile) || existsSync(path)) return false
+    makeDirectory(this.directory)
+    if (this.findLockLoss() !== null) {
+      // Throws if another process has taken the directory over.
+      const lost = this.#lock
+      this.#lock = lockDirectory(this.directory)
+      lost.release()
+    }
+    // If the process ends before the copy is complete, the next start must not take the directory for a new one.
+    this.markUnusable(name, loss)
+    const part = `${path}-new`
+    for (const sidecar of sidecars) rmSync(part + sidecar, { force: true })
+    writeFileSync(part, '', { mode: 0o600 })
+    // SQLite reads through the descriptors that it still has, and flushes the copy.
+    await connection.database.backup(part)
+    renameSync(part, path)
+    syncDirectory(this.directory)
+    return true
+  }
+
+  findLockLoss(): StoreFailure | null {
+    return this.#lock.file.findLoss()
   }
 
   fill(name: StoreName, bytes: Iterable<Uint8Array>): Connection {
@@ -275,7 +356,7 @@ export class DirectoryPlace implements Place {
   }
 
   release(): void {
-    this.#lock.close()
+    this.#lock.release()
   }
 
   #path(name: StoreName): string {

@@ -9,6 +9,7 @@ import { targetVoterCount } from '../voters.ts'
 const waitingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
 /** From the worst to the least. */
 const lesserKinds = [
+  'storage-failed',
   'dead',
   'silent',
   'disk-full',
@@ -40,7 +41,7 @@ export type Condition = {
 /** Why a member is not there: its process said goodbye, is gone without a word, or nothing is heard of it. */
 export type Absence = 'stopped' | 'dead' | 'silent'
 /** Why a member gives its shoppers to others by itself. */
-export type OwnTrouble = 'starting' | 'stopping' | 'disk-full' | 'halted' | 'behind'
+export type OwnTrouble = 'starting' | 'stopping' | 'storage-failed' | 'disk-full' | 'halted' | 'behind'
 
 /** `node` is null for a voter that was replaced: nobody can start it any more. */
 export type Voter = { readonly node: string | null; readonly alive: boolean }
@@ -146,6 +147,10 @@ type LesserKind = (typeof lesserKinds)[number]
 
 /** `names` are the nodes in question, `are` is the verb for them. */
 const words: { readonly [Kind in LesserKind]: (names: string, are: string) => readonly [string, string] } = {
+  'storage-failed': (names) => [
+    `The files of ${names} were deleted, replaced or damaged`,
+    `The log of ${names} names the file and says what to do.`,
+  ],
   dead: (names, are) => [
     `${names} ${are} dead`,
     `Start ${names}. If a machine is lost for good: souk remove NODE.`,
@@ -181,6 +186,8 @@ function isIn(
   kind: LesserKind,
   { absence, trouble, thinCarts, oldestThinMs, isOverloaded }: MemberState,
 ): boolean {
+  // Such a member leaves the cluster with its last heartbeat.
+  if (trouble === 'storage-failed' && absence !== null) return kind === trouble
   if (kind === 'dead' || kind === 'silent' || kind === 'stopped') return absence === kind
   if (absence !== null) return false
   if (kind === 'few-disks') return thinCarts > 0 && oldestThinMs > thinForLongMs
@@ -212,7 +219,7 @@ function fewVoters({ voters, eligible }: Outlook): Trouble | null {
 
 /** The effect of an absent member while orders still go on. */
 function outcomeOf(kind: LesserKind, nodes: readonly string[], { primary, voters }: Orders): string {
-  const isAbsence = kind === 'dead' || kind === 'silent' || kind === 'stopped'
+  const isAbsence = kind === 'storage-failed' || kind === 'dead' || kind === 'silent' || kind === 'stopped'
   if (!isAbsence || primary === null) return ''
   const aliveCount = voters.filter(({ alive }) => alive).length
   const isVoter = voters.some(({ node }) => node !== null && nodes.includes(node))

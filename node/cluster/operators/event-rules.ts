@@ -64,6 +64,10 @@ export function comeback(node: string, awayMs: number): Told {
 /** Troubles that outlast a start or a stop: how they begin and how they end. */
 const troubles: { readonly [trouble: string]: (node: string) => readonly [string, string] } = {
   'disk-full': (node) => [`The disk of ${node} is full.`, `The disk of ${node} has space again.`],
+  'storage-failed': (node) => [
+    `The files of ${node} were deleted, replaced or damaged.`,
+    `The files of ${node} are usable again.`,
+  ],
   halted: (node) => [`${node} applies nothing more from the log.`, `${node} applies the log again.`],
   behind: (node) => [`The catalog of ${node} is behind.`, `The catalog of ${node} has caught up.`],
 }

@@ -202,6 +202,7 @@ export class FileSink implements SnapshotSink {
       syncDirectory(dirname(file))
       assert(!existsSync(`${file}-wal`), 'the new file must not meet the old write-ahead log')
       connection.replace(reopenFile(file, shopSchema))
+      connection.watchFiles()
     } catch (error) {
       const translated = translateError(file, error)
       throw translated instanceof StoreFailure

@@ -10,8 +10,7 @@ function failureOf(error: unknown): Failure {
     const { code, message, data, retryAfterSeconds } = error
     return { kind: 'fault', code, message, data, retryAfterSeconds }
   }
-  if (error instanceof StoreFailure)
-    return { kind: 'store', file: error.file, message: error.message.slice(error.file.length + 2) }
+  if (error instanceof StoreFailure) return { kind: 'store', file: error.file, message: error.reason }
   return { kind: 'bug', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }
 }
 

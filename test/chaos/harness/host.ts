@@ -2,7 +2,16 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -227,6 +236,19 @@ export class Host {
       throw new Error(`${this.name} goes on although no fsync succeeds`)
     }
     this.set('dead')
+  }
+
+  /** Deletes the databases under the running node. Resolves when `/healthz` says that it has rescued them. */
+  async deleteFiles(): Promise<void> {
+    this.set('failing')
+    for (const name of readdirSync(this.dataDirectory))
+      if (/\.db(-wal|-shm)?$/.test(name)) rmSync(join(this.dataDirectory, name), { force: true })
+    const deadlineMs = performance.now() + failTimeoutMs
+    while ((await ask(`${this.url}/healthz`, {})).status !== 503) {
+      if (performance.now() > deadlineMs)
+        throw new Error(`${this.name} goes on although its files are deleted`)
+      await sleep(readyPollMs)
+    }
   }
 
   get #clockFile(): string {

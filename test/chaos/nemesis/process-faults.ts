@@ -93,6 +93,17 @@ async function failingDisk(scene: Scene): Promise<boolean> {
   })
 }
 
+/** Nothing that was acknowledged may be missing after the restart. */
+async function deleteFiles(scene: Scene): Promise<boolean> {
+  const host = await scene.somebody()
+  if (host === null) return false
+  return await scene.fault('deleted files', [host], async () => {
+    await host.deleteFiles()
+    await host.kill()
+    await scene.cluster.start(host)
+  })
+}
+
 async function jumpClock(scene: Scene): Promise<boolean> {
   const host = scene.anybody(({ hasOwnClock }) => hasOwnClock)
   if (host === null) return false
@@ -126,6 +137,7 @@ export const processFaults: readonly Fault[] = [
   { kind: 'kill all', weight: 0.4, perform: crashAll },
   { kind: 'full disk', weight: 1.2, needs: 'small disks', perform: fullDisk },
   { kind: 'failing fsync', weight: 1.2, needs: 'failing fsync', perform: failingDisk },
+  { kind: 'deleted files', weight: 0.8, perform: deleteFiles },
 ]
 
 /** Hurts nobody for long, so it may happen beside anything else. */

@@ -14,9 +14,9 @@ import {
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { describe, expect, test } from 'vitest'
-import { StoreFailure } from '../../../node/kit/faults.ts'
+import { DamagedDatabase, StoreFailure } from '../../../node/kit/faults.ts'
 import { openStores } from '../../../node/state/databases.ts'
-import { DamagedDatabase, openFile } from '../../../node/sqlite/open.ts'
+import { openFile } from '../../../node/sqlite/open.ts'
 import type { Schema } from '../../../node/sqlite/open.ts'
 import {
   Applying,

@@ -27,6 +27,12 @@ export function processFaults(scene: Scene): Action[] {
     { name: 'kill at a write', weight: 3, perform: () => strike(scene, 'kill') },
     { name: 'power cut in a flush', weight: 1.5, perform: () => strike(scene, 'cut') },
     { name: 'disk fails', weight: 1.5, perform: () => strike(scene, 'fail') },
+    { name: 'files are deleted', weight: 0.7, perform: () => deleteFiles(scene, [scene.somebody()]) },
+    {
+      name: 'all files are deleted',
+      weight: 0.3,
+      perform: () => deleteFiles(scene, scene.cluster.inService),
+    },
     { name: 'disk full', weight: 1.5, perform: () => fill(scene) },
     { name: 'disk slow', weight: 1, perform: () => slowDown(scene) },
     { name: 'pause', weight: 2, perform: () => pause(scene) },
@@ -64,6 +70,22 @@ function strike(scene: Scene, kind: Blow['kind']): boolean {
     scene.restartLater(host)
   })
   return true
+}
+
+/** Each node fences itself when it notices, and later restarts from the copies that it rescued. */
+function deleteFiles(scene: Scene, hosts: readonly (Host | null)[]): boolean {
+  const struck = hosts.filter((host) => host !== null).filter(({ isUp }) => isUp)
+  for (const host of struck) {
+    const life = host.running
+    scene.note(`deletes the files of ${host.name}`)
+    life.disk.deleteFiles(() => {
+      if (!life.alive) return
+      life.replica.fence()
+      host.kill()
+      scene.restartLater(host)
+    })
+  }
+  return struck.length > 0
 }
 
 function fill(scene: Scene): boolean {

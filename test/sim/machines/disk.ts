@@ -4,7 +4,7 @@
  * nothing reaches the disk any more.
  */
 import type { LogEntry, HardState } from '../../../node/raft/types.ts'
-import { Fault, StoreFailure } from '../../../node/kit/faults.ts'
+import { Fault, LostFile, StoreFailure } from '../../../node/kit/faults.ts'
 import type { CatalogVersion, LogIndex } from '../../../node/kit/ids.ts'
 import { VersionTable } from '../../../node/catalog/versions-table.ts'
 import { RecordTable } from '../../../node/homes/records-table.ts'
@@ -94,6 +94,7 @@ export class FaultyDisk {
   #writesLeft: number | null = null
   #blow: Blow = { kind: 'kill', after: false }
   #full: ReadonlySet<StoreName> = new Set()
+  #onLoss: (() => void) | null = null
   readonly #real: OpenedStores
   /** Each database as it was flushed last, unless all of it is. */
   readonly #flushed: Map<StoreName, Flushed>
@@ -122,7 +123,14 @@ export class FaultyDisk {
     this.#blow = blow
   }
 
+  /** Deletes the files. `notice` is called at the next flush, which fails, or within a second, as in a real process. */
+  deleteFiles(notice: () => void): void {
+    this.#onLoss = notice
+    this.#options.clock.timer(1_000, () => this.#onLoss?.())
+  }
+
   spare(): void {
+    this.#onLoss = null
     this.#writesLeft = null
   }
 
@@ -219,6 +227,8 @@ export class FaultyDisk {
     connection.flushed = async () => {
       const { clock, flushTimes } = this.#options
       if (flushTimes !== null) await pause(clock, flushTimes.nextMs())
+      this.#onLoss?.()
+      if (this.#onLoss !== null) throw new LostFile(`${name}.db`, 'was deleted (simulated)')
       this.#isFlushed(name)
     }
     connection.transaction = <T>(work: () => T, durability?: Durability): T =>

@@ -1,0 +1,149 @@
+/**
+ * Decides what a process does when its storage fails:
+ *
+ * - A file was deleted or replaced: the node is fenced and stays up, because its descriptors may hold the last copy.
+ * - `log.db` or `local.db` is damaged: the node is fenced, and an operator replaces it.
+ * - `shop.db` is damaged: the process restarts itself, which rebuilds the file.
+ * - An I/O error: the process exits.
+ */
+import { basename } from 'node:path'
+import type { Clock, Logger } from '../kit/clock.ts'
+import { DamagedDatabase, Fault, LostFile } from '../kit/faults.ts'
+import type { StoreFailure } from '../kit/faults.ts'
+import { every, pause } from '../kit/waits.ts'
+import { OpenFile } from '../sqlite/files.ts'
+import type { OpenedStores } from '../state/databases.ts'
+import { DamagedShop } from '../state/storage-monitor.ts'
+import type { StorageMonitor } from '../state/storage-monitor.ts'
+
+const verifyIntervalMs = 1_000
+/** Also the wait before the first attempt, so that an `rm -r` that is under way does not meet new files. */
+const rescueIntervalMs = 250
+/** A failed attempt may have filled the disk. */
+const rescueRetryDelayMs = 5_000
+/** Damage this soon after a rebuild points to the disk, and another rebuild won't help. */
+const rebuildMemoryMs = 30 * 60_000
+
+const remedies = {
+  lost: 'Restart the node once its log says that this loses nothing.',
+  damaged: 'Replace the node (docs/operating.md, “A lost disk”).',
+}
+
+type Fence = (fence: { readonly fault: Fault; readonly isSafeToKill: () => boolean }) => void
+type Watched = { readonly monitor: StorageMonitor; readonly images: OpenFile; readonly fence: Fence }
+
+/** Watches the files of a running node, and responds to their failure. */
+export class StorageGuard {
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #exit: (error: unknown, what: string) => never
+  #watched: Watched | null = null
+  #rebuiltAtMs = Number.NEGATIVE_INFINITY
+  #isFenced = false
+  #isSafeToKill = false
+  #isStopping = false
+
+  /** `exit` logs an error and ends the process. */
+  constructor(clock: Clock, logger: Logger, exit: (error: unknown, what: string) => never) {
+    this.#clock = clock
+    this.#logger = logger
+    this.#exit = exit
+  }
+
+  /** The node serves nothing any more, and only this guard may end the process. */
+  get isFenced(): boolean {
+    return this.#isFenced
+  }
+
+  /** Logs the repairs that opening the databases made. */
+  opened({ rescued, shopWasRebuilt }: OpenedStores): void {
+    if (rescued.length > 0)
+      this.#logger.warn(
+        { rescued },
+        'databases were lost during the last run; their rescued copies are in use',
+      )
+    if (!shopWasRebuilt) return
+    this.#rebuiltAtMs = this.#clock.monotonicMs()
+    this.#logger.error(
+      {},
+      'shop.db was damaged or missing; it is rebuilt from the log or from another member',
+    )
+  }
+
+  /** Verifies the files once a second. `fence` must stop the node synchronously. */
+  watch(monitor: StorageMonitor, imageDirectory: string, fence: Fence): void {
+    this.#watched = { monitor, images: new OpenFile(imageDirectory), fence }
+    every(this.#clock, verifyIntervalMs, () => this.#verify())
+  }
+
+  /** Returns whether a clean stop may go on. If not, this guard ends the process after it has rescued the databases. */
+  beforeStop(): boolean {
+    this.#isStopping = true
+    this.#verify()
+    return !this.#isFenced
+  }
+
+  /** Responds to the first failure of the storage. Returns only if the node is fenced. */
+  failed(failure: StoreFailure): void {
+    if (failure instanceof DamagedShop) this.#restart(failure)
+    const isLost = failure instanceof LostFile
+    if (this.#watched === null || !(isLost || failure instanceof DamagedDatabase))
+      this.#exit(failure, 'a database of this node can’t be trusted any more')
+    const remedy = isLost ? remedies.lost : remedies.damaged
+    this.#isFenced = true
+    this.#logger.error(
+      { reason: failure.message, remedy },
+      'the files of this node are lost or damaged; it acknowledges nothing more',
+    )
+    // Anybody can read the response, so it has no path.
+    const detail = `This node acknowledges nothing more. ${basename(failure.file)}: ${failure.reason}. ${remedy}`
+    this.#watched.fence({
+      fault: new Fault('storage-failed', detail),
+      isSafeToKill: () => this.#isSafeToKill,
+    })
+    void this.#keepRescued(this.#watched.monitor, failure)
+  }
+
+  #verify(): void {
+    if (this.#watched === null || this.#isFenced) return
+    const { monitor, images } = this.#watched
+    monitor.verify()
+    const loss = images.findLoss()
+    if (loss !== null) monitor.fail(loss)
+  }
+
+  /** Replaces the process by a new one with the same id, so the repair needs no supervisor. */
+  #restart(failure: DamagedShop): never {
+    const isAgain = this.#clock.monotonicMs() - this.#rebuiltAtMs < rebuildMemoryMs
+    if (isAgain || this.#isStopping || process.execve === undefined)
+      this.#exit(failure, 'shop.db is damaged; the next start rebuilds it')
+    this.#logger.error({ reason: failure.message }, 'shop.db is damaged; this node restarts to rebuild it')
+    return process.execve(
+      process.execPath,
+      [process.execPath, ...process.execArgv, ...process.argv.slice(1)],
+      process.env,
+    )
+  }
+
+  /** Repeats until the process ends, because more files may be deleted, including the copies. */
+  async #keepRescued(monitor: StorageMonitor, failure: StoreFailure): Promise<never> {
+    for (;;) {
+      await pause(this.#clock, rescueIntervalMs)
+      try {
+        const rescued = await monitor.rescue()
+        if (failure instanceof LostFile && (rescued.length > 0 || !this.#isSafeToKill))
+          this.#logger.warn({ rescued }, 'the databases are in the data directory; a restart loses nothing')
+        this.#isSafeToKill = true
+      } catch (error) {
+        this.#isSafeToKill = false
+        this.#logger.error(
+          { reason: String(error) },
+          'the lost databases can’t be rescued; make the data directory writable before you stop this process',
+        )
+        if (!this.#isStopping) await pause(this.#clock, rescueRetryDelayMs)
+        if (!this.#isStopping) continue
+      }
+      if (this.#isStopping) this.#exit(failure, 'stopped after a failure of the storage')
+    }
+  }
+}

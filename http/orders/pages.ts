@@ -224,6 +224,19 @@ function isGone(error: unknown): error is Fault {
   return isFault(error) && (error.code === 'not-for-sale' || error.code === 'not-found')
 }
 
+/** Shows the order. A shopper who returns from paying under another host name than that of their session is sent on to it. */
+async function showOrder(visit: Visit): Promise<View | Response> {
+  const { shop, context, shopper } = visit
+  const otherUrl = shop.payments.findOtherReturnUrl(context.req.url)
+  if (shopper === null) return otherUrl === null ? strangersView(visit) : seeOther(shop, otherUrl)
+  try {
+    return await orderPage(visit, shopper)
+  } catch (error) {
+    if (otherUrl === null || !isFault(error) || error.code !== 'not-found') throw error
+    return seeOther(shop, otherUrl)
+  }
+}
+
 export const orderPages: readonly Page[] = [
   ...checkoutPages,
   ...findingPages,
@@ -231,9 +244,7 @@ export const orderPages: readonly Page[] = [
   visitors.get('/orders', async (visit) =>
     visit.shopper === null ? strangersView(visit) : await ordersView(visit, visit.shopper),
   ),
-  visitors.get('/orders/:id', async (visit) =>
-    visit.shopper === null ? strangersView(visit) : await orderPage(visit, visit.shopper),
-  ),
+  visitors.get('/orders/:id', showOrder),
   visitors.post('/orders/:id/cancel', async (visit) => {
     const { shop, context } = visit
     const shopper = shop.gate.shopper(context)

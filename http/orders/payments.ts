@@ -12,6 +12,12 @@ import { paymentLinkLifetimeMs } from '../kit/limits.ts'
 /** The payment page, and the shop to which it sends shoppers back. */
 export type PaymentAddresses = { readonly page: string; readonly shop: string }
 
+/** Browsers keep separate cookies for these two names of one machine. */
+const otherLoopbackHost = new Map([
+  ['localhost', '127.0.0.1'],
+  ['127.0.0.1', 'localhost'],
+])
+
 /** It names the order alone, so it opens nothing else to whoever holds it. */
 const referenceSchema = z.object({ o: orderIdSchema, e: z.int() })
 
@@ -51,5 +57,19 @@ export class Payments {
   /** The shopper's page of the order, which says whether the payment has arrived. */
   returnUrl(id: OrderId, query = ''): string {
     return `${this.#addresses?.shop ?? ''}/orders/${id}${query}`
+  }
+
+  /**
+   * Returns a return URL under the other name of the loopback address, where the shopper's session may be. Null for any other URL,
+   * also for the result, so that redirects cannot loop.
+   */
+  findOtherReturnUrl(requested: string): string | null {
+    if (this.#addresses === null) return null
+    const { hostname, pathname, search, searchParams } = new URL(requested)
+    const url = new URL(`${this.#addresses.shop}${pathname}${search}`)
+    const other = otherLoopbackHost.get(hostname)
+    if (other === undefined || hostname !== url.hostname || !searchParams.has('new')) return null
+    url.hostname = other
+    return url.href
   }
 }

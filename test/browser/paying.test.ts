@@ -50,7 +50,7 @@ describe('a shopper who pays', needs(chromium), () => {
 
   /** Ends at the payment page. */
   async function order(options: BrowserContextOptions = {}): Promise<Page> {
-    const page = await (await browser.newContext({ ...options, baseURL: publicUrl })).newPage()
+    const page = await (await browser.newContext({ baseURL: publicUrl, ...options })).newPage()
     page.setDefaultTimeout(stepTimeoutMs)
     await page.goto('/products/lamp')
     await page.click('#add')
@@ -75,6 +75,13 @@ describe('a shopper who pays', needs(chromium), () => {
       payment: 'paid',
       history: [{}, {}, { reference: expect.stringMatching(/^pay_/) }],
     })
+  })
+
+  test('comes back with their session after shopping at localhost', async () => {
+    const page = await order({ baseURL: publicUrl.replace('127.0.0.1', 'localhost') })
+    await page.click('button[value=accept]')
+    await page.waitForSelector('#order[data-status=paid]')
+    expect(new URL(page.url()).hostname).toBe('localhost')
   })
 
   test('may decline, and pay later from the order; the way back leads to the shop', async () => {

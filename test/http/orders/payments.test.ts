@@ -1,6 +1,6 @@
 /** The way to the payment page and back, and what a program there is told. */
 import { describe, expect, test, vi } from 'vitest'
-import { asAdmin, ask, stockedShop } from '../../worlds/shop.ts'
+import { asAdmin, ask, guest, stockedShop } from '../../worlds/shop.ts'
 import type { Ask, Door } from '../../worlds/shop.ts'
 import { Shopper, ada } from '../../worlds/shopper.ts'
 import { Clerk } from '../office/clerk.ts'
@@ -227,4 +227,18 @@ test('the office ships what is paid, and keeps apart what waits for a payment', 
   expect((await clerk.get(`/admin/orders/${id}/invoice`)).text).toContain('Paid on')
   const shipped = await clerk.post('/admin/orders/ship', { [`pick.${id}`]: 'on', key: 'k2' })
   expect(shipped.status).toBe(303)
+})
+
+test.each([
+  ['127.0.0.1', 'localhost'],
+  ['localhost', '127.0.0.1'],
+])('a shopper who returns to %s without the order’s session is sent on to %s', async (host, otherHost) => {
+  const { door } = await stockedShop({ http: { ...http, publicUrl: `http://${host}:8080` } })
+  const path = `:8080/orders/o${'0'.repeat(32)}?new=true&paying=1`
+  const otherGuest = { cookie: `souk_session=${(await guest(door)).token}` }
+  for (const headers of [{}, otherGuest]) {
+    const returned = await ask(door, `http://${host}${path}`, { headers })
+    expect([returned.status, returned.headers.get('location')]).toEqual([303, `http://${otherHost}${path}`])
+    expect((await ask(door, `http://${otherHost}${path}`, { headers })).headers.get('location')).toBeNull()
+  }
 })

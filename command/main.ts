@@ -5,7 +5,7 @@ import { explain } from './failure.ts'
 import { overview, verbHelp } from './help.ts'
 import { print } from './terminal.ts'
 import type { Verb } from './verb.ts'
-import { loadVerb, loadVerbs } from './verbs.ts'
+import { listVariableWarnings, loadVerb, loadVerbs } from './verbs.ts'
 
 function version(): string {
   const text = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
@@ -25,6 +25,8 @@ async function help(name: string | undefined): Promise<string> {
 
 async function runVerb(name: string, args: readonly string[]): Promise<void> {
   const verb = await verbCalled(name)
+  for (const warning of await listVariableWarnings(process.env, verb.flags))
+    process.stderr.write(`souk: ${warning}\n`)
   const call = parseCommandLine(verb, args, process.env)
   const answer = await verb.run({ ...call, verbs: loadVerbs })
   if (answer === undefined) return

@@ -1,4 +1,6 @@
 /** All verbs of `souk`, in the order of its help. Each is a file in `verbs/`, loaded when it is needed. */
+import { findUnknownVariables } from '../node/process/command-line.ts'
+import type { FlagTable } from '../node/process/command-line.ts'
 import type { Verb } from './verb.ts'
 
 type VerbFile = { readonly verb: Verb }
@@ -34,6 +36,21 @@ const files: ReadonlyMap<string, () => Promise<VerbFile>> = new Map(
 export async function loadVerbs(): Promise<ReadonlyMap<string, Verb>> {
   const loaded = [...files].map(async ([name, load]) => [name, (await load()).verb] as const)
   return new Map(await Promise.all(loaded))
+}
+
+/**
+ * Returns a warning for each `SOUK_*` variable that no command reads. It is no error, because a newer release may know the
+ * variable. `own` has the flags of the caller, so that the other commands are loaded only in case of doubt.
+ */
+export async function listVariableWarnings(
+  environment: NodeJS.ProcessEnv,
+  own: FlagTable,
+): Promise<string[]> {
+  if (findUnknownVariables(environment, [own]).length === 0) return []
+  const tables = [...(await loadVerbs()).values()].map(({ flags }) => flags)
+  return findUnknownVariables(environment, tables).map(
+    (name) => `${name} is ignored: no flag can be set by this variable`,
+  )
 }
 
 /** Other words that people type. */

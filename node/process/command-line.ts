@@ -48,6 +48,20 @@ export function environmentName(flag: string): string {
   return `SOUK_${flag.toUpperCase().replaceAll('-', '_')}`
 }
 
+/** Variables that are no flags: those of the examples and the tests, and those that Kubernetes sets for a service `souk…`. */
+const foreignVariable =
+  /^SOUK_(KEY_FILE|TEST_\w+|ENTRY|KILLS|CHROMIUM|(\w+_)?(SERVICE_(HOST|PORT)|PORT_\d+_)\w*)$/
+
+/** Returns the `SOUK_*` variables that set none of the flags in `tables`, and so have no effect. */
+export function findUnknownVariables(environment: Environment, tables: readonly FlagTable[]): string[] {
+  const flags = tables.flatMap((table) => Object.entries(table)).filter(([, { typed }]) => typed !== true)
+  const known = new Set(flags.map(([name]) => environmentName(name)))
+  return Object.entries(environment)
+    .filter(([name]) => name.startsWith('SOUK_') && !known.has(name) && !foreignVariable.test(name))
+    .filter(([name, value]) => !(name.endsWith('_PORT') && value?.startsWith('tcp://') === true))
+    .map(([name]) => name)
+}
+
 /** The words that a value or an operand may be; null when it may be any. */
 export function choicesOf(value: string): readonly string[] | null {
   const words = value.replace(/^\[(.*)\]$/, '$1').split('|')

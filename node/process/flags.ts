@@ -51,6 +51,7 @@ export type NodeFlags = {
 
 /** Each heartbeat wakes up all voters. */
 const heartbeatMsMax = 200
+const backupKeepDefault = 24
 
 export const nodeFlags = {
   name: {
@@ -241,9 +242,9 @@ export const nodeFlags = {
   'backup-to': { value: 'DIR', help: 'directory for these back-ups, best on another disk', optional: true },
   'backup-keep': {
     value: 'N',
-    help: 'back-ups that stay there; older ones are deleted once a new one is whole',
+    help: `back-ups that stay there; older ones are deleted once a new one is whole (default ${backupKeepDefault})`,
     schema: wholeNumber(1, 100_000),
-    fallback: '24',
+    optional: true,
   },
   'not-eligible': { help: 'never become a voter' },
   'log-level': { value: 'debug|info|warn|error', help: 'what is logged', fallback: 'info' },
@@ -301,10 +302,12 @@ export function checkFlags(given: Given, hostName = hostname()): NodeFlags {
 }
 
 function scheduledBackups({ backupEvery, backupTo, backupKeep }: Given): NodeFlags['backups'] {
+  if (backupKeep !== null && backupEvery === null)
+    throw new UsageError('--backup-keep has no effect without --backup-every')
   if (backupEvery === null && backupTo === null) return null
   if (backupEvery === null || backupTo === null)
     throw new UsageError('--backup-every and --backup-to: give both, or none')
-  return { everyMs: backupEvery, directory: backupTo, keep: backupKeep }
+  return { everyMs: backupEvery, directory: backupTo, keep: backupKeep ?? backupKeepDefault }
 }
 
 /** Refuses an address that others can't connect to. With 0.0.0.0 or port 0 all would look well until a connection is lost. */

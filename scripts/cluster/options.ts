@@ -68,6 +68,8 @@ export function parseOptions(args: readonly string[]): Options {
   const { values, positionals } = splitCommandLine(flags, args)
   const verb: Verb = values.help === true ? { kind: 'help' } : parseVerb(positionals)
   if (values.fresh === true && verb.kind !== 'up') throw new UsageError('--fresh goes with up only')
+  if (values['no-sample'] === true && verb.kind !== 'up')
+    throw new UsageError('--no-sample goes with up only')
   if (values.follow === true && verb.kind !== 'logs') throw new UsageError('--follow goes with logs only')
   if (values.yes === true && verb.kind !== 'remove' && verb.kind !== 'wipe')
     throw new UsageError('--yes goes with remove and wipe only')

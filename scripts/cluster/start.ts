@@ -4,6 +4,9 @@ import { once } from 'node:events'
 import { closeSync, existsSync, openSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { listVariableWarnings } from '../../command/verbs.ts'
+import { environmentName } from '../../node/process/command-line.ts'
+import { nodeFlags } from '../../node/process/flags.ts'
 import { makeDirectory } from '../../node/state/places.ts'
 import { filesOf, hasData, placesOf, shopAddress, type ClusterRecord, type NodePlace } from './directory.ts'
 import { codeOf, Failure } from '../../command/failure.ts'
@@ -96,11 +99,30 @@ export async function launch(
 /** Every client of such a cluster is on this machine, so one address stands for all shoppers of a load test. */
 const shoppersHere = '100000'
 
+/** The variables of the flags that the launcher sets for each node. */
+const ownVariable =
+  /^SOUK_(NAME|DATA|HTTP|SHOP|P2P|P2P_PUBLIC|NODE_URL|PUBLIC_URL|SECRET_FILE|ADMIN_TOKEN_FILE|JOIN|EXPECT|NOT_ELIGIBLE)$/
+
+/** Returns a warning for each `SOUK_*` variable that does not reach all nodes. `running` names the nodes that are up already. */
+export async function listIgnoredVariables(
+  env: NodeJS.ProcessEnv,
+  running: readonly string[],
+): Promise<string[]> {
+  const given = Object.keys(nodeFlags)
+    .map(environmentName)
+    .filter((name) => env[name] !== undefined)
+  const unused = given.flatMap((name) => {
+    if (ownVariable.test(name)) return [`${name} is ignored: the launcher sets this flag itself`]
+    return running.length === 0
+      ? []
+      : [`${name} does not change nodes that run already: ${running.join(', ')}`]
+  })
+  return [...(await listVariableWarnings(env, nodeFlags)), ...unused]
+}
+
 /** Flags can also be given by environment; what the operator's shell has there is not meant for every node. */
 function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const own =
-    /^SOUK_(NAME|DATA|HTTP|SHOP|P2P|P2P_PUBLIC|NODE_URL|PUBLIC_URL|SECRET_FILE|ADMIN_TOKEN_FILE|JOIN|EXPECT|NOT_ELIGIBLE)$/
-  const given = Object.entries(env).filter(([name]) => !own.test(name))
+  const given = Object.entries(env).filter(([name]) => !ownVariable.test(name))
   // No balancer asks these nodes whether they are ready.
   return { SOUK_SHOPPERS_PER_ADDRESS: shoppersHere, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
 }

@@ -23,7 +23,7 @@ import { withLock } from './lock.ts'
 import type { Options } from './options.ts'
 import { checkPorts } from './ports.ts'
 import { killNode, livePid } from './process.ts'
-import { launch, launchAll, readyWaitUpMs, waitReady, waitShop } from './start.ts'
+import { launch, launchAll, listIgnoredVariables, readyWaitUpMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
 import { importFile } from '../../command/upload.ts'
 import { poll } from '../../command/wait.ts'
@@ -67,6 +67,10 @@ async function startAll(directory: string, options: Options, count: number): Pro
   const before = withAsked(directory, readRecord(directory) ?? newRecord({ ...options, basePort }), options)
   const record = withMoreNodes(before, Math.max(0, count - before.nodes.length))
   const down = placesOf(directory, record).filter((place) => livePid(place) === null)
+  const running = placesOf(directory, record)
+    .filter((place) => livePid(place) !== null)
+    .map(({ name }) => name)
+  for (const warning of await listIgnoredVariables(process.env, running)) progress(warning)
   if (down.length > 0) await checkPorts(directory, record, down)
   ensureSecrets(directory, placesOf(directory, record))
   if (!before.initialised) await begin(directory, before, Math.min(count, beginnersMax))

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { bashScript, zshScript } from '../../command/completion.ts'
 import { overview, verbHelp } from '../../command/help.ts'
-import { loadVerb, loadVerbs } from '../../command/verbs.ts'
+import { listVariableWarnings, loadVerb, loadVerbs } from '../../command/verbs.ts'
 import { parseCommandLine, UsageError } from '../../node/process/command-line.ts'
 import { needs, program } from '../harness/requirements.ts'
 
@@ -33,6 +33,18 @@ describe('a command line', () => {
   ])('%j is refused with a clear message', (args, message) => {
     expect(() => parseCommandLine(drain, args, {})).toThrow(UsageError)
     expect(() => parseCommandLine(drain, args, {})).toThrow(message)
+  })
+
+  test('variables that no command reads are reported, but not those that Kubernetes sets', async () => {
+    const known = { SOUK_URL: 'http://n2:1', SOUK_CURRENCY: 'EUR', SOUK_KEY_FILE: 'key', HOME: '/' }
+    const kubernetes = {
+      SOUK_PORT: 'tcp://10.0.0.1:80',
+      SOUK_SERVICE_HOST: '10.0.0.1',
+      SOUK_PEERS_PORT_80_TCP_ADDR: '10.0.0.1',
+    }
+    const ignored = { SOUK_CURENCY: 'EUR', SOUK_YES: '1', SOUK_HTTP_PORT: '80' }
+    const warnings = await listVariableWarnings({ ...known, ...kubernetes, ...ignored }, drain.flags)
+    expect(warnings.map((warning) => warning.split(' ')[0])).toEqual(Object.keys(ignored))
   })
 
   test('the environment gives flags, but never agrees to anything', async () => {

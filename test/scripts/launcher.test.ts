@@ -32,7 +32,7 @@ import { lockDifference } from '../../scripts/cluster/installed.ts'
 import { withLock } from '../../scripts/cluster/lock.ts'
 import { parseOptions } from '../../scripts/cluster/options.ts'
 import { processState } from '../../scripts/cluster/process.ts'
-import { nodeArguments } from '../../scripts/cluster/start.ts'
+import { listIgnoredVariables, nodeArguments } from '../../scripts/cluster/start.ts'
 import {
   judge,
   statusJson,
@@ -295,4 +295,14 @@ describe('the lock', () => {
 test('places follow from DIR, base port and index', () => {
   const [, second] = placesOf('/d', withMoreNodes(fresh, 2))
   expect(second).toMatchObject({ name: 'n2', httpPort: 8082, p2pPort: 9082, url: 'http://127.0.0.1:8082' })
+})
+
+test('variables that do not reach the nodes are reported', async () => {
+  const env = { SOUK_CURENCY: 'EUR', SOUK_CURRENCY: 'EUR', SOUK_PUBLIC_URL: 'https://shop.example' }
+  expect(await listIgnoredVariables(env, ['n1'])).toEqual([
+    expect.stringContaining('SOUK_CURENCY is ignored'),
+    'SOUK_PUBLIC_URL is ignored: the launcher sets this flag itself',
+    'SOUK_CURRENCY does not change nodes that run already: n1',
+  ])
+  expect(await listIgnoredVariables({ SOUK_CURRENCY: 'EUR' }, [])).toEqual([])
 })

@@ -38,6 +38,7 @@ type AdmissionOptions = Environment & {
 export class Admission {
   readonly #options: AdmissionOptions
   #isReconciling = false
+  #hasComparedFlags = false
 
   constructor(options: AdmissionOptions) {
     this.#options = options
@@ -61,7 +62,9 @@ export class Admission {
   #reconcile(): void {
     const { selfId, log, members, logger } = this.#options
     const own = members.get(selfId)
-    const correction = own === null || this.#isReconciling ? null : this.#correctionOf(own)
+    if (own === null) return
+    this.#reportIgnoredFlags(own)
+    const correction = this.#isReconciling ? null : this.#correctionOf(own)
     if (correction === null) return
     this.#isReconciling = true
     log
@@ -73,6 +76,22 @@ export class Admission {
       .finally(() => {
         this.#isReconciling = false
       })
+  }
+
+  /** Logs, once per start, the flags that count only when a node joins, and that differ from its member record. */
+  #reportIgnoredFlags(own: MemberRecord): void {
+    if (this.#hasComparedFlags) return
+    this.#hasComparedFlags = true
+    const { settings, logger } = this.#options
+    const change = `change it with PATCH /api/admin/cluster/members/${own.node}`
+    const flags = [
+      { flag: '--name', given: settings.node, inUse: own.node, remedy: 'a member cannot be renamed' },
+      { flag: '--capacity', given: settings.capacity, inUse: own.capacity, remedy: change },
+      { flag: '--not-eligible', given: !settings.eligible, inUse: !own.eligible, remedy: change },
+    ]
+    for (const data of flags)
+      if (data.given !== data.inUse)
+        logger.warn(data, 'a flag has no effect, because the cluster has its own value')
   }
 
   /** Null when the entry has this node's addresses, zone and program, and does not give its name away. */

@@ -89,3 +89,17 @@ test('a node that lost its rows deletes and revives nothing by its wrong clock',
   await cluster.runFor(15_000)
   expect([knows(holder), holder.stores.local.records.get(user.id)?.user]).toEqual([true, user.id])
 })
+
+test('a node that restarts with flags that count only when it joins says so once', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const [host] = cluster.hosts as [Host]
+  await cluster.runFor(1_000)
+  host.kill()
+  Object.assign(host.settings, { capacity: 5, eligible: false })
+  host.start()
+  await cluster.runFor(5_000)
+  expect(cluster.events.filter((line) => line.includes('a flag has no effect'))).toEqual([
+    expect.stringContaining('--capacity'),
+    expect.stringContaining('--not-eligible'),
+  ])
+})

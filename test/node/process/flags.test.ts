@@ -119,6 +119,7 @@ describe('flags', () => {
     [[...needed, '--idle-after=soon'], '--idle-after: a duration'],
     [[...needed, '--cart-acks=4'], '--cart-acks: a whole number from 1 to 3'],
     [[...needed, '--currency=usd'], '--currency'],
+    [[...needed, '--backup-keep=3'], '--backup-keep has no effect'],
     [[...needed, '--heartbeat=400ms'], 'at least three heartbeats'],
     [[...needed, '--election-timeout-max=400ms'], 'must not be shorter'],
     [[...needed, '--unknown'], '--unknown'],

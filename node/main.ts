@@ -27,7 +27,7 @@ import { createReplica } from './node.ts'
 import type { ReplicaNode } from './node.ts'
 import type { ReplicaOptions } from './options.ts'
 import { collectAtRest, processHeap } from './process/memory.ts'
-import { outgoingPosts } from './process/outgoing.ts'
+import { createUrlCheck, outgoingPosts } from './process/outgoing.ts'
 import { PictureDirectory, picturesOf } from './process/picture-directory.ts'
 import { runRecovery } from './process/recover.ts'
 import { runRestore } from './process/restore.ts'
@@ -208,9 +208,11 @@ class Node {
   }
 
   /** How events get to programs outside of the cluster. */
-  #outside(): Pick<ReplicaOptions, 'post' | 'eventDocument'> {
+  #outside(): Pick<ReplicaOptions, 'post' | 'checkUrl' | 'eventDocument'> {
+    const toPrivate = this.#flags.webhooksToPrivateAddresses
     return {
-      post: outgoingPosts({ toPrivate: this.#flags.webhooksToPrivateAddresses }),
+      post: outgoingPosts({ toPrivate }),
+      checkUrl: createUrlCheck({ toPrivate }),
       eventDocument: (event, isNamed) =>
         eventDocumentOf(event, this.#replica.api.catalog.currency(), isNamed ? this.#passwordLinks : null),
     }

@@ -7,7 +7,7 @@ import type { Transport } from './network/port.ts'
 import type { Settings } from './kit/settings.ts'
 import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from './kit/clock.ts'
 import type { MemberId } from './kit/ids.ts'
-import type { Post } from './webhooks/port.ts'
+import type { CheckUrl, Post } from './webhooks/port.ts'
 import type { EventDocument } from './webhooks/sending.ts'
 import type { Trace } from './kit/trace.ts'
 
@@ -22,6 +22,7 @@ export type ReplicaOptions = {
   readonly logger: Logger
   /** To programs outside of the cluster. */
   readonly post: Post
+  readonly checkUrl: CheckUrl
   readonly eventDocument: EventDocument
   /** The signature is by the key that this member's id is made of. */
   readonly isSignedBy: (member: MemberId, text: string, signature: string) => boolean

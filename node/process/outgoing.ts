@@ -5,7 +5,8 @@ import type { ClientRequest, IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import { BlockList, isIP } from 'node:net'
 import type { LookupFunction } from 'node:net'
-import type { OutgoingPost, Post, PostAnswer } from '../webhooks/port.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { CheckUrl, OutgoingPost, Post, PostAnswer } from '../webhooks/port.ts'
 
 /** The standard for webhooks asks for 15 to 30 seconds. */
 const timeoutMs = 15_000
@@ -76,27 +77,50 @@ function remembering(findHost: FindHost): FindHost {
   }
 }
 
+async function findAddresses(url: URL, findHost: FindHost): ReturnType<FindHost> {
+  const host = url.hostname.replace(/^\[|\]$/g, '')
+  return isIP(host) === 0 ? await findHost(host) : [{ address: host, family: isIP(host) }]
+}
+
+/** Returns why nothing may be posted to a URL whose host has these addresses, or null. */
+function findRefusal(url: URL, addresses: readonly Address[], toPrivate: boolean): string | null {
+  const isPublic = addresses.some(({ address }) => !isPrivate(address))
+  if (!toPrivate && !isPublic && addresses.length > 0)
+    return 'it has a private address, which needs --webhooks-to-private-addresses at every node'
+  // The body has names and addresses of customers.
+  if (url.protocol === 'http:' && (isPublic || !toPrivate))
+    return 'outside of your own network only https is allowed'
+  return null
+}
+
+/**
+ * Returns a check that applies the rules of `outgoingPosts` without connecting. A name that does not resolve in time passes,
+ * because it may resolve later. Each delivery checks again.
+ */
+export function createUrlCheck({ toPrivate }: { toPrivate: boolean }, findHost = systemNames()): CheckUrl {
+  return async (text) => {
+    const url = new URL(text)
+    const found = findAddresses(url, findHost).catch(() => [])
+    return findRefusal(
+      url,
+      await Promise.race([found, sleep(2 * nameTimeoutMs, [], { ref: false })]),
+      toPrivate,
+    )
+  }
+}
+
 /** `toPrivate`: the operator allows private addresses. */
 export function outgoingPosts({ toPrivate }: { toPrivate: boolean }, findHost = systemNames()): Post {
   const find = remembering(findHost)
   const agents = { http: new HttpAgent(connections), https: new HttpsAgent(connections) }
 
-  /** Where a connection may go. It is made to one of these, without asking for the name again. */
-  async function allowed(url: URL): Promise<readonly Address[]> {
-    const host = url.hostname.replace(/^\[|\]$/g, '')
-    const found = isIP(host) === 0 ? await find(host) : [{ address: host, family: isIP(host) }]
-    const outside = found.filter(({ address }) => !isPrivate(address))
-    if (!toPrivate && outside.length === 0 && found.length > 0)
-      throw new Error('it has a private address, which needs --webhooks-to-private-addresses at every node')
-    // The body has names and addresses of customers.
-    if (url.protocol === 'http:' && outside.length > 0)
-      throw new Error('outside of your own network only https is allowed')
-    return toPrivate ? found : outside
-  }
-
   async function send({ url, headers, body }: OutgoingPost, signal: AbortSignal): Promise<PostAnswer> {
     const target = new URL(url)
-    const addresses = await allowed(target)
+    const found = await findAddresses(target, find)
+    const refusal = findRefusal(target, found, toPrivate)
+    if (refusal !== null) throw new Error(refusal)
+    // The connection is made to one of these, without asking for the name again.
+    const addresses = found.filter(({ address }) => toPrivate || !isPrivate(address))
     signal.throwIfAborted()
     const lookup = ((_host, { all }, callback) => {
       const [first] = addresses

@@ -8,7 +8,7 @@ import { isFault } from '../kit/faults.ts'
 import { Turns, every } from '../kit/waits.ts'
 import { instantText } from '../log/outcome.ts'
 import type { PreferenceService } from '../preferences/preferences.ts'
-import type { Post } from './port.ts'
+import type { CheckUrl, Post } from './port.ts'
 import type { ProgressTable } from './progress-table.ts'
 import { SendingQueue } from './queue-rules.ts'
 import { outcomeOf } from './sending.ts'
@@ -27,6 +27,7 @@ export type WebhookContext = Context<{ readonly shop: FeedRows & { readonly webh
   readonly feed: Pick<ShopFeed, 'eventOf' | 'read'>
   readonly preferences: PreferenceService
   readonly post: Post
+  readonly checkUrl: CheckUrl
   readonly eventDocument: EventDocument
 }
 

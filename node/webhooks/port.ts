@@ -10,3 +10,6 @@ export type PostAnswer = { readonly status: number | null; readonly text: string
 
 /** Never rejects, and resolves within a bounded time. */
 export type Post = (request: OutgoingPost) => Promise<PostAnswer>
+
+/** Returns why `Post` would refuse this URL, or null. Never rejects, and resolves within a bounded time. */
+export type CheckUrl = (url: string) => Promise<string | null>

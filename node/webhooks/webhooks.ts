@@ -72,10 +72,15 @@ export class WebhookService {
 
   /**
    * Resolves with the secret of a new webhook, and null for one that is there. A new one hears of what comes from now on. With the key of a
-   * `request` it has to be new. Only the same request may come again, and gets the same secret. Fault `conflict`.
+   * `request` it has to be new. Only the same request may come again, and gets the same secret. Faults `conflict`, and
+   * `invalid-request` for a URL that delivery would refuse.
    */
   async save(name: string, { url, events, isOn }: WebhookWish, request?: string): Promise<string | null> {
     const { random, clock } = this.#context
+    // A webhook can always be switched off.
+    const message = isOn || this.#named(name)?.url !== url ? await this.#context.checkUrl(url) : null
+    if (message !== null)
+      throw new Fault('invalid-request', `url: ${message}`, { errors: [{ path: 'url', message }] })
     const fresh = { secret: newSecret(random), endsAtMs: null, ...withoutAbsent({ request }) }
     const after = await this.#place('latest')
     let shown: string | null = null

@@ -140,3 +140,16 @@ test('an operator makes a webhook in the back office, and sees what it answered'
   await clerk.post(`${page}/books/delete`, {})
   expect((await clerk.get(`${page}/books`)).status).toBe(404)
 })
+
+test('a URL that delivery would refuse is not saved, and its webhook can still be switched off', async () => {
+  const { door, cluster } = await stockedShop()
+  const url = 'https://inside.example/'
+  await call(door, '/old', { method: 'PUT', json: { url } })
+  cluster.network.refusedUrls.set(url, 'it has a private address')
+  const refused = await call(door, '/new', { method: 'PUT', json: { url } })
+  expect(refused.json).toMatchObject({ status: 400, errors: [{ path: 'url' }] })
+  const page = await (await Clerk.at(door)).post('/admin/webhooks', { name: 'new', url, key: 'k' })
+  expect([page.status, page.text]).toEqual([400, expect.stringContaining('it has a private address')])
+  expect((await call(door, '/new')).status).toBe(404)
+  expect((await call(door, '/old', { method: 'PUT', json: { url, enabled: false } })).status).toBe(200)
+})

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { isPrivate, outgoingPosts } from '../../../node/process/outgoing.ts'
+import { createUrlCheck, isPrivate, outgoingPosts } from '../../../node/process/outgoing.ts'
 
 async function receiver(answer: RequestListener): Promise<number> {
   const server = createServer(answer)
@@ -90,4 +90,20 @@ test('a receiver that is not there gives a reason', async () => {
     status: null,
     text: 'nobody knows this host',
   })
+})
+
+test.each([
+  ['https://10.0.0.1/', false, '--webhooks-to-private-addresses'],
+  ['https://inside.example/', false, '--webhooks-to-private-addresses'],
+  ['http://outside.example/', true, 'only https'],
+  ['http://unknown.example/', false, 'only https'],
+  ['http://inside.example/', true, 'accepted'],
+  ['https://outside.example/', false, 'accepted'],
+  ['https://unknown.example/', false, 'accepted'],
+])('%s is checked before it is saved; private addresses allowed: %s', async (url, toPrivate, expected) => {
+  const check = createUrlCheck({ toPrivate }, async (host) => {
+    if (host === 'unknown.example') throw new Error('ENOTFOUND')
+    return [{ address: host === 'inside.example' ? '192.168.1.1' : '8.8.8.8', family: 4 }]
+  })
+  expect((await check(url)) ?? 'accepted').toContain(expected)
 })

@@ -248,6 +248,7 @@ export class Host {
       loadPercent: () => this.loadPercent,
       diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
       post: (request) => network.post(request, clock),
+      checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
       eventDocument: (event): object => eventDocumentOf(event, replica.api.catalog.currency(), null),
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,

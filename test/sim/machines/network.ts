@@ -84,6 +84,8 @@ export class SimNetwork {
   asked: (from: MemberId, to: MemberId, request: PeerRequest) => void = () => undefined
   /** Programs outside of the cluster, by their addresses. */
   readonly receivers = new Map<string, (request: OutgoingPost) => PostAnswer>()
+  /** URLs that no webhook may be saved with, each with the reason. */
+  readonly refusedUrls = new Map<string, string>()
   readonly #outside: SeededRandom
   /** Addresses whose host names stand for any number of nodes. */
   readonly names = new Map<string, readonly string[]>()

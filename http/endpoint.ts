@@ -9,7 +9,14 @@ import { withHome } from './guard/shoppers.ts'
 import { rolesFor } from './guard/staff.ts'
 import type { Role, Staff } from './guard/staff.ts'
 import { failureAnswer } from './kit/failures.ts'
-import { readBytes, readJson, readQuery } from './kit/input.ts'
+import {
+  headerOf,
+  invalidRequest,
+  readJson,
+  readQuery,
+  requireKnownParameters,
+  requireNoBody,
+} from './kit/input.ts'
 import { jsonSizeBytesMax } from './kit/limits.ts'
 import type { Shop } from './shop.ts'
 
@@ -56,11 +63,7 @@ type Request<Who, Query extends z.ZodType, Body extends z.ZodType> = Who & {
 async function readBody(context: Context, endpoint: Omit<Endpoint, 'answer'>): Promise<unknown> {
   const { body, isUpload = false, isBodyOptional = false } = endpoint
   if (isUpload) return undefined
-  // A body that nobody asked for is read away.
-  if (body === undefined) {
-    await readBytes(context, jsonSizeBytesMax)
-    return
-  }
+  if (body === undefined) return await requireNoBody(context)
   const { bodyTypes: types = ['application/json'], bodySizeBytesMax: sizeBytesMax = jsonSizeBytesMax } =
     endpoint
   return await readJson(context, body, { types, sizeBytesMax, isOptional: isBodyOptional })
@@ -85,9 +88,15 @@ function endpointsFor<Who extends Caller>(
     ): Endpoint => {
       const roles = caller.includes('administrator') ? rolesFor(name, path) : []
       const endpoint = { ...described, method: name, path, caller, roles }
+      const parameters = Object.keys(endpoint.query?.shape ?? {})
+      // Monitors add parameters of their own to probes such as /healthz.
+      const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
       const answer = (shop: Shop, context: Context): Answer => {
         const who = identify(shop, context, roles)
         const run = (): Answer => {
+          if (isQueryStrict) requireKnownParameters(context, parameters)
+          if (name === 'get' && Number(headerOf(context, 'content-length') ?? 0) > 0)
+            throw invalidRequest('a GET request takes no body; put its parameters into the query')
           const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
           const handle = (body: unknown): Answer =>
             handler({ ...who, shop, context, query, body: body as z.output<Body> })

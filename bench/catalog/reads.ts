@@ -39,6 +39,16 @@ async function pagesOf(base: string, products: number): Promise<string[]> {
   return pages
 }
 
+/** Returns another URL with the same meaning for each `variant`, whose bits say which letters of the values are percent-encoded. */
+function respell(path: string, variant: number): string {
+  let bits = variant
+  return path.replaceAll(/(?<==[a-z]*)[a-z]/gi, (letter) => {
+    const isEncoded = bits % 2 === 1
+    bits >>= 1
+    return isEncoded ? `%${letter.charCodeAt(0).toString(16)}` : letter
+  })
+}
+
 /** How each kind of read is addressed, and the share of the bare server's figure that it should reach. */
 function readsOf(products: number, pages: readonly string[]) {
   const hottest = Math.min(products, hotAddresses)
@@ -46,8 +56,11 @@ function readsOf(products: number, pages: readonly string[]) {
   const page = (number: number): string => pages[number % pages.length] as string
   return [
     { what: 'detail, distinct', share: 0.85, path: (number: number) => detail((number * 7_919) % products) },
-    // An unknown parameter makes an address that nobody asked for before, and changes no answer.
-    { what: 'list of 24, distinct', share: 0.9, path: (number: number) => `${page(number)}&n=${number}` },
+    {
+      what: 'list of 24, distinct',
+      share: 0.9,
+      path: (number: number) => respell(page(number), Math.floor(number / pages.length)),
+    },
     {
       what: 'detail, hottest thousand',
       share: 1.3,
@@ -61,7 +74,7 @@ function readsOf(products: number, pages: readonly string[]) {
   ]
 }
 
-/** One node, beside a bare server that answers with the same bytes from one indexed query. Server and client have a core each. */
+/** One node, beside a bare server that answers with the stored products from one indexed query. Server and client have a core each. */
 export const catalog = benchmark({
   title: 'Reads of the catalog by one node',
   options: { products: [2_465, 100_000], runs: 5, seconds: 3 },

@@ -5,6 +5,7 @@ import { savedAddressSchema } from '../../node/accounts/account.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
 import { addressDocument, addressListDocument } from '../kit/documents.ts'
+import { requireSameAsPath } from '../kit/input.ts'
 import { addressBody } from '../kit/schemas.ts'
 
 const problems = ['no-primary', 'outcome-unknown'] as const
@@ -30,6 +31,7 @@ export const addressRoutes: readonly Endpoint[] = [
     problems: ['not-found', 'conflict', ...problems],
     handler: async ({ shop, context, user, body }) => {
       const address = { ...withoutAbsent(body), id: addressId(context.req.param('id')) }
+      requireSameAsPath('id', address.id, body.id)
       await shop.replica.addresses.save(user, address)
       return shop.answers.json(address)
     },

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { isFault } from '../../node/kit/faults.ts'
-import { check } from '../kit/input.ts'
+import { check, checkForm } from '../kit/input.ts'
 import { forgottenBody, resetBody } from '../kit/schemas.ts'
 import { field, hasErrors } from '../page/fields.ts'
 import type { Errors, Typed } from '../page/fields.ts'
@@ -85,7 +85,7 @@ async function askForMail({ shop, context }: Visit): Promise<View> {
   const typed = await readForm(context)
   const errors = errorsIn({ email: emailError(words, typed['email']) })
   if (hasErrors(errors)) return askView(words, typed, errors)
-  const body = check(forgottenBody, typed, 'form')
+  const body = checkForm(forgottenBody, typed)
   try {
     await forgetPassword(shop, context, body, typed['key'])
     return sentView(words, body.email)

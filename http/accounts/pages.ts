@@ -7,7 +7,7 @@ import { isGuest } from '../../node/kit/ids.ts'
 import type { Admitted } from '../../node/accounts/account.ts'
 import { numberCookie } from '../cart/number.ts'
 import type { Shopper } from '../guard/auth.ts'
-import { check } from '../kit/input.ts'
+import { checkForm } from '../kit/input.ts'
 import { problemKinds } from '../kit/problems.ts'
 import { accountBody, deleteAccountBody, logOnBody, passwordBody } from '../kit/schemas.ts'
 import { field, hasErrors } from '../page/fields.ts'
@@ -188,11 +188,11 @@ export const accountPages: readonly Page[] = [
   ...entryPages(
     'log-on',
     () => ({}),
-    async ({ shop, context }, typed) => logOn(shop, context, check(logOnBody, typed, 'form')),
+    async ({ shop, context }, typed) => logOn(shop, context, checkForm(logOnBody, typed)),
   ),
   ...entryPages('register', accountErrors, async ({ shop, context }, { key, name = '', ...typed }) => {
     const account = name.trim() === '' ? typed : { ...typed, name }
-    return await register(shop, context, check(accountBody, account, 'form'), key)
+    return await register(shop, context, checkForm(accountBody, account), key)
   }),
   visitors.post('/log-off', (visit) => {
     const { shop, shopper } = visit
@@ -207,7 +207,7 @@ export const accountPages: readonly Page[] = [
     return await accountView(visit, shopper, isChanged ? notice : '')
   }),
   accountForm('/account/password', async ({ shop, context }, { claims }, typed) => {
-    const session = await changePassword(shop, context, claims.user, check(passwordBody, typed, 'form'))
+    const session = await changePassword(shop, context, claims.user, checkForm(passwordBody, typed))
     return seeOther(shop, '/account?changed=password', shop.gate.cookie(context, session))
   }),
   accountForm('/account/log-off', async (visit, { claims }) => {
@@ -215,7 +215,7 @@ export const accountPages: readonly Page[] = [
     return loggedOff(visit)
   }),
   accountForm('/account/delete', async (visit, { claims }, typed) => {
-    await deleteAccount(visit.shop, visit.context, claims.user, check(deleteAccountBody, typed, 'form'))
+    await deleteAccount(visit.shop, visit.context, claims.user, checkForm(deleteAccountBody, typed))
     return loggedOff(visit)
   }),
   ...forgottenPages,

@@ -25,9 +25,8 @@ export const brandSizeBytesMax = 512 * 1024
 /** Of the form. A picture from a camera is refused with a sentence. */
 export const brandFormSizeBytesMax = 16 * 1024 * 1024
 
-/** Each field is optional: what is not set comes from `--theme`, or from Souk. */
-export const brandSchema = z
-  .object({
+function defineBrand(object: typeof z.object) {
+  return object({
     name: text(60).min(1),
     description: text(300).openapi({ description: 'One or two sentences for search engines' }),
     locale: text(35)
@@ -35,12 +34,12 @@ export const brandSchema = z
       .openapi({ description: 'Language of the texts, and how money and dates are written: `de-AT`' }),
     accent: colour.openapi({ description: 'Of buttons and links. Shades that can be read are made from it' }),
     paper: colour.openapi({ description: 'Behind everything, where people prefer light pages' }),
-    logo: z.object({ type: z.enum(logoTypes), base64: z.base64().max(Math.ceil(logoSizeBytesMax / 3) * 4) }),
-    footer: z.object({
+    logo: object({ type: z.enum(logoTypes), base64: z.base64().max(Math.ceil(logoSizeBytesMax / 3) * 4) }),
+    footer: object({
       text: text(1_000).optional(),
       links: z
         .array(
-          z.object({
+          object({
             label: text(60).min(1),
             href: text(500).regex(
               /^(https?:\/\/|mailto:|tel:|\/(?!\/))\S*$/,
@@ -54,8 +53,13 @@ export const brandSchema = z
     texts: z.record(text(60), text(2_000)).openapi({
       description: 'Texts in the place of Souk’s own, by their names in `http/words/en.json`',
     }),
-  })
-  .partial()
+  }).partial()
+}
+
+/** The brand as it is stored. Each field is optional: what is not set comes from `--theme`, or from Souk. A later release may add fields. */
+export const brandSchema = defineBrand(z.object)
+/** The brand as a request or a theme gives it. Unknown fields are refused. */
+export const brandBody = defineBrand(z.strictObject as typeof z.object)
 export type Brand = z.output<typeof brandSchema>
 
 /** As the merchant sets it in the back office. */

@@ -8,7 +8,7 @@ export const titleLengthMax = 100
 /** Of the HTML. All pages together fit into one preference. */
 export const ownTextLengthMax = 18_000
 
-const ownPageSchema = z.object({
+const ownPageSchema = z.strictObject({
   name: z
     .string()
     .regex(/^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u, 'letters, digits and dashes')
@@ -27,7 +27,7 @@ export const ownPagesSchema = z
   )
 
 /** Stored names are not checked again: a node whose runtime has an older Unicode version would reject all pages for one letter. */
-const storedPagesSchema = z.array(ownPageSchema.extend({ name: z.string() }))
+const storedPagesSchema = z.array(z.object({ ...ownPageSchema.shape, name: z.string() }))
 
 export const ownPages: Preference<OwnPage[]> = { name: 'pages', schema: storedPagesSchema, initial: [] }
 

@@ -25,7 +25,7 @@ import { ownPageHref, ownPages, ownPagesMax, ownPagesSchema, titleLengthMax } fr
 import type { OwnPage } from './own-page.ts'
 
 const document = z
-  .object({
+  .strictObject({
     pages: ownPagesSchema,
     revision: z
       .int()

@@ -5,12 +5,12 @@ import { check, invalidRequest } from '../kit/input.ts'
 import { numberToMatch } from '../kit/versions.ts'
 import type { Shop } from '../shop.ts'
 import { textProblem } from '../words/check.ts'
-import { brandPreference, brandSchema, brandSizeBytesMax } from './brand.ts'
+import { brandBody, brandPreference, brandSchema, brandSizeBytesMax } from './brand.ts'
 import type { Brand } from './brand.ts'
 
 /** Fault `invalid-request` names the field, and says what is wrong with a text. */
 export function checkBrand(value: unknown): Brand {
-  const brand = check(brandSchema, value, 'shop')
+  const brand = check(brandBody, value, 'shop')
   const errors = Object.entries(brand.texts ?? {}).flatMap(([name, text]) => {
     const message = textProblem(name, text)
     return message === null ? [] : [{ path: `texts.${name}`, message }]
@@ -33,7 +33,7 @@ export const brandRoutes: readonly Endpoint[] = [
   }),
   administrator.put('/api/admin/shop', {
     summary: 'Replaces them. Every server shows the change within a second',
-    body: brandSchema,
+    body: brandBody,
     bodySizeBytesMax: brandSizeBytesMax,
     answers: { 200: brandSchema },
     problems: ['precondition-failed', 'no-primary', 'outcome-unknown', 'conflict'],

@@ -57,6 +57,7 @@ export class HotAnswers {
     const { method, url, headers } = request
     if (method !== 'GET' || url === undefined || !url.startsWith(listPath)) return false
     if (headers['if-none-match'] !== undefined || headers['expect'] !== undefined) return false
+    if (headers['content-length'] !== undefined && headers['content-length'] !== '0') return false
     const beganMs = performance.now()
     this.#forgetOld()
     if (!this.#hasVersion(headers['souk-catalog-version'])) return false
@@ -174,15 +175,15 @@ function packedFor(answer: Answer, accepted: string | string[] | undefined): Ans
   return packed
 }
 
-/** The first value of each name, as the routes read it. Null for odd names. Throws URIError. */
+/** The query as the routes read it. Null for an unknown or repeated name, which they refuse. Throws URIError. */
 function queryOf(text: string): { [name: string]: string } | null {
   const query: { [name: string]: string } = {}
   if (text === '') return query
   for (const pair of text.split('&')) {
     const at = pair.indexOf('=')
     const [name, value] = at < 0 ? [pair, ''] : [pair.slice(0, at), pair.slice(at + 1)]
-    if (!/^[A-Za-z]+$/.test(name)) return null
-    query[name] ??= /[%+]/.test(value) ? decodeURIComponent(value.replaceAll('+', ' ')) : value
+    if (!Object.hasOwn(productsQuery.shape, name) || name in query) return null
+    query[name] = /[%+]/.test(value) ? decodeURIComponent(value.replaceAll('+', ' ')) : value
   }
   return query
 }

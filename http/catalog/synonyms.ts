@@ -20,7 +20,7 @@ import { readForm, seeOther } from '../page/pages.ts'
 import { alert, area, hidden } from '../page/parts.ts'
 
 const synonymsDocument = z
-  .object({
+  .strictObject({
     groups: z
       .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
       .max(synonymGroupsMax)

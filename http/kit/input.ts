@@ -1,7 +1,7 @@
 /** Reads queries, paths, headers and bodies. Anything that does not fit becomes a Fault. */
 import { createHash } from 'node:crypto'
 import type { Context } from 'hono'
-import type { z } from 'zod'
+import { z } from 'zod'
 import { Fault } from '../../node/kit/faults.ts'
 import type { CommandId, Handle, OrderId } from '../../node/kit/ids.ts'
 import { isCleanText, parseCommandId, parseHandle, parseOrderId } from '../../node/kit/ids.ts'
@@ -22,21 +22,63 @@ export function invalidField(path: string, message: string): Fault {
 
 /** Errors listed for one request. */
 const errorsMax = 50
+/** An error repeats only so much of a name that the client chose. */
+const nameLengthMax = 100
+
+const shorten = (name: string): string => name.slice(0, nameLengthMax).toWellFormed()
+
+/** Returns one error for each wrong field. Unknown fields come first, because a misspelled name also causes a missing one. */
+export function listFieldErrors({ issues }: z.ZodError): FieldError[] {
+  const unknown = issues.flatMap((issue) =>
+    issue.code === 'unrecognized_keys'
+      ? issue.keys
+          .slice(0, errorsMax)
+          .map((key) => ({ path: [...issue.path, key], message: 'unknown field' }))
+      : [],
+  )
+  return [...unknown, ...issues.filter(({ code }) => code !== 'unrecognized_keys')]
+    .slice(0, errorsMax)
+    .map(({ path, message }) => ({ path: path.map((part) => shorten(String(part))).join('.'), message }))
+}
 
 /** Parses `value`, or throws `invalid-request` with `errors: [{path, message}]`. */
 export function check<S extends z.ZodType>(schema: S, value: unknown, what: string): z.output<S> {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
-  const errors = parsed.error.issues.slice(0, errorsMax).map((issue) => ({
-    path: issue.path.map(String).join('.'),
-    message: issue.message,
-  }))
+  const errors = listFieldErrors(parsed.error)
   const first = errors[0]
   const where = first === undefined || first.path === '' ? what : `${what}: ${first.path}`
   throw invalidRequest(`${where}: ${first?.message ?? 'not valid'}`, errors)
 }
 
-/** The first value of each name. Unknown names are ignored. */
+/** Parses the fields of a form that a request body has, too. The form's other fields, such as `next`, are left to the caller. */
+export function checkForm<S extends z.ZodObject>(schema: S, fields: object): z.output<S> {
+  const shared = Object.entries(fields).filter(([name]) => Object.hasOwn(schema.shape, name))
+  return check(schema, Object.fromEntries(shared), 'form')
+}
+
+/** @throws `invalid-request` if a body has the field that its path has, with another value. */
+export function requireSameAsPath(field: string, inPath: string, inBody: string | undefined): void {
+  if (inBody !== undefined && inBody !== inPath) throw invalidField(field, 'not that of the address')
+}
+
+/** @throws `invalid-request` if the query repeats a parameter, or has one that is not in `known`. */
+export function requireKnownParameters(context: Context, known: readonly string[]): void {
+  const { url } = context.req
+  if (!url.includes('?')) return
+  const seen = new Set<string>()
+  for (const name of new URL(url).searchParams.keys()) {
+    if (!known.includes(name))
+      throw invalidField(
+        shorten(name),
+        `unknown query parameter; this endpoint takes ${known.join(', ') || 'none'}`,
+      )
+    if (seen.has(name)) throw invalidField(name, 'this query parameter is given more than once')
+    seen.add(name)
+  }
+}
+
+/** The first value of each name. Unknown names are ignored, because links to pages carry tracking parameters. */
 export function readQuery<S extends z.ZodType>(context: Context, schema: S): z.output<S> {
   return checkQuery(context.req.query(), schema)
 }
@@ -179,6 +221,17 @@ async function isBodyMissing(context: Context): Promise<boolean> {
 
 export async function requireBody(context: Context): Promise<void> {
   if (await isBodyMissing(context)) throw invalidRequest('the body is missing')
+}
+
+const noFields = z.strictObject({})
+
+/** Reads the body of a request that takes none. Many clients send `{}` then. @throws `invalid-request` for anything else. */
+export async function requireNoBody(context: Context): Promise<void> {
+  const bytes = await readBytes(context, jsonSizeBytesMax)
+  if (bytes.length === 0) return
+  const what = 'this endpoint takes no body'
+  if (!contentType(context).endsWith('json')) throw invalidRequest(what)
+  check(noFields, parseJson(decodeText(bytes, 'the body'), 'the body'), what)
 }
 
 type JsonOptions = {

@@ -22,7 +22,8 @@ const text = { type: 'string' } as const
 const nameLengthMax = 255
 /** Not those of node/: only schemas that are made after the OpenAPI extension was loaded have `openapi`. */
 const skuField = idSchema<Sku>(parseSku).openapi({ ...text, description: 'Stock keeping unit' })
-const handleField = idSchema<Handle>(parseHandle).openapi({
+/** The handle of a product in a request body. */
+export const handleField = idSchema<Handle>(parseHandle).openapi({
   ...text,
   description: 'Name of a product in addresses',
 })
@@ -71,8 +72,10 @@ function priceQuery(description: string) {
     .openapi({ type: 'integer', minimum: 0, maximum: priceAmountMax, description })
 }
 
-const filterText = z.string().max(queryTextLengthMax).optional()
-const filterName = z.string().max(nameLengthMax).optional()
+/** The words of a search. */
+export const filterText = z.string().max(queryTextLengthMax).optional()
+/** The category, tag or vendor to filter by. */
+export const filterName = z.string().max(nameLengthMax).optional()
 export const productsQuery = pageQuery.extend({
   q: filterText.openapi({
     description:
@@ -153,6 +156,17 @@ export const orderExportQuery = orderFilterQuery.extend(exportQuery.shape)
 
 // ---------------------------------------------------------------- bodies
 
+/** A field of a response that a client may send back with PUT or PATCH, and that only the shop sets. */
+export const readOnlyField = z
+  .unknown()
+  .optional()
+  .openapi({ description: 'Read-only. Accepted so that a response can be sent back; it changes nothing' })
+/** A field of a response that repeats the last segment of the path. Handlers check it with `requireSameAsPath`. */
+export const pathField = z
+  .string()
+  .optional()
+  .openapi({ description: 'If present, it must be the one in the path' })
+
 export const emailField = z
   .string()
   .trim()
@@ -161,7 +175,7 @@ export const emailField = z
   .openapi({ type: 'string', format: 'email' })
 
 export const accountBody = z
-  .object({
+  .strictObject({
     email: emailField,
     password: z.string().min(8, 'at least 8 characters').max(200, 'at most 200 characters'),
     name: z.string().trim().min(1).max(200).optional(),
@@ -169,26 +183,26 @@ export const accountBody = z
   .openapi('NewAccount')
 
 export const logOnBody = z
-  .object({ email: z.string().min(1).max(254), password: z.string().min(1).max(200) })
+  .strictObject({ email: z.string().min(1).max(254), password: z.string().min(1).max(200) })
   .openapi('LogOn')
 
 const knownPassword = logOnBody.shape.password
 export const passwordBody = z
-  .object({ current: knownPassword, password: accountBody.shape.password })
+  .strictObject({ current: knownPassword, password: accountBody.shape.password })
   .openapi('NewPassword')
-export const forgottenBody = z.object({ email: emailField }).openapi('ForgottenPassword')
+export const forgottenBody = z.strictObject({ email: emailField }).openapi('ForgottenPassword')
 export const resetBody = z
-  .object({ token: z.string().min(1).max(2_000), password: accountBody.shape.password })
+  .strictObject({ token: z.string().min(1).max(2_000), password: accountBody.shape.password })
   .openapi('ResetPassword')
-export const deleteAccountBody = z.object({ password: knownPassword }).openapi('DeleteAccount')
-export const logOffQuery = z.object({
+export const deleteAccountBody = z.strictObject({ password: knownPassword }).openapi('DeleteAccount')
+export const logOffQuery = z.strictObject({
   everywhere: flagSchema.optional().openapi({ description: 'All sessions of this user, on every device' }),
 })
 
 export const addItemBody = z
-  .object({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })
+  .strictObject({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })
   .openapi('AddItem')
-export const setItemBody = z.object({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
+export const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
 
 const addressShape = {
   name: z.string().max(200).optional(),
@@ -205,11 +219,11 @@ const addressShape = {
     .openapi({ description: 'ISO 3166-1, two letters' }),
   phone: z.string().max(40).optional(),
 }
-export const addressBody = z.object(addressShape).openapi('Address')
-const contact = z.object({ ...addressShape, email: z.string().max(254).optional() }).openapi('Contact')
+export const addressBody = z.strictObject({ ...addressShape, id: pathField }).openapi('Address')
+const contact = z.strictObject({ ...addressShape, email: z.string().max(254).optional() }).openapi('Contact')
 
 export const orderBody = z
-  .object({
+  .strictObject({
     hash: z
       .string()
       .min(1)
@@ -224,7 +238,7 @@ export const orderBody = z
 
 const parcelText = z.string().trim().min(1).max(100)
 export const shipmentFields = z
-  .object({ carrier: parcelText.optional(), tracking: parcelText.optional() })
+  .strictObject({ carrier: parcelText.optional(), tracking: parcelText.optional() })
   .openapi('Shipment')
 /** For changes of an order. */
 export const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).extend({
@@ -232,27 +246,31 @@ export const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }
 })
 /** An order never goes back to the others; they are a conflict. */
 export const orderStatusBody = z
-  .object({
+  .strictObject({
     status: orderStatusSchema,
     reference: z.string().trim().min(1).max(referenceLengthMax).optional().openapi({
       description:
-        'Your own id of this change. `paid` and `refunded` need that of the payment or refund. Repeated, it is one change',
+        'Your own id of this change. `paid` and `refunded` need that of the payment or refund. Repeated, it is one change. `refunded` stands for a whole payment; there are no partial refunds',
     }),
     shipment: shipmentFields
       .optional()
       .openapi({ description: 'With `shipped`; also for an order that is shipped' }),
   })
+  .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
+    path: ['shipment'],
+    message: 'only with the status shipped',
+  })
   .openapi('OrderStatus')
 export const handOverBody = z
-  .object({
+  .strictObject({
     node: idSchema(parseNodeName)
       .optional()
       .openapi({ ...text, minLength: 1, maxLength: 63 }),
   })
   .openapi('HandOver')
-export const logLevelBody = z.object({ level: z.enum(logLevels) }).openapi('LogLevel')
+export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
 export const memberBody = z
-  .object({
+  .strictObject({
     eligible: z.boolean().optional(),
     draining: z.boolean().optional(),
     capacity: z.number().min(0).max(1_000).optional(),
@@ -270,11 +288,11 @@ export const memberBody = z
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
 const fields = productFieldsSchema.shape
-const variantBody = z.object({
+const variantBody = z.strictObject({
   sku: skuField,
   title: z.string().max(500).optional(),
   options: z.record(name, name).default({}),
-  price: z.object({
+  price: z.strictObject({
     amount: z.int().min(0).max(priceAmountMax),
     currency: currencySchema,
     digits: z
@@ -295,7 +313,7 @@ const tagsField = z
   )
   .max(250)
 const imagesField = z
-  .array(z.object({ src: z.string().trim().min(1).max(2_000), alt: z.string().max(500).default('') }))
+  .array(z.strictObject({ src: z.string().trim().min(1).max(2_000), alt: z.string().max(500).default('') }))
   .max(250)
 
 const bodyFields = {
@@ -307,12 +325,14 @@ const bodyFields = {
   tags: tagsField,
   images: imagesField,
   status: fields.status,
-  options: z.array(z.object({ name, values: z.array(name).max(500) })).max(10),
+  options: z.array(z.strictObject({ name, values: z.array(name).max(500) })).max(10),
   variants: z.array(variantBody).min(1).max(500),
+  catalogVersion: readOnlyField,
+  updatedAt: readOnlyField,
 }
 /** For PUT: an absent field gets its default. */
 export const productBody = z
-  .object({
+  .strictObject({
     ...bodyFields,
     description: bodyFields.description.default(''),
     vendor: bodyFields.vendor.default(''),
@@ -327,7 +347,7 @@ export type ProductBody = z.output<typeof productBody>
 
 /** For PATCH (RFC 7396): `null` stands for the default, which title and variants don't have. */
 export const productPatchBody = z
-  .object({
+  .strictObject({
     handle: bodyFields.handle,
     title: bodyFields.title.optional(),
     description: bodyFields.description.nullable().optional(),
@@ -338,63 +358,11 @@ export const productPatchBody = z
     status: bodyFields.status.nullable().optional(),
     options: bodyFields.options.nullable().optional(),
     variants: bodyFields.variants.optional(),
+    catalogVersion: readOnlyField,
+    updatedAt: readOnlyField,
   })
   .openapi('ProductPatch')
 export type ProductPatchBody = z.output<typeof productPatchBody>
-
-// ---------------------------------------------------------------- many products at once
-
-/** Finer percentages would be rounded before the price is. */
-const percent = z
-  .number()
-  .min(-100)
-  .max(1_000)
-  .refine(
-    (value) => Math.abs(value * 100 - Math.round(value * 100)) < 1e-6,
-    'at most two digits after the point',
-  )
-const signedAmount = z.int().min(-priceAmountMax).max(priceAmountMax)
-
-export const bulkBody = z
-  .object({
-    handles: z.array(handleField).min(1).max(10_000).optional(),
-    filter: z
-      .strictObject({
-        q: filterText,
-        category: filterName,
-        tag: filterName,
-        vendor: filterName,
-        minPrice: z.int().min(0).max(priceAmountMax).optional(),
-        maxPrice: z.int().min(0).max(priceAmountMax).optional(),
-        status: productStatusSchema.optional(),
-      })
-      .optional()
-      .openapi({ description: 'As in the list of products; `{}` finds all' }),
-    change: z.discriminatedUnion('kind', [
-      z.object({ kind: z.literal('status'), status: productStatusSchema }),
-      z.object({
-        kind: z.literal('price-percent'),
-        percent: percent.openapi({
-          description: 'Of every variant’s price, rounded half up to a whole minor unit',
-        }),
-      }),
-      z.object({
-        kind: z.literal('price-add'),
-        amount: signedAmount.openapi({ description: 'Minor units' }),
-      }),
-      z.object({ kind: z.literal('price-set'), amount: z.int().min(0).max(priceAmountMax) }),
-    ]),
-    catalogVersion: z.int().min(0).optional().openapi({
-      description:
-        'The version that was looked at: a product that was changed since is left as it is. Required for prices, except in a dry run',
-    }),
-  })
-  .refine(
-    ({ handles, filter }) => (handles === undefined) !== (filter === undefined),
-    'either handles or filter',
-  )
-  .openapi('BulkChange')
-export type BulkBody = z.output<typeof bulkBody>
 
 /** One line of a JSON Lines import. */
 export const productLine = productPatchBody.extend({ handle: handleField })

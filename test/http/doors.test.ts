@@ -75,13 +75,13 @@ describe('problems', () => {
 
   test('what nobody expected is logged under an id and tells nothing', async () => {
     const { door, logged } = await stockedShop()
-    door.replica.catalog.categories = () => {
+    door.replica.catalog.products = () => {
       throw new TypeError('a secret detail')
     }
-    const { status, json, text: body } = await ask(door, '/api/categories?q=hidden')
+    const { status, json, text: body } = await ask(door, '/api/products?q=hidden')
     expect([status, json['type'], body.includes('secret')]).toEqual([500, '/problems/internal', false])
     expect(logged).toMatchObject([
-      { level: 'error', data: { requestId: json['requestId'], route: '/api/categories' } },
+      { level: 'error', data: { requestId: json['requestId'], route: '/api/products' } },
     ])
     expect(JSON.stringify(logged)).not.toContain('hidden')
   })

@@ -7,7 +7,7 @@ import type { Currency } from '../../../node/kit/currencies.ts'
 import { Fault, isFault } from '../../../node/kit/faults.ts'
 import { compiled } from '../../../node/kit/id-schemas.ts'
 import type { ImportJob } from '../../kit/documents.ts'
-import { parseJson } from '../../kit/input.ts'
+import { listFieldErrors, parseJson } from '../../kit/input.ts'
 import { importProductsMax } from '../../kit/limits.ts'
 import { productLine } from '../../kit/schemas.ts'
 import type { Shop } from '../../shop.ts'
@@ -81,9 +81,9 @@ function jsonChange(text: string, currency: Currency): LineChange['change'] | st
   }
 }
 
-function issueText({ issues: [issue] }: z.ZodError): string {
-  const path = issue?.path.map(String).join('.') ?? ''
-  return `${path === '' ? '' : `${path}: `}${issue?.message ?? 'not valid'}`
+function issueText(error: z.ZodError): string {
+  const { path = '', message = 'not valid' } = listFieldErrors(error)[0] ?? {}
+  return path === '' ? message : `${path}: ${message}`
 }
 
 /** Writes the valid changes into `changes`, and tells how many there are so far. */

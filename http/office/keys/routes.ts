@@ -7,8 +7,8 @@ import { administrator } from '../../endpoint.ts'
 import type { Key, Keys } from '../../guard/keys.ts'
 import { roles, staffName } from '../../guard/staff.ts'
 import { listOf } from '../../kit/documents.ts'
-import { idempotencyKey, invalidRequest } from '../../kit/input.ts'
-import { keyHeader } from '../../kit/schemas.ts'
+import { idempotencyKey, invalidRequest, requireSameAsPath } from '../../kit/input.ts'
+import { keyHeader, pathField, readOnlyField } from '../../kit/schemas.ts'
 
 const role = z.enum(roles).openapi({
   description:
@@ -36,7 +36,16 @@ const keyMadeDocument = z
     }),
   })
   .openapi('KeyMade')
-export const keyBody = z.object({ role, ends: ends.default(null) }).openapi('KeyWish')
+export const keyBody = z
+  .strictObject({
+    role,
+    ends: ends.default(null),
+    name: pathField,
+    createdAt: readOnlyField,
+    by: readOnlyField,
+    lastUsedOn: readOnlyField,
+  })
+  .openapi('KeyWish')
 
 export function keyDocumentOf(keys: Keys, key: Key): z.infer<typeof keyDocument> {
   const { name, role: given, ends: end, createdAt, by } = key
@@ -81,6 +90,7 @@ export const keyRoutes: readonly Endpoint[] = [
     problems: ['conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop: { answers, keys }, context, staff, body }) => {
       const name = newKeyName(context.req.param('name'))
+      requireSameAsPath('name', name, body.name)
       const until = body.ends === null ? null : new Date(body.ends).toISOString()
       const wish = { name, role: body.role, ends: until }
       const { key, secret, isNew } = await keys.put(wish, staff, {

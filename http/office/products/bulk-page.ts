@@ -7,8 +7,6 @@ import type { BulkAnswer } from '../../kit/documents.ts'
 import { check, invalidRequest } from '../../kit/input.ts'
 import { productFormSizeBytesMax } from '../../kit/limits.ts'
 import { parsePrice } from '../../kit/price.ts'
-import type { BulkBody } from '../../kit/schemas.ts'
-import { bulkBody } from '../../kit/schemas.ts'
 import { queryText } from '../../page/format.ts'
 import type { Html, View } from '../../page/layout.ts'
 import type { Page } from '../../page/pages.ts'
@@ -21,6 +19,8 @@ import { differenceTable } from '../imports/differences.ts'
 import { failureText, picked } from '../parts.ts'
 import { changeMany } from './bulk.ts'
 import { productHref } from './history.ts'
+import { bulkBody } from './bulk-body.ts'
+import type { BulkBody } from './bulk-body.ts'
 
 const actions = [
   ['active', 'Publish'],

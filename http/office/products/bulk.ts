@@ -15,11 +15,12 @@ import type { BulkAnswer } from '../../kit/documents.ts'
 import { bulkDocument } from '../../kit/documents.ts'
 import { idempotencyKey, invalidRequest } from '../../kit/input.ts'
 import { importProductsMax, listLimitMax, productSizeBytesMax } from '../../kit/limits.ts'
-import type { BulkBody } from '../../kit/schemas.ts'
-import { bulkBody, changeHeaders, importQuery } from '../../kit/schemas.ts'
+import { changeHeaders, importQuery } from '../../kit/schemas.ts'
 import { requireVersion } from '../../kit/versions.ts'
 import type { Shop } from '../../shop.ts'
 import { Tally, sendAll } from '../imports/batches.ts'
+import { bulkBody } from './bulk-body.ts'
+import type { BulkBody } from './bulk-body.ts'
 
 /** Products read before others have a turn. */
 const productsPerTurn = 50

@@ -45,7 +45,14 @@ export function optionsOf(
 
 /** The order of the keys counts: a command's id is made of this text, and a repeat must have the same. */
 export function fieldsOf(
-  { handle: _handle, options, variants, ...rest }: ProductBody,
+  {
+    handle: _handle,
+    catalogVersion: _version,
+    updatedAt: _updatedAt,
+    options,
+    variants,
+    ...rest
+  }: ProductBody,
   currency: Currency,
 ): ProductFields {
   return { ...rest, options: options ?? optionsOf(variants), variants: variantsOf(variants, currency) }
@@ -55,7 +62,7 @@ const defaults: { readonly [name: string]: unknown } = productDefaults
 
 /** RFC 7396: an absent field keeps its value, `null` resets it to the default, arrays are replaced whole. */
 export function mergeOf(
-  { handle: _handle, variants, ...patch }: ProductPatchBody,
+  { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, variants, ...patch }: ProductPatchBody,
   currency: Currency,
 ): ProductPatch {
   const fields = Object.entries(withoutAbsent(patch)).map(([name, value]) => [name, value ?? defaults[name]])

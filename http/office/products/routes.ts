@@ -9,7 +9,13 @@ import { listText, productAnswer, productList, versionOf } from '../../catalog/r
 import type { Endpoint } from '../../endpoint.ts'
 import { administrator } from '../../endpoint.ts'
 import { productDocument } from '../../kit/documents.ts'
-import { commandIdOf, idempotencyKey, invalidRequest, pathHandle } from '../../kit/input.ts'
+import {
+  commandIdOf,
+  idempotencyKey,
+  invalidRequest,
+  pathHandle,
+  requireSameAsPath,
+} from '../../kit/input.ts'
 import { productSizeBytesMax } from '../../kit/limits.ts'
 import { adminProductsQuery, changeHeaders, productBody, productPatchBody } from '../../kit/schemas.ts'
 import type { Staff } from '../../guard/staff.ts'
@@ -77,12 +83,6 @@ function changedProduct({ shop, context }: Asked, handle: Handle, { version }: C
   return productAnswer(shop, context, text)
 }
 
-function requireSameHandle(handle: Handle, given: Handle | undefined): void {
-  const message = 'not that of the address'
-  if (given !== undefined && given !== handle)
-    throw invalidRequest(`handle: ${message}`, [{ path: 'handle', message }])
-}
-
 function missing(cause?: unknown): Fault {
   return new Fault('not-found', 'there is no such product', {}, { cause })
 }
@@ -125,7 +125,7 @@ export const productRoutes: readonly Endpoint[] = [
     body: productBody,
     handler: async (asked) => {
       const handle = parseHandle(asked.context.req.param('handle'))
-      requireSameHandle(handle, asked.body.handle)
+      requireSameAsPath('handle', handle, asked.body.handle)
       const fields = fieldsOf(asked.body, asked.shop.replica.catalog.currency())
       const changed = await run(asked, { op: 'replace', handle, fields, ...preconditionOf(asked, handle) })
       return changedProduct(asked, handle, changed)
@@ -138,7 +138,7 @@ export const productRoutes: readonly Endpoint[] = [
     bodyTypes: ['application/merge-patch+json', 'application/json'],
     handler: async (asked) => {
       const handle = pathHandle(asked.context)
-      requireSameHandle(handle, asked.body.handle)
+      requireSameAsPath('handle', handle, asked.body.handle)
       const given = preconditionOf(asked, handle)
       const fields = mergeOf(asked.body, asked.shop.replica.catalog.currency())
       const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const

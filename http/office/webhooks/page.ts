@@ -283,7 +283,7 @@ async function make({ shop, context }: OfficeVisit): Promise<View> {
   const { name = '' } = form
   try {
     if (!webhookNamePattern.test(name)) throw invalidRequest('The name needs small letters, digits or dashes')
-    const { url, events } = check(webhookBody, form, 'webhook')
+    const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
     const secret = await webhooks.save(name, { url, events, isOn: true }, check(keyField, form.key, 'key'))
     const found = await webhooks.find(name)
     if (found === null) throw unknownWebhook()
@@ -321,7 +321,7 @@ export const webhookPages: readonly Page[] = [
     const form = formOf(await readForm(visit.context))
     const change = async (): Promise<Response> => {
       const { name, off } = await foundIn(visit)
-      const { url, events } = check(webhookBody, form, 'webhook')
+      const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
       await visit.shop.replica.webhooks.save(name, { url, events, isOn: off === null })
       return seeOther(visit.shop, `${pathOf(name)}?done=saved`)
     }

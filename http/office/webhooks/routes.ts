@@ -12,10 +12,11 @@ import type { Delivery, WebhookView } from '../../../node/webhooks/webhook.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import { administrator } from '../../endpoint.ts'
 import { placeOf, placeText, wantedType } from '../../feed/document.ts'
-import { pathId } from '../../kit/input.ts'
+import { pathId, requireSameAsPath } from '../../kit/input.ts'
+import { pathField, readOnlyField } from '../../kit/schemas.ts'
 
 export const webhookBody = z
-  .object({
+  .strictObject({
     url: z
       .string()
       .max(webhookUrlLengthMax)
@@ -34,6 +35,10 @@ export const webhookBody = z
         example: ['order'],
       }),
     enabled: z.boolean().default(true).openapi({ description: 'Once on again, it goes on where it was' }),
+    name: pathField,
+    disabled: readOnlyField,
+    state: readOnlyField,
+    deliveries: readOnlyField,
   })
   .openapi('NewWebhook')
 
@@ -82,7 +87,7 @@ const secretDocument = z
   .openapi('WebhookSecret')
 
 const replayBody = z
-  .object({
+  .strictObject({
     after: placeText.openapi({ description: 'The `id` of an event. `latest` skips all that waits' }),
   })
   .openapi('WebhookReplay')
@@ -135,9 +140,11 @@ export const webhookRoutes: readonly Endpoint[] = [
     body: webhookBody,
     answers: { 200: webhookDocument, 201: webhookDocument.extend(secretDocument.shape) },
     problems: ['not-found', ...changes],
-    handler: async ({ shop, context, body: { url, events, enabled } }) => {
+    handler: async ({ shop, context, body }) => {
+      const { url, events, enabled } = body
       const { webhooks } = shop.replica
       const name = webhookName(context)
+      requireSameAsPath('name', name, body.name)
       const secret = await webhooks.save(name, { url, events, isOn: enabled })
       const saved = await webhooks.find(name)
       if (saved === null) throw unknownWebhook()

@@ -29,7 +29,7 @@ describe('the catalog', () => {
     expect(await handles('tag=summer&vendor=Loom%20Street')).toEqual(['shirt'])
     expect(await handles('sort=price')).toEqual(['shirt', 'lamp'])
     expect(await handles('sort=-price')).toEqual(['lamp', 'shirt'])
-    expect(await handles('sort=newest&unknown=parameter')).toEqual(['lamp', 'shirt'])
+    expect(await handles('sort=newest')).toEqual(['lamp', 'shirt'])
     const { amount } = (lamp.variants[0] as { price: { amount: number } }).price
     expect(await handles(`minPrice=${amount}`)).toEqual(['lamp'])
     expect(await handles(`maxPrice=${amount - 1}`)).toEqual(['shirt'])

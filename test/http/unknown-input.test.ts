@@ -1,0 +1,141 @@
+/** The API refuses input that it would otherwise ignore. The first tests walk all operations of the OpenAPI document. */
+import { expect, test } from 'vitest'
+import { asAdmin, ask, guest, lamp, stockedShop } from '../worlds/shop.ts'
+import type { Ask, Door } from '../worlds/shop.ts'
+import { order } from './office/clerk.ts'
+
+type Operation = {
+  readonly security?: readonly object[]
+  readonly requestBody?: { readonly content: object }
+}
+type Document = { readonly paths: { readonly [path: string]: { readonly [method: string]: Operation } } }
+
+async function readDocument(door: Door): Promise<Document> {
+  return JSON.parse((await ask(door, '/openapi.json')).text) as Document
+}
+
+/** Returns each operation of the API with a path and a request that pass authentication. */
+async function listOperations(door: Door) {
+  const { token } = await guest(door)
+  const paths = Object.entries((await readDocument(door)).paths).filter(([path]) => path.startsWith('/api/'))
+  const operations = paths.flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, { security, requestBody }]) => {
+      const caller =
+        security?.some((scheme) => 'administrator' in scheme) === true ? { headers: asAdmin } : { token }
+      const request: Ask = { method: method.toUpperCase(), ...caller }
+      return {
+        path: path.replaceAll(/\{\w+\}/g, 'x'),
+        request,
+        types: Object.keys(requestBody?.content ?? {}),
+      }
+    }),
+  )
+  expect(operations.length).toBeGreaterThan(50)
+  return operations
+}
+
+/** Returns the locations of the object schemas in or below `value` that allow any field. */
+function findOpenObjects(document: Document, value: unknown, location: string): string[] {
+  if (typeof value !== 'object' || value === null) return []
+  if ('$ref' in value) {
+    const names = String(value.$ref).split('/').slice(1)
+    const target = names.reduce<unknown>((parent, name) => Reflect.get(parent as object, name), document)
+    return findOpenObjects(document, target, String(value.$ref))
+  }
+  const isOpen = 'properties' in value && Reflect.get(value, 'additionalProperties') !== false
+  const below = Object.entries(value).flatMap(([name, child]) =>
+    findOpenObjects(document, child, `${location}/${name}`),
+  )
+  return isOpen ? [location, ...below] : below
+}
+
+test('no object in a request body allows unknown fields, at any depth', async () => {
+  const document = await readDocument((await stockedShop()).door)
+  const open = Object.entries(document.paths).flatMap(([path, methods]) =>
+    Object.values(methods).flatMap(({ requestBody }) => findOpenObjects(document, requestBody, path)),
+  )
+  expect(open).toEqual([])
+})
+
+test('every operation names an unknown field, also if it takes no body', async () => {
+  const { door } = await stockedShop()
+  for (const { path, request, types } of await listOperations(door)) {
+    const isUpload = types.length > 0 && !types.includes('application/json')
+    if (request.method === 'GET' || isUpload) continue
+    const { json } = await ask(door, path, { ...request, json: { surplus: 1 } })
+    expect([path, json['status'], json['errors']?.[0]]).toEqual([
+      path,
+      400,
+      { path: 'surplus', message: 'unknown field' },
+    ])
+  }
+})
+
+test('every operation names an unknown query parameter', async () => {
+  const { door } = await stockedShop()
+  for (const { path, request } of await listOperations(door)) {
+    const { json } = await ask(door, `${path}?surplus=1`, request)
+    expect([path, json['status'], json['errors']?.[0]?.['path']]).toEqual([path, 400, 'surplus'])
+  }
+})
+
+test('the response cache does not bypass the checks of the query; pages and probes ignore tracking parameters', async () => {
+  const { door } = await stockedShop()
+  const { port } = await door.door.listen('127.0.0.1', 0)
+  const expected = {
+    '/api/products?catgory=lamps': 400,
+    '/api/products?tag=linen&tag=summer': 400,
+    '/api/products/lamp?surplus': 400,
+    '/readyz?order': 400,
+    '/api/products?': 200,
+    '/healthz?monitor=1': 200,
+    '/?utm_source=mail&category=lamps': 200,
+    '/products/lamp?gclid=1': 200,
+  }
+  for (const [path, status] of Object.entries(expected)) {
+    const response = await fetch(`http://127.0.0.1:${port}${path}`)
+    await response.arrayBuffer()
+    expect([path, response.status]).toEqual([path, status])
+  }
+})
+
+test('an endpoint without a body accepts an empty object, and nothing else', async () => {
+  const { door } = await stockedShop()
+  expect((await ask(door, '/api/guests', { json: {} })).status).toBe(201)
+  expect((await ask(door, '/api/guests', { body: 'name=Ada', type: 'text/plain' })).status).toBe(400)
+  expect((await ask(door, '/api/products', { headers: { 'content-length': '12' } })).status).toBe(400)
+})
+
+test('a refund with an amount, or with a shipment, changes nothing', async () => {
+  const { door } = await stockedShop()
+  const path = `/api/admin/orders/${(await order(door, 'Ada')).id}`
+  const patch = async (json: object) =>
+    (await ask(door, path, { method: 'PATCH', headers: asAdmin, json })).json
+  await patch({ status: 'paid', reference: 'payment' })
+  for (const [name, value] of Object.entries({ amount: 100, shipment: { tracking: '1' } })) {
+    const problem = await patch({ status: 'refunded', reference: 'refund', [name]: value })
+    expect(problem).toMatchObject({ status: 400, errors: [{ path: name }] })
+  }
+  expect((await ask(door, path, { headers: asAdmin })).json['payment']).toBe('paid')
+})
+
+test('a line of an import with an unknown field is rejected, with the path of the field', async () => {
+  const { door } = await stockedShop()
+  const body = JSON.stringify({ handle: 'lamp', variants: [{ ...lamp.variants[0], stock: 3 }] })
+  const { json } = await ask(door, '/api/admin/import', { body, type: 'application/jsonl', headers: asAdmin })
+  expect(json['rejected']).toEqual([{ line: 1, reason: 'variants.0.stock: unknown field' }])
+})
+
+test.each([
+  ['products/lamp', lamp, 'handle'],
+  ['webhooks/books', { url: 'https://books.example/' }, 'name'],
+  ['keys/ada', { role: 'reader' }, 'name'],
+])('the response for %s can be sent back, but not under another name', async (name, json, field) => {
+  const { door } = await stockedShop()
+  const put = async (body: object, suffix = '') =>
+    await ask(door, `/api/admin/${name}${suffix}`, { method: 'PUT', headers: asAdmin, json: body })
+  await put(json)
+  const response = (await put(json)).json as object
+  expect((await put(response)).json).toEqual(response)
+  expect((await put(response, '-2')).json).toMatchObject({ status: 400, errors: [{ path: field }] })
+})

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterView } from '../node/cluster/view.ts'
 import type { FlagTable, FlagValues } from '../node/process/command-line.ts'
 import { url } from '../node/process/flag-values.ts'
-import { Failure, messageOf, Question } from './failure.ts'
+import { Failure, messageOf, Question, StillCopying } from './failure.ts'
 
 /** The flags of every verb that asks a cluster. */
 export const clusterFlags = {
@@ -70,6 +70,7 @@ export type Problem = {
   readonly detail?: string
   readonly confirm?: string
   readonly consequence?: string
+  readonly awaitedBy?: readonly string[]
 }
 
 /** The RFC 9457 document of a refusal; its `detail` is for people. */
@@ -92,10 +93,11 @@ function retryAfterMs(answer: Response | null): number | null {
 
 export function refusal(
   status: number,
-  { detail = `status ${status}`, confirm, consequence }: Problem,
+  { detail = `status ${status}`, confirm, consequence, awaitedBy }: Problem,
 ): Failure {
   if (confirm !== undefined)
     return new Question(`${consequence ?? detail}; repeat it with --yes if you want that`)
+  if (awaitedBy !== undefined) return new StillCopying(detail)
   if (status === 401) return new Failure(`${detail}; --admin-token-file names the key for this cluster`)
   return new Failure(detail)
 }

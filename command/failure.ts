@@ -12,6 +12,11 @@ export class Question extends Failure {
   override readonly name = 'Question'
 }
 
+/** It was not done, because members are still copying data. The message has their progress. */
+export class StillCopying extends Failure {
+  override readonly name = 'StillCopying'
+}
+
 const exitCodes = { failed: 1, usage: 2, question: 3 } as const
 
 export function messageOf(error: unknown): string {

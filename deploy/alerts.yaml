@@ -43,6 +43,22 @@ groups:
           summary: 'Carts at {{ $labels.instance }} are on too few disks. Start the nodes that are down, and stop no other one.'
           runbook: docs/operating.md#a-dead-node
 
+      - alert: SoukReplicationBehind
+        expr: souk_replication_behind == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has been behind with {{ $labels.kind }} for 15 minutes. Stop no node; souk status shows what is left.'
+          runbook: docs/operating.md#data-that-is-not-fully-copied
+
+      - alert: SoukDataUnavailable
+        expr: souk_replication_unavailable > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} finds some images on no member. Start the nodes that are down, or upload the images again.'
+          runbook: docs/operating.md#data-that-is-not-fully-copied
+
       - alert: SoukHalted
         expr: souk_halted == 1
         for: 5m
@@ -94,6 +110,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'No node has taken a back-up for twice the time of --backup-every. /cluster says which one failed.'
+          runbook: docs/operating.md#back-ups
+
+      - alert: SoukBackupIncomplete
+        expr: increase(souk_backups_incomplete_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'A backup by {{ $labels.instance }} lacks images or carts. souk restore FILE says which; keep an older backup.'
           runbook: docs/operating.md#back-ups
 
       - alert: SoukWebhookFails

@@ -68,7 +68,7 @@ export function createApi(
     diskSpace,
     databaseSizes: () => ({ log: stores.log.sizeBytes(), shop: stores.shop.sizeBytes() }),
     gossip: () => transport.gossipTraffic(),
-    outbox: () => stores.local.outbox.all().length,
+    outbox: () => stores.local.outbox.summary().count,
     carts: () => carts.counts(),
     webhooks: () => parts.webhooks.counts(),
     backupAge: () => parts.schedule.age(),

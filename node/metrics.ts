@@ -1,5 +1,7 @@
 import type { BackupSchedule } from './backup/schedule.ts'
 import type { DeliveryCounts } from './carts/waiting.ts'
+import type { Backlog } from './cluster/backlog.ts'
+import type { Replication } from './cluster/replication.ts'
 import type { ClusterReads } from './cluster/view.ts'
 import type { Counters } from './kit/counters.ts'
 import type { DiskSpace } from './kit/clock.ts'
@@ -11,6 +13,7 @@ import type { WebhookService } from './webhooks/webhooks.ts'
 type MetricsOptions = {
   counters: Counters
   reads: ClusterReads
+  replication: Pick<Replication, 'backlogs'>
   /** Sizes in bytes of the databases that grow. */
   databaseSizes: () => { log: number; shop: number }
   diskSpace: () => DiskSpace
@@ -42,6 +45,7 @@ export class MetricsService {
         receivedBytes,
       ),
       ...this.#cluster(),
+      ...this.#replication(),
       ...this.#carts(),
       ...this.#storage(),
       ...this.#webhooks(),
@@ -66,6 +70,31 @@ export class MetricsService {
       gauge('members', 'Members of the cluster.', members.length),
       gauge('members_alive', 'Members that this node takes for alive.', aliveCount),
       gauge('outbox_orders', 'Orders without a decision in the own outbox.', this.#options.outbox()),
+    ]
+  }
+
+  #replication(): Metric[] {
+    const backlogs = this.#options.replication.backlogs()
+    const byKind = (name: string, help: string, read: (backlog: Backlog) => number): Metric => ({
+      ...gauge(name, help, 0),
+      samples: backlogs.map((backlog) => ({ labels: { kind: backlog.kind }, value: read(backlog) })),
+    })
+    return [
+      byKind(
+        'replication_pending',
+        'Items or log entries that this node lacks or has yet to hand over.',
+        ({ pending }) => pending,
+      ),
+      byKind(
+        'replication_behind',
+        '1 while more than recent writes is pending, or the data is not compared yet.',
+        ({ isBehind }) => Number(isBehind),
+      ),
+      byKind(
+        'replication_unavailable',
+        'Items that no member within reach has.',
+        ({ unavailable = 0 }) => unavailable,
+      ),
     ]
   }
 

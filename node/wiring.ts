@@ -17,6 +17,7 @@ import { PrimaryDuties } from './cluster/duties.ts'
 import { Admission } from './cluster/joining/admission.ts'
 import { Rendezvous } from './cluster/joining/rendezvous.ts'
 import type { Lives } from './cluster/lives/lives.ts'
+import { createLogBacklog } from './cluster/log-backlog.ts'
 import { Members } from './cluster/members.ts'
 import { ConditionWatch } from './cluster/operators/condition-watch.ts'
 import { EventWatch } from './cluster/operators/event-watch.ts'
@@ -26,6 +27,7 @@ import { SelfReporter } from './cluster/operators/self-report.ts'
 import { Presence } from './cluster/presence.ts'
 import { Voting } from './cluster/primary.ts'
 import { Readiness } from './cluster/readiness.ts'
+import { Replication } from './cluster/replication.ts'
 import { UserListeners } from './cluster/user-events.ts'
 import { ClusterReads } from './cluster/view.ts'
 import { ShopFeed } from './feed/feed.ts'
@@ -43,8 +45,10 @@ import { requests, topics } from './messages.ts'
 import { Peers } from './network/peers.ts'
 import { OrdersAnywhere } from './orders/anywhere.ts'
 import { OrderService } from './orders/orders.ts'
+import { ImageInventory } from './pictures/inventory.ts'
 import { PictureKeeping } from './pictures/keeping.ts'
 import { Pictures } from './pictures/pictures.ts'
+import { ImageSync } from './pictures/sync.ts'
 import { PreferenceService } from './preferences/preferences.ts'
 import { Applier } from './state/applier.ts'
 import { tryOut } from './state/apply.ts'
@@ -98,20 +102,13 @@ function wireCluster(options: Options) {
   const eventWatch = new EventWatch({ ...base, events: clusterEvents, history, members, presence })
   const draining = new Draining({ ...base, local: stores.local, members, presence, readiness, consensus })
   new SelfReporter({ ...base, consensus, draining, presence })
+  const replication = new Replication({ ...base, draining, members, presence })
+  replication.register('log', createLogBacklog({ ...base, announcer, consensus, voting }))
   const services = { members, announcer, voting, presence, log, events, draining, readiness, consensus }
   const snapshots = new Snapshots({ ...base, ...services, shelf })
-  const preferences = new PreferenceService({ ...base, ...services })
-  return {
-    ...base,
-    ...services,
-    snapshots,
-    preferences,
-    admission,
-    rendezvous,
-    clusterEvents,
-    history,
-    eventWatch,
-  }
+  const preferences = new PreferenceService({ ...base, ...services, replication })
+  const monitoring = { clusterEvents, history, eventWatch, replication }
+  return { ...base, ...services, ...monitoring, snapshots, preferences, admission, rendezvous }
 }
 
 function wireCatalog(cluster: ReturnType<typeof wireCluster>) {
@@ -149,9 +146,11 @@ function wirePrograms(cluster: ReturnType<typeof wireCluster>) {
   return { feed, webhooks: new WebhookService({ ...cluster, feed }) }
 }
 
-function wirePictures(cluster: ReturnType<typeof wireCluster>) {
-  const pictures = new Pictures(cluster)
-  return { pictures, pictureKeeping: new PictureKeeping(cluster, pictures) }
+function wirePictures(cluster: ReturnType<typeof wireCluster> & { readonly catalogFeed: CatalogFeed }) {
+  const inventory = new ImageInventory(cluster)
+  const pictures = new Pictures(cluster, inventory)
+  const imageSync = new ImageSync(cluster, inventory, pictures)
+  return { pictures, imageSync, pictureKeeping: new PictureKeeping(cluster, inventory, pictures) }
 }
 
 function wireBackups(
@@ -173,28 +172,26 @@ export function wire(options: Options) {
   const { catalogFeed, catalog } = wireCatalog(cluster)
   const imports = new ImportFinder(cluster)
 
-  const pictures = wirePictures(cluster)
+  const pictures = wirePictures({ ...cluster, catalogFeed })
   const shoppers = wireShoppers(cluster, catalog)
   const { homes, mover, carts, orders, users, liveCarts } = shoppers
 
   const reads = new ClusterReads({
     ...cluster,
     halted: () => consensus.halted ?? catalogFeed.audit.problem(),
-    unsettled: () => {
-      const { undelivered, underReplicated } = carts.counts()
-      return stores.local.outbox.all().length + undelivered + underReplicated
-    },
   })
   const programs = wirePrograms(cluster)
   const condition = new ConditionWatch({ ...cluster, reads })
   const control = new ClusterControlService({ ...cluster, reads })
   const { backups, schedule } = wireBackups({ ...cluster, ...pictures, catalog }, users, options)
   options.peers.checkComplete(requests, topics)
+  cluster.replication.checkComplete()
 
   const { rendezvous, admission, presence, announcer, voting, history, eventWatch } = cluster
   const floor = [members, rendezvous, admission, presence, announcer, voting, consensus, duties, stateChecks]
   const events = [liveCarts, history, eventWatch, condition, programs.webhooks]
-  const shop = [catalogFeed, pictures.pictureKeeping, homes, mover, carts, orders, users, ...events, schedule]
+  const copies = [catalogFeed, pictures.imageSync, pictures.pictureKeeping]
+  const shop = [...copies, homes, mover, carts, orders, users, ...events, schedule]
   /** The parts that run by themselves, in the order in which they start. */
   const lasting = [...floor, ...shop]
   return {

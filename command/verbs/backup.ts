@@ -25,6 +25,9 @@ export const verb = defineVerb({
     await saveFile(path, body, (partial) => {
       facts = restoreBackup(partial, null)
     })
+    const gap = facts.find((fact) => fact.startsWith('incomplete:'))
+    if (gap !== undefined)
+      throw new Failure(`${path} was written and can be restored, but is ${gap}; souk status says what to do`)
     return { json: { file: path, facts }, text: facts.join('\n') }
   },
 })

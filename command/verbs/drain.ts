@@ -1,3 +1,4 @@
+import type { ClusterView } from '../../node/cluster/view.ts'
 import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { Failure } from '../failure.ts'
@@ -6,22 +7,35 @@ import { Progress } from '../terminal.ts'
 import { defineVerb } from '../verb.ts'
 import { poll, slowPollIntervalMs } from '../wait.ts'
 
-/** Throws Failure when shoppers are left after that time. */
+/** Returns why the node can't be stopped yet; null if it can. A node of an earlier release sends no `fetching`. */
+function findObstacle({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {
+  const { users = 0, underReplicatedCarts = 0 } = members?.find((member) => member.node === node) ?? {}
+  if (users > 0) return `${node} still has ${users} shoppers`
+  if (underReplicatedCarts > 0)
+    return `${node} still has ${underReplicatedCarts} carts that are on too few disks`
+  const others = fetching.filter((other) => other !== node)
+  return others.length === 0
+    ? null
+    : `${node} may have data that is still being copied to ${others.join(', ')}`
+}
+
+/** Throws Failure when the others still depend on the node after that time. */
 async function waitEmpty(client: ClusterClient, node: string, timeoutMs: number): Promise<void> {
   const progress = new Progress()
-  let left = 0
+  let last = ''
   const isEmpty = await poll(
     async () => {
-      const { members } = await client.view()
-      left = members.find((member) => member.node === node)?.users ?? 0
-      progress.show(`${node} still has ${left} shoppers`)
-      return left === 0 ? true : null
+      const obstacle = findObstacle(await client.view(), node)
+      if (obstacle === null) return true
+      last = obstacle
+      progress.show(last)
+      return null
     },
     timeoutMs,
     slowPollIntervalMs,
   )
   progress.clear()
-  if (isEmpty === null) throw new Failure(`${node} still has ${left} shoppers; it goes on giving them away`)
+  if (isEmpty === null) throw new Failure(`${last}; it goes on draining`)
 }
 
 export const verb = defineVerb({
@@ -33,7 +47,7 @@ export const verb = defineVerb({
     ...clusterFlags,
     wait: {
       value: 'TIME',
-      help: 'waits so long until the node has no shoppers; fails when some are left',
+      help: 'waits so long until the node has no shoppers and the others have its data; fails otherwise',
       schema: duration,
       optional: true,
     },

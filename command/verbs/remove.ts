@@ -1,35 +1,40 @@
 import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags, viewAt } from '../client.ts'
 import { Failure } from '../failure.ts'
-import { handedOver, removeMember } from '../members.ts'
+import { handedOver, removeMember, retryWhileCopying } from '../members.ts'
 import { Progress } from '../terminal.ts'
 import { defineVerb } from '../verb.ts'
 
 export const verb = defineVerb({
   summary: 'takes a node out of the cluster for good',
-  details: 'A node that is alive hands its carts over first. Stop it when this has ended.',
+  details:
+    'A node that is alive stays a member until the others have its images, and then hands its carts over. Stop it when this has ended.',
   examples: ['souk remove n3'],
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
     wait: {
       value: 'TIME',
-      help: 'waits so long until the others have its carts; fails when some are left',
+      help: 'waits so long until the others have its images, and again for its carts; fails when some are left',
       schema: duration,
       fallback: '10m',
     },
-    yes: { help: 'also when orders are on one disk from then on', typed: true },
+    yes: {
+      help: 'also when orders are on one disk from then on, or the node is down and may have the only copies of images',
+      typed: true,
+    },
   },
   async run({ flags, operands: [node = ''] }) {
     const client = ClusterClient.of(flags)
     const member = (await client.view()).members.find((known) => known.node === node)
     if (member === undefined) throw new Failure(`no member is called ${node}`)
     // Its port may be open to others only.
-    const isSeen = !member.alive || (await viewAt(member.url)) !== null
-    await removeMember(client, node, flags.yes)
+    const responds = (await viewAt(member.url)) !== null
+    const isSeen = !member.alive || responds
+    await retryWhileCopying(() => removeMember(client, node, flags.yes), flags.wait)
     const progress = new Progress()
     progress.show(`${node} hands its carts to the others`)
-    const isDone = await handedOver(member.url, flags.wait)
+    const isDone = !responds || (await handedOver(member.url, flags.wait))
     progress.clear()
     if (!isDone)
       throw new Failure(`${node} left the cluster, but still has carts to hand over; keep it running`)

@@ -1,5 +1,6 @@
+import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
-import { changeMember } from '../members.ts'
+import { changeMember, retryWhileCopying } from '../members.ts'
 import { defineVerb } from '../verb.ts'
 
 export const verb = defineVerb({
@@ -7,9 +8,22 @@ export const verb = defineVerb({
   details: 'For a node that lost its disk. Then start it with an empty directory.',
   examples: ['souk replace n3'],
   operands: ['NODE'],
-  flags: clusterFlags,
+  flags: {
+    ...clusterFlags,
+    wait: {
+      value: 'TIME',
+      help: 'waits so long until another member is known to have all images',
+      schema: duration,
+      fallback: '10m',
+    },
+    yes: { help: 'also when the node may have had the only copies of images', typed: true },
+  },
   async run({ flags, operands: [node = ''] }) {
-    const member = await changeMember(ClusterClient.of(flags), node, { replaceable: true })
+    const client = ClusterClient.of(flags)
+    const member = await retryWhileCopying(
+      () => changeMember(client, node, { replaceable: true }, flags.yes),
+      flags.wait,
+    )
     return {
       json: member,
       text: `Start ${node} with an empty directory now: it gets its name and its place.`,

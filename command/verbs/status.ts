@@ -31,6 +31,10 @@ function textOf({ node, condition, members }: ClusterView): string {
   )
 }
 
+function isBeyondWaiting({ condition: { troubles } }: ClusterView): boolean {
+  return troubles.length === 1 && troubles[0]?.kind === 'unavailable'
+}
+
 /** The view of the node at this address, once it serves shoppers and all is well. Throws Failure when that takes too long. */
 async function wellAt(url: string, timeoutMs: number): Promise<ClusterView> {
   const progress = new Progress()
@@ -40,6 +44,8 @@ async function wellAt(url: string, timeoutMs: number): Promise<ClusterView> {
       const [ready, found] = await Promise.all([ask(`${url}/readyz`), viewAt(url)])
       if (found !== null) last = found.condition.sentence
       if (ready?.ok === true && found?.condition.state === 'well') return found
+      // Waiting does not bring back what no member has.
+      if (found !== null && isBeyondWaiting(found)) return found
       progress.show(last)
       return null
     },
@@ -48,6 +54,7 @@ async function wellAt(url: string, timeoutMs: number): Promise<ClusterView> {
   )
   progress.clear()
   if (view === null) throw new Failure(`all is not well yet: ${last}`)
+  if (isBeyondWaiting(view)) throw new Failure(`${view.condition.sentence} ${view.condition.remedy}`)
   return view
 }
 
@@ -60,7 +67,7 @@ export const verb = defineVerb({
     ...clusterFlags,
     wait: {
       value: 'TIME',
-      help: 'waits so long until the asked node serves and all is well; fails when that does not happen',
+      help: 'waits so long until the asked node serves, all data is copied and all is well; fails when that does not happen',
       schema: duration,
       optional: true,
     },

@@ -108,7 +108,7 @@ function actionsOf({ node, alive, primary, voter, draining, replaceable, trouble
     [alive && voter && !primary && !draining, 'primary', 'Make primary'],
     [alive && !draining, 'drain', 'Drain'],
     // One that drains by itself takes them again when its trouble is over.
-    [draining && troubles.length === 0, 'take', 'Take shoppers'],
+    [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Take shoppers'],
     [!alive && !replaceable, 'succeed', 'Disk is lost'],
     [true, 'remove', 'Remove'],
   ]

@@ -9,6 +9,18 @@ const troubleDocument = z.object({
   remedy: z.string().nullable(),
 })
 
+const backlogDocument = z.object({
+  kind: z.string().openapi({ description: 'The kind of data, like `images`, `carts` or `log`' }),
+  pending: z
+    .int()
+    .openapi({ description: 'Items or log entries that the member lacks or has yet to hand over' }),
+  total: z.int().optional(),
+  unavailable: z.int().optional().openapi({ description: 'Items that no member within its reach has' }),
+  isBehind: z
+    .boolean()
+    .openapi({ description: 'More than recent writes is pending, or the data is not compared yet' }),
+})
+
 export const memberDocument = z
   .object({
     node: z.string(),
@@ -36,6 +48,7 @@ export const memberDocument = z
     underReplicatedCarts: z.int(),
     oldestUndeliveredMs: z.int(),
     oldestUnderReplicatedMs: z.int(),
+    backlogs: z.array(backlogDocument),
     loadPercent: z.number(),
     lastSeenMs: z.number(),
     troubles: z.array(troubleDocument),
@@ -96,7 +109,12 @@ export const clusterDocument = z
     appliedIndex: z.int(),
     catalog: z.object({ version: z.int(), digest: z.string() }),
     orders: z.object({ count: z.int(), digest: z.string() }).nullable(),
-    settled: z.boolean(),
+    settled: z
+      .boolean()
+      .openapi({ description: 'This node lacks nothing that it can get, and has nothing to hand over' }),
+    fetching: z
+      .array(z.string())
+      .openapi({ description: 'Members that are still fetching data which may be on only one other member' }),
     homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
     halted: z.string().nullable(),
     members: z.array(memberDocument),

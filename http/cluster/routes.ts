@@ -11,9 +11,9 @@ import { clusterEvents } from './events.ts'
 
 const changingMember = {
   query: z.object({
-    confirm: z.enum(['one-disk']).optional().openapi({
+    confirm: z.enum(['one-disk', 'data-loss']).optional().openapi({
       description:
-        'The value that `needs-confirmation` named: `one-disk` when orders may be on one disk from then on',
+        'The value that `needs-confirmation` named: `one-disk` when orders may be on one disk from then on, `data-loss` when a member that is down may have the only copies of some images',
     }),
   }),
   problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
@@ -59,7 +59,12 @@ export const clusterRoutes: readonly Endpoint[] = [
       const node = pathId(context, 'node', parseNodeName, 'member')
       const patch = withoutAbsent(body)
       return shop.answers.json(
-        await shop.replica.cluster.patchMember(node, patch, query.confirm !== undefined),
+        await shop.replica.cluster.patchMember(
+          node,
+          patch,
+          query.confirm !== undefined,
+          query.confirm === 'data-loss',
+        ),
       )
     },
   }),
@@ -75,11 +80,16 @@ export const clusterRoutes: readonly Endpoint[] = [
   }),
   administrator.delete('/api/admin/cluster/members/{node}', {
     ...changingMember,
-    summary: 'Removes a member for good',
+    summary:
+      'Removes a member for good. While other members still copy its data, the answer is `conflict` with `awaitedBy`',
     answers: { 204: 'Removed' },
     handler: async ({ shop, context, query }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
-      await shop.replica.cluster.removeMember(node, query.confirm !== undefined)
+      await shop.replica.cluster.removeMember(
+        node,
+        query.confirm !== undefined,
+        query.confirm === 'data-loss',
+      )
       return shop.answers.empty(204)
     },
   }),

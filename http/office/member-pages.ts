@@ -17,7 +17,7 @@ import { office } from './guard.ts'
 type Action = {
   readonly title: (node: string) => string
   readonly effect: string
-  readonly run: (cluster: Replica['cluster'], node: NodeName, isConfirmed: boolean) => Promise<unknown>
+  readonly run: (cluster: Replica['cluster'], node: NodeName, confirm: string | undefined) => Promise<unknown>
 }
 
 const actions = {
@@ -41,18 +41,20 @@ const actions = {
     title: (node) => `The disk of ${node} is lost`,
     effect:
       'This allows a new node to take its name and its vote. Then start it with an empty directory. If the disk is not lost, start the node again instead.',
-    run: (cluster, node) => cluster.patchMember(node, { replaceable: true }),
+    run: (cluster, node, confirm) =>
+      cluster.patchMember(node, { replaceable: true }, false, confirm === 'data-loss'),
   },
   remove: {
     title: (node) => `Remove ${node} for good`,
     effect:
-      'The cluster forgets it, and another member takes its vote. It can come back only with an empty directory. Don’t remove a node that you will start again.',
-    run: (cluster, node, isConfirmed) => cluster.removeMember(node, isConfirmed),
+      'Once the other members have its images, the cluster forgets it, and another member takes its vote. Keep it running until its own cluster page says to stop it. It can come back only with an empty directory. Don’t remove a node that you will start again.',
+    run: (cluster, node, confirm) =>
+      cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss'),
   },
 } as const satisfies { readonly [name: string]: Action }
 
 const actionSchema = z.enum(Object.keys(actions) as [keyof typeof actions])
-const formSchema = z.object({ confirm: z.literal('one-disk').optional() })
+const formSchema = z.object({ confirm: z.enum(['one-disk', 'data-loss']).optional() })
 
 function asked({ context }: OfficeVisit): { node: NodeName; action: Action; path: string } {
   const node = pathId(context, 'node', parseNodeName, 'member')
@@ -62,17 +64,18 @@ function asked({ context }: OfficeVisit): { node: NodeName; action: Action; path
 
 function confirmation(
   { node, action: { title, effect }, path }: ReturnType<typeof asked>,
-  refusal: { message: string; canConfirm: boolean } | null = null,
+  refusal: { message: string; confirm: string | null } | null = null,
 ): View {
   const name = title(node)
-  const agreed = refusal?.canConfirm === true ? { confirm: 'one-disk' } : {}
+  const confirm = refusal?.confirm ?? null
+  const agreed = confirm === null ? {} : { confirm }
   const body = html`<article class="narrow">
     <h1>${name}?</h1>
     ${alert(refusal?.message ?? null)}
     <p>${effect}</p>
     <form method="post" action="${path}">
       ${hidden(agreed)}
-      <button>${refusal?.canConfirm === true ? `${name} all the same` : name}</button>
+      <button>${confirm === null ? name : `${name} all the same`}</button>
     </form>
     <p><a href="/cluster">Back to the cluster</a></p>
   </article>`
@@ -86,14 +89,14 @@ export const memberPages: readonly Page[] = [
     const wish = asked(visit)
     const { confirm } = check(formSchema, await readForm(context), 'form')
     try {
-      await wish.action.run(shop.replica.cluster, wish.node, confirm !== undefined)
+      await wish.action.run(shop.replica.cluster, wish.node, confirm)
     } catch (error) {
       if (!isFault(error)) throw error
       // It was removed, and the answer was lost.
       if (error.code === 'not-found') return seeOther(shop, '/cluster')
-      const canConfirm = error.code === 'needs-confirmation'
+      const needed = error.code === 'needs-confirmation' ? String(error.data['confirm']) : null
       const { status } = problemKinds[error.code]
-      return { ...confirmation(wish, { message: error.message, canConfirm }), status }
+      return { ...confirmation(wish, { message: error.message, confirm: needed }), status }
     }
     return seeOther(shop, '/cluster')
   }),

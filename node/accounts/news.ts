@@ -32,6 +32,7 @@ export class AccountNews {
         context.peers.ask(member, { kind: 'accounts-since', afterIndex }, options),
       take: (page) => this.#take(page),
     })
+    context.replication.register('revocations', this.#feed)
     const { consensus, announcer, members, readiness, clock } = context
     consensus.applied.on((batch) => {
       if (!batch.some(({ outcome }) => outcome?.sessionsEnded === true)) return

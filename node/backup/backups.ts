@@ -11,8 +11,8 @@ import type { Consensus } from '../log/driver.ts'
 import { noPrimary } from '../kit/waits.ts'
 import type { PeerResponseOf } from '../network/messages.ts'
 import type { PictureKeeping } from '../pictures/keeping.ts'
-import type { PictureName } from '../pictures/picture.ts'
 import type { Pictures } from '../pictures/pictures.ts'
+import type { ImageSync } from '../pictures/sync.ts'
 import type { Snapshots } from '../state/snapshots/transfer.ts'
 import { cartsPart, summaryPart, written } from './file.ts'
 import type { Part } from './file.ts'
@@ -44,6 +44,7 @@ type BackupContext = Context<{
   readonly catalog: Pick<Catalog, 'waitForVersion'>
   readonly pictures: Pick<Pictures, 'file'>
   readonly pictureKeeping: Pick<PictureKeeping, 'named'>
+  readonly imageSync: Pick<ImageSync, 'listAll'>
 }
 
 export class Backups {
@@ -86,20 +87,26 @@ export class Backups {
   }
 
   async *#parts(): AsyncGenerator<Part> {
-    const { stores, logTime, logger, snapshots } = this.#context
+    const { counters, stores, logTime, logger, snapshots } = this.#context
     const gathering = new Gathering(this.#context)
     for await (const copies of gathering.pages()) yield cartsPart(copies)
     const { voter, snapshot, sizeBytes, index, catalogVersion, contents } = await this.#openAtVoter()
     const atMs = logTime.nowMs()
     for await (const bytes of snapshots.read(voter, snapshot, sizeBytes)) yield { kind: 'shop', bytes }
     let pictures = 0
+    let missingImages = 0
     for await (const bytes of this.#pictures(catalogVersion)) {
-      yield { kind: 'picture', bytes }
-      pictures += 1
+      if (bytes === null) missingImages += 1
+      else {
+        yield { kind: 'picture', bytes }
+        pictures += 1
+      }
     }
+    if (missingImages > 0) logger.warn({ missingImages }, 'a backup lacks images that no live member has')
     const unreached = gathering.unreached()
     if (unreached.length > 0)
       logger.warn({ unreached }, 'members gave no carts for a back-up; it lacks what only they have')
+    if (missingImages > 0 || unreached.length > 0) counters.add('backups_incomplete_total')
     yield summaryPart({
       cluster: stores.local.clusterId() as ClusterId,
       atMs,
@@ -107,27 +114,23 @@ export class Backups {
       catalogVersion,
       carts: gathering.users,
       pictures,
+      missingImages,
       settledIndex: Math.min(index, gathering.settledIndex),
       unreached,
       ...contents,
     })
   }
 
-  /** Those that the copied catalog names. */
-  async *#pictures(version: CatalogVersion): AsyncGenerator<Uint8Array> {
-    const { catalog, logger, pictures, pictureKeeping } = this.#context
-    await catalog.waitForVersion(version)
-    const missing: PictureName[] = []
-    for (const name of await pictureKeeping.named()) {
+  /** Yields all images of the cluster, also unreferenced ones. Yields null for each that is in use and that no member gave. */
+  async *#pictures(version: CatalogVersion): AsyncGenerator<Uint8Array | null> {
+    const { catalog, imageSync, pictures, pictureKeeping } = this.#context
+    if (!(await catalog.waitForVersion(version)))
+      throw noPrimary('the catalog of this node is behind, so it cannot tell which images a backup needs')
+    const named = await pictureKeeping.named()
+    for (const name of named.union(await imageSync.listAll())) {
       const file = await pictures.file(name)
-      if (file === null) missing.push(name)
-      else yield file
+      if (file !== null || named.has(name)) yield file
     }
-    if (missing.length > 0)
-      logger.warn(
-        { missing: missing.length, first: missing[0] },
-        'no member has some pictures that products name, so a back-up lacks them',
-      )
   }
 
   /** Everything that was decided before this call has an index up to this one. */

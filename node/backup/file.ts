@@ -36,6 +36,8 @@ const summarySchema = shopContentsSchema.extend({
   /** Shoppers with a cart. */
   carts: count,
   pictures: count.default(0),
+  /** Images that are in use, and that no member gave. */
+  missingImages: count.default(0),
   /** Their carts have heard of every order that was decided through this entry. */
   settledIndex: count,
   /** Members that did not give their carts. */

@@ -84,6 +84,15 @@ export class CartService {
       const { held, undelivered, underReplicated, ...ages } = this.counts()
       return { carts: held, undeliveredCarts: undelivered, underReplicatedCarts: underReplicated, ...ages }
     })
+    context.replication.register('carts', {
+      backlog: () => {
+        const counts = this.counts()
+        return {
+          pending: Math.max(counts.undelivered, counts.underReplicated),
+          isBehind: this.#delivery.isBehind(counts),
+        }
+      },
+    })
     homes.attach({
       open: (user) => this.#served.open(user),
       begin: (user) => this.#served.begin(user),

@@ -3,6 +3,7 @@ import type { Announcer } from '../cluster/announcements.ts'
 import type { Draining } from '../cluster/draining.ts'
 import type { Voting } from '../cluster/primary.ts'
 import type { Readiness } from '../cluster/readiness.ts'
+import type { Replication } from '../cluster/replication.ts'
 import type { Members } from '../cluster/members.ts'
 import type { Presence } from '../cluster/presence.ts'
 import type { Peers } from '../network/peers.ts'
@@ -10,6 +11,8 @@ import type { CatalogRows } from './rows.ts'
 import { CatalogDivergence, applyVersion, decideFeed } from './versions-rule.ts'
 import { Watermark } from '../kit/waits.ts'
 import { isFault } from '../kit/faults.ts'
+import { Lag } from '../kit/lag.ts'
+import { Signal } from '../kit/signal.ts'
 import { RecentMax } from '../kit/recent-max.ts'
 import type { CatalogVersion, Digest, MemberId } from '../kit/ids.ts'
 import type { CatalogVersionRecord } from './product.ts'
@@ -46,6 +49,7 @@ export type CatalogFeedOptions = Environment & {
   consensus: Pick<Consensus, 'applied' | 'haltDiverged' | 'isPrimary'>
   announcer: Pick<Announcer, 'heard' | 'soon'>
   readiness: Readiness
+  replication: Pick<Replication, 'register'>
   draining: Pick<Draining, 'because'>
   snapshots: {
     /** True while a copy that replaces this catalog is on its way. Nothing is applied until then. */
@@ -63,6 +67,8 @@ export class CatalogFeed {
   readonly audit: CatalogAudit
   readonly #heardDigests = new Map<CatalogVersion, Digest>()
   readonly version: Watermark
+  /** This node's catalog has another version or digest. */
+  readonly changed = new Signal()
   #state: CatalogState
   readonly #heard: RecentMax
   #lacking: { readonly version: CatalogVersion; readonly sinceMs: number } | null = null
@@ -94,6 +100,10 @@ export class CatalogFeed {
       return this.#state.version < highest ? `at catalog version ${this.#state.version} of ${highest}` : null
     })
     options.draining.because(() => (this.#isBehind() ? 'behind' : null))
+    const lag = new Lag(options.clock)
+    options.replication.register('catalog', {
+      backlog: () => lag.measure(this.#state.version, this.highestHeard()),
+    })
     options.peers.hear('catalog', (record, from) => this.#hear(record, from))
     options.peers.answer({
       'catalog-pull': async (_from, { afterVersion, sizeBytesMax }) => {
@@ -123,6 +133,7 @@ export class CatalogFeed {
     if (state.version === this.#state.version && state.digest === this.#state.digest) return
     this.#state = state
     this.version.moved()
+    this.changed.tell()
   }
 
   /** The log brought versions. The primary broadcasts them, and all voters compare them with the broadcast. */

@@ -10,6 +10,7 @@ import type { Draining } from './draining.ts'
 import type { Members } from './members.ts'
 import type { Presence } from './presence.ts'
 import type { Readiness } from './readiness.ts'
+import type { Replication } from './replication.ts'
 import type { UserListeners } from './user-events.ts'
 
 /** The services that the rooms above need. `Stores`: the part of the databases that a room sees. */
@@ -38,7 +39,10 @@ export type Context<Stores> = Environment & {
     | 'learn'
     | 'version'
   >
-  readonly presence: Pick<Presence, 'alive' | 'announce' | 'changed' | 'get' | 'hasHeardAll' | 'says'>
+  readonly presence: Pick<
+    Presence,
+    'alive' | 'announce' | 'changed' | 'get' | 'hasHeardAll' | 'heard' | 'says'
+  >
   readonly draining: Pick<Draining, 'foundNoSpace' | 'isDraining' | 'isTaking' | 'shouldYield'>
   readonly log: Pick<
     LogClient,
@@ -48,5 +52,6 @@ export type Context<Stores> = Environment & {
   readonly consensus: Pick<Consensus, 'applied'>
   readonly announcer: Pick<Announcer, 'heard' | 'soon'>
   readonly readiness: Pick<Readiness, 'add'>
+  readonly replication: Pick<Replication, 'register'>
   readonly events: UserListeners
 }

@@ -15,6 +15,8 @@ import type { MemberId, NodeName, Term } from '../kit/ids.ts'
 import type { LogLevel } from '../kit/log-level.ts'
 import { Signal } from '../kit/signal.ts'
 import type { ClusterReads, ClusterView, MemberView } from './view.ts'
+import type { Presence } from './presence.ts'
+import { waitUntilDispensable } from './removal-guard.ts'
 import type { Consensus } from '../log/driver.ts'
 
 /** A hand-over takes a few round trips; after this it is undone by the consensus core itself. */
@@ -42,6 +44,7 @@ type ClusterControlOptions = Environment & {
   members: Pick<Members, 'byName' | 'get' | 'list' | 'take' | 'version'>
   log: LogClient
   peers: Pick<Peers, 'answer' | 'ask'>
+  presence: Pick<Presence, 'alive'>
   reads: ClusterReads
   consensus: Consensus
   voting: Pick<Voting, 'followsLog' | 'voters'>
@@ -126,12 +129,23 @@ export class ClusterControlService {
     }
   }
 
-  /** `confirmed`: also when orders are on one disk then; else Fault `needs-confirmation`. */
-  async patchMember(node: NodeName, patch: MemberPatch, confirmed = false): Promise<MemberView> {
+  /**
+   * `confirmed`: also when orders are on one disk then. `acceptsDataLoss`: also when the member is down and may have the only copy
+   * of some data. Else Fault `needs-confirmation`. Fault `conflict` with `awaitedBy` while other members are still copying.
+   */
+  async patchMember(
+    node: NodeName,
+    patch: MemberPatch,
+    confirmed = false,
+    acceptsDataLoss = false,
+  ): Promise<MemberView> {
     const id = this.#memberId(node)
     const { reads, members } = this.#options
     const version = members.version()
-    if (patch.replaceable === true) await this.#gone(id, node)
+    if (patch.replaceable === true) {
+      await this.#gone(id, node)
+      await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
+    }
     if (patch.eligible === false) await this.#retire(id, confirmed)
     await this.#decide({ kind: 'member.update', id, ...patch }, { waitLocal: true })
     await this.#listNewerThan(version)
@@ -163,12 +177,15 @@ export class ClusterControlService {
     }
   }
 
-  /** `confirmed` as for `patchMember`. */
-  async removeMember(node: NodeName, confirmed = false): Promise<void> {
+  /** `confirmed`, `acceptsDataLoss` and the faults are those of `patchMember`. */
+  async removeMember(node: NodeName, confirmed = false, acceptsDataLoss = false): Promise<void> {
     const id = this.#memberId(node)
     const { members } = this.#options
+    await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     await this.#retire(id, confirmed)
     await this.#replaced(id)
+    // The member has gone on taking uploads while its vote moved.
+    await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     const version = members.version()
     await this.#decide({ kind: 'member.remove', id }, { waitLocal: true })
     await this.#listNewerThan(version)

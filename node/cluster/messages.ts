@@ -11,6 +11,7 @@ import {
 import { logLevels } from '../kit/log-level.ts'
 import { currencyDigitsSchema, currencySchema } from '../kit/money.ts'
 import type { RequestTypes, TopicTypes } from '../network/messages.ts'
+import { backlogsSchema } from './backlog.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
 import { clusterEventSchema, eventsMax, selfReportSchema } from './operators/event.ts'
@@ -51,6 +52,11 @@ const memberListSchema = z.object({
 export type MemberList = z.infer<typeof memberListSchema>
 
 export const clusterRequests = {
+  /** The member's backlogs, after it has compared its data with another member's. Null while it is starting. */
+  backlogs: {
+    asked: z.object({ comparedWith: memberIdSchema.nullable() }),
+    answer: z.object({ backlogs: backlogsSchema.nullable() }),
+  },
   /** The recent events that the member noticed, for a node that was away. */
   events: {
     asked: z.object({}),
@@ -131,6 +137,10 @@ export const clusterTopics = {
     settledVersion: index,
     /** Of a member that takes back-ups by itself (backup/schedule-rules.ts). */
     backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
+    /** What it lacks or has yet to hand over (replication.ts). Earlier releases do not say. */
+    backlogs: backlogsSchema.optional(),
+    /** Changes whenever it gets an image (pictures/inventory.ts). */
+    imageCursor: text().max(100).optional(),
     /** Absent when there is nothing to report. */
     report: selfReportSchema.optional(),
     vitals: vitalsSchema.nullable().optional(),

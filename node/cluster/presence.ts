@@ -10,6 +10,7 @@ import type { Members } from './members.ts'
 import type { CatalogVersion, Digest, LogIndex, MemberId } from '../kit/ids.ts'
 import type { GossipMessage, GossipVerdict } from '../network/messages.ts'
 import type { PeerInfo, Transport } from '../network/port.ts'
+import type { Backlog } from './backlog.ts'
 import type { Lives } from './lives/lives.ts'
 import type { Absence } from './operators/condition-rules.ts'
 import type { SelfReport } from './operators/event.ts'
@@ -45,6 +46,9 @@ export type PresenceInfo = PlacementVersions & {
   readonly catalogVersion: CatalogVersion
   readonly catalogDigest: Digest
   readonly backups?: NonNullable<GossipMessage<'presence'>['backups']>
+  /** Absent for a member of an earlier release. */
+  readonly backlogs?: Backlog[]
+  readonly imageCursor?: string
   readonly report: SelfReport
   /** Null when it has not said. */
   readonly vitals: Vitals | null
@@ -358,6 +362,8 @@ function infoOf(
     catalogVersion: message.catalogVersion,
     catalogDigest: message.catalogDigest as Digest,
     ...(message.backups === undefined ? {} : { backups: message.backups }),
+    ...(message.backlogs === undefined ? {} : { backlogs: message.backlogs }),
+    ...(message.imageCursor === undefined ? {} : { imageCursor: message.imageCursor }),
     report: message.report ?? quiet,
     vitals: message.vitals ?? null,
     heardAtMs,

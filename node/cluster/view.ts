@@ -9,7 +9,10 @@ import type { Presence, PresenceInfo } from './presence.ts'
 import type { MemberId, NodeName } from '../kit/ids.ts'
 import type { MemberRecord, NodeAddress } from './member.ts'
 import { capacityInUse } from './capacity/overload.ts'
-import { conditionOf, troublesOf } from './operators/condition-rules.ts'
+import type { Backlog } from './backlog.ts'
+import type { Replication } from './replication.ts'
+import { findPulling } from './operators/replication-rules.ts'
+import { collectReports, conditionOf, troublesOf } from './operators/condition-rules.ts'
 import type { Condition, MemberState, Trouble, Voter } from './operators/condition-rules.ts'
 
 /** Shown for a member that this node has not heard since it started. */
@@ -40,6 +43,8 @@ export type MemberView = {
   /** How long the oldest of them have been waiting; 0 when there is none. */
   oldestUndeliveredMs: number
   oldestUnderReplicatedMs: number
+  /** What it lacks or has yet to hand over, as it last reported. Kinds of data with nothing to report are left out. */
+  backlogs: readonly Backlog[]
   loadPercent: number
   lastSeenMs: number
   /** Its troubles, the worst first. */
@@ -57,7 +62,10 @@ export type ClusterView = {
   appliedIndex: number
   catalog: { version: number; digest: string }
   orders: { count: number; digest: string } | null
+  /** This node lacks nothing that it can get, and has nothing left to hand over. */
   settled: boolean
+  /** The live members that are still fetching data which may be on only one other member. */
+  fetching: string[]
   /** Counts since this node started. */
   homes: { takeovers: number; migrations: number; merges: number }
   /** Why this node's copy is not to be relied on, or applies nothing more (also the reason of /readyz); else null. */
@@ -72,8 +80,7 @@ type ClusterViewOptions = Environment & {
   voting: Voting
   consensus: Consensus
   readiness: Readiness
-  /** Orders in the outbox, carts not delivered, carts on too few disks. */
-  unsettled: () => number
+  replication: Pick<Replication, 'isSettled'>
   halted: () => string | null
 }
 
@@ -99,7 +106,10 @@ export class ClusterReads {
       appliedIndex: consensus.appliedIndex,
       catalog: shop.versions.current(),
       orders: voters.includes(selfId) ? { count, digest } : null,
-      settled: this.#options.unsettled() === 0,
+      settled: this.#options.replication.isSettled(),
+      fetching: findPulling(collectReports(members.list().map((member) => this.#stateOf(member)))).map(
+        ({ node }) => node,
+      ),
       homes: {
         takeovers: counters.value('takeovers_total'),
         migrations: counters.value('migrations_total'),
@@ -141,6 +151,7 @@ export class ClusterReads {
       underReplicatedCarts: info?.underReplicatedCarts ?? 0,
       oldestUndeliveredMs: info?.oldestUndeliveredMs ?? 0,
       oldestUnderReplicatedMs: info?.oldestUnderReplicatedMs ?? 0,
+      backlogs: info?.backlogs ?? [],
       loadPercent: Math.round(info?.loadPercent ?? 0),
       lastSeenMs: lastSeenMs === null || !Number.isFinite(lastSeenMs) ? neverHeardMs : Math.round(lastSeenMs),
     }
@@ -158,6 +169,7 @@ export class ClusterReads {
       self: settings.node,
       isMember: members.selfIsMember(),
       isRemoved: members.isRemoved(selfId),
+      isHandingOver: members.isRemoved(selfId) && !this.#options.replication.isSettled(),
       refusal: members.refusal(),
       primary: this.primaryAddress()?.node ?? null,
       voters: voting.voters().map(voterOf),
@@ -177,6 +189,7 @@ export class ClusterReads {
       thinCarts: said?.underReplicatedCarts ?? 0,
       oldestThinMs: said?.oldestUnderReplicatedMs ?? 0,
       isOverloaded: capacityInUse(member) < member.capacity,
+      backlogs: said === null || said.report.trouble === 'starting' ? null : said.backlogs,
     }
   }
 

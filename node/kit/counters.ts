@@ -41,6 +41,8 @@ export const counterHelp = {
   orders_pending_total: 'Orders answered 202.',
   backups_taken_total: 'Back-ups that this node took by itself (--backup-every).',
   backups_failed_total: 'Those of them that failed.',
+  backups_incomplete_total:
+    'Backups of this node that lack images, or the carts of a member that did not respond.',
   webhook_attempts_total: 'Events that this node, as primary, sent to webhooks.',
   webhook_attempts_failed_total: 'Those of them that were not accepted.',
   webhook_events_given_up_total: 'Events that a webhook refused for three days.',

@@ -1,6 +1,7 @@
 /** Brings decisions of the log to members that don't apply it, or were away. Each asks for everything after its watermark. */
 import type { Environment } from '../kit/environment.ts'
 import { isFault } from '../kit/faults.ts'
+import { Lag } from '../kit/lag.ts'
 import type { LogIndex, MemberId } from '../kit/ids.ts'
 import type { CancelTimer } from '../kit/clock.ts'
 import type { LogClient } from './client.ts'
@@ -42,6 +43,7 @@ export function pageEnd(
 export class NoticeFeed<Page extends NoticePage> {
   readonly #context: NoticeContext
   readonly #notices: Notices<Page>
+  readonly #lag: Lag
   #target: LogIndex = 0
   #isPulling = false
   #cancel: CancelTimer = () => undefined
@@ -49,6 +51,12 @@ export class NoticeFeed<Page extends NoticePage> {
   constructor(context: NoticeContext, notices: Notices<Page>) {
     this.#context = context
     this.#notices = notices
+    this.#lag = new Lag(context.clock)
+  }
+
+  /** Returns how many log entries this node is behind, for `cluster/replication.ts`. */
+  backlog(): { pending: number; isBehind: boolean } {
+    return this.#lag.measure(this.#notices.watermark(), this.#target)
   }
 
   /** Something was decided that is not known here yet. */

@@ -46,6 +46,7 @@ export class SoldNotices {
         context.peers.ask(member, { kind: 'sold-since', afterIndex, limit: noticesPerPageMax }, options),
       take: (page) => this.#take(page),
     })
+    context.replication.register('order-outcomes', this.#feed)
   }
 
   /** The primary announced that orders were decided through this index. */

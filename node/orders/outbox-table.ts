@@ -33,6 +33,17 @@ export class OutboxTable {
     return this.#connection.all<Row>('SELECT * FROM outbox ORDER BY created_at_ms, "order"').map(toOutboxRow)
   }
 
+  /** Returns the number of rows, and when the oldest was created; null if there is none. */
+  summary(): { count: number; oldestAtMs: number | null } {
+    const sql = 'SELECT count(*) AS count, min(created_at_ms) AS oldestAtMs FROM outbox'
+    return (
+      this.#connection.one<{ count: number; oldestAtMs: number | null }>(sql) ?? {
+        count: 0,
+        oldestAtMs: null,
+      }
+    )
+  }
+
   get(order: OrderId): OutboxRow | null {
     const row = this.#connection.one<Row>('SELECT * FROM outbox WHERE "order" = ?', order)
     return row === undefined ? null : toOutboxRow(row)

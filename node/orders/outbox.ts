@@ -18,6 +18,9 @@ const attemptTimeoutMs = 5_000
 /** Orders followed at one time, with their intents in memory. Further ones wait in their carts. */
 const ordersFollowedMax = 10_000
 
+/** An order that is undecided for longer than an election takes shows in the status. */
+const overdueAfterMs = 5_000
+
 type Task = {
   -readonly [Name in keyof OutboxEntry]: OutboxEntry[Name]
 } & {
@@ -55,6 +58,15 @@ export class Outbox {
     this.#carts = carts
     this.#commit = commit
     this.#hooks = hooks
+    context.replication.register('order-intents', {
+      backlog: () => {
+        const { count, oldestAtMs } = context.stores.local.outbox.summary()
+        return {
+          pending: count,
+          isBehind: oldestAtMs !== null && context.clock.wallMs() - oldestAtMs > overdueAfterMs,
+        }
+      },
+    })
   }
 
   /** Goes on with what was in the outbox when this node stopped. */

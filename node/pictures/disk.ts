@@ -9,7 +9,9 @@ export interface PictureDisk {
   /** The file is there whole or not at all, also after a power cut. Fault `disk-full`. */
   write(name: PictureName, file: Uint8Array, neededAtMs: number): Promise<void>
   /** All of them, with the time when each was needed last. */
-  list(): Promise<KeptPicture[]>
+  list(): AsyncIterable<KeptPicture>
+  /** Returns the names of all files. Much cheaper than `list`. */
+  names(): Promise<ReadonlySet<string>>
   markNeeded(name: PictureName, atMs: number): Promise<void>
   delete(name: PictureName): Promise<void>
 }

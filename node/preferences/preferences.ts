@@ -38,6 +38,7 @@ export class PreferenceService {
         peers.ask(member, { kind: 'preferences-since', afterIndex }, options),
       take: async (page) => this.#take(page),
     })
+    context.replication.register('settings', this.#feed)
     consensus.applied.on((batch) => {
       if (!batch.some(({ outcome }) => outcome?.preferenceChanged === true)) return
       this.#refresh()

@@ -77,14 +77,16 @@ export class PictureDirectory implements PictureDisk {
   }
 
   /** The time of a file is when it was needed last. */
-  async list(): Promise<KeptPicture[]> {
-    const kept: KeptPicture[] = []
-    for (const entry of await readdir(this.#path)) {
+  async *list(): AsyncGenerator<KeptPicture> {
+    for (const entry of await this.names()) {
       const { success, data: name } = pictureNameSchema.safeParse(entry)
       const stats = success ? await unlessMissing(stat(join(this.#path, entry))) : null
-      if (name !== undefined && stats !== null) kept.push({ name, neededAtMs: stats.mtimeMs })
+      if (name !== undefined && stats !== null) yield { name, neededAtMs: stats.mtimeMs }
     }
-    return kept
+  }
+
+  async names(): Promise<ReadonlySet<string>> {
+    return new Set(await readdir(this.#path))
   }
 
   async markNeeded(name: PictureName, atMs: number): Promise<void> {

@@ -42,7 +42,7 @@ function ageText(ms: number): string {
 /** One statement a line: what is in a back-up, and what is not. */
 export function describe(summary: Summary, nowMs: number): string[] {
   const { atMs, cluster, index, orders, newestOrder, accounts, carts, catalogVersion } = summary
-  const { pictures, unreached } = summary
+  const { pictures, missingImages, unreached } = summary
   const lines = [
     `a back-up of ${timeText(atMs)}, ${ageText(nowMs - atMs)} old, of cluster ${cluster} through log entry ${index}`,
     `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, pictures: ${pictures}`,
@@ -52,6 +52,8 @@ export function describe(summary: Summary, nowMs: number): string[] {
   ]
   if (unreached.length > 0)
     lines.push(`not in it: changes of carts that were only on ${unreached.join(', ')}, which did not answer`)
+  if (missingImages > 0)
+    lines.push(`incomplete: images that are in use and that no live member had: ${missingImages}`)
   return lines
 }
 

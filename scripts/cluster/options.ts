@@ -10,7 +10,9 @@ const flags = {
   eligible: { value: 'K', help: 'only the first K nodes may become voters (default all; DIR remembers it)' },
   fresh: { help: 'with up: stops the nodes and deletes DIR’s data first' },
   'no-sample': { help: 'with up: a new cluster starts with an empty catalog' },
-  yes: { help: 'with remove and wipe: also when orders are lost, or on one disk only, from then on' },
+  yes: {
+    help: 'with remove and wipe: also when orders or images are lost, or orders are on one disk from then on',
+  },
   follow: { help: 'with logs: goes on' },
   json: { help: 'prints {"shop", "nodes": [...], "primary", "adminTokenFile"} and nothing else' },
   help: { help: 'prints this text', short: 'h' },

@@ -23,15 +23,14 @@ import { checkPorts } from './ports.ts'
 import { killNode, livePid, pauseNode, signalNode, waitGone } from './process.ts'
 import { launch, readyWaitMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
+import { viewAt } from '../../command/client.ts'
 import type { ClusterClient } from '../../command/client.ts'
-import { changeMember, handedOver, isMember, removeMember } from '../../command/members.ts'
+import { changeMember, handedOver, isMember, removeMember, retryWhileCopying } from '../../command/members.ts'
 
 /** A clean stop hands over the lease and the users; what takes longer than this hangs. */
 const stopWaitMs = 30_000
-/**
- * A node that was removed brings its carts to those that have their users now: the next turn of its syncing, and some.
- */
-const handedOverWaitMs = 15_000
+/** For the other nodes to get the images of a node that leaves, and again for its carts. */
+const handedOverWaitMs = 10 * 60_000
 
 type Target = { readonly directory: string; readonly record: ClusterRecord; readonly place: NodePlace }
 
@@ -46,12 +45,17 @@ export function openCluster(options: Options): { directory: string; record: Clus
 
 /** Out of the cluster for good; a node that is no member any more is fine. */
 async function leave(client: ClusterClient, name: string, isConfirmed: boolean): Promise<void> {
-  if (await isMember(client, name)) await removeMember(client, name, isConfirmed)
+  if (await isMember(client, name))
+    await retryWhileCopying(() => removeMember(client, name, isConfirmed), handedOverWaitMs)
 }
 
 /** The disk of the member, which is down, is being emptied: it may come back under its name. */
-async function allowSuccessor(client: ClusterClient, name: string): Promise<void> {
-  if (await isMember(client, name)) await changeMember(client, name, { replaceable: true })
+async function allowSuccessor(client: ClusterClient, name: string, isConfirmed: boolean): Promise<void> {
+  if (await isMember(client, name))
+    await retryWhileCopying(
+      () => changeMember(client, name, { replaceable: true }, isConfirmed),
+      handedOverWaitMs,
+    )
 }
 
 function openNode(options: Options, name: string): Target {
@@ -151,7 +155,8 @@ async function wipe(options: Options, { directory, record, place }: Target): Pro
   }
   await killNode(place)
   const witness = nodes.find((node) => node.state === 'ready' && node.place.name !== place.name)
-  if (witness !== undefined && !isNeeded) await allowSuccessor(clientOf(directory, witness.place), place.name)
+  if (witness !== undefined && !isNeeded)
+    await allowSuccessor(clientOf(directory, witness.place), place.name, options.yes)
   rmSync(place.directory, { recursive: true, force: true })
   mkdirSync(place.directory, { mode: 0o700 })
 }
@@ -190,10 +195,13 @@ async function remove(options: Options, { directory, record, place }: Target): P
   const through = ready.find((node) => node.place.index !== place.index)
   if (through === undefined)
     throw new Failure(`no other node is ready to take ${place.name} out of the cluster`)
+  const responds = (await viewAt(place.url)) !== null
   await leave(clientOf(directory, through.place), place.name, options.yes)
   // Data that only the disk of a removed node has would go with its directory.
-  if (!(await handedOver(place.url, handedOverWaitMs)))
-    progress(`${place.name} could not hand over all carts to the others; it is stopped all the same`)
+  if (responds && !(await handedOver(place.url, handedOverWaitMs)))
+    throw new Failure(
+      `${place.name} left the cluster, but still has carts to hand over; repeat this later, or kill it first to give them up`,
+    )
   await withLock(directory, async () => {
     await stop(place)
     for (const path of [place.directory, place.logFile, `${place.logFile}.1`, place.pidFile]) {

@@ -15,6 +15,7 @@ import { adminToken, asAdmin, ask, openShop, startShop, stock } from '../worlds/
 import type { Shop } from '../worlds/shop.ts'
 import { patienceMs } from '../worlds/simulated-cluster.ts'
 import { souk as program } from '../worlds/souk.ts'
+import { replace, variant } from '../worlds/store-world.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'souk-verbs-'))
 const file = (name: string): string => join(directory, name)
@@ -58,6 +59,38 @@ test('the node that is named becomes the primary', async () => {
     expect((await souk('primary', node, '--url', there)).text).toBe(`${node} is the primary.`)
     await vi.waitFor(() => expect(cluster.primary?.name).toBe(node), patienceMs)
   }
+})
+
+test('an image that no member has makes status --wait and backup fail at once, and say so', async () => {
+  const { door, cluster } = await startShop({ nodes: 1 })
+  const there = ['--url', `http://127.0.0.1:${(await door.door.listen('127.0.0.1', 0)).port}`]
+  const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
+  await cluster
+    .host('n1')
+    .api.catalog.change([replace('poster', { images, variants: [variant('POSTER', 100)] })], 'test')
+  await vi.waitFor(
+    () => expect(cluster.host('n1').api.cluster.view().condition.state).toBe('troubled'),
+    patienceMs,
+  )
+  await expect(souk('status', '--wait', '1h', ...there)).rejects.toThrow('on no live member (images: 1)')
+  await expect(souk('backup', file('partial.backup'), ...there)).rejects.toThrow('but is incomplete')
+  expect(existsSync(file('partial.backup'))).toBe(true)
+})
+
+test('remove and drain wait until every other member has the images', async () => {
+  const { door, cluster } = await startShop({ nodes: 3 })
+  const there = ['--url', `http://127.0.0.1:${(await door.door.listen('127.0.0.1', 0)).port}`]
+  const { api } = cluster.host('n1')
+  const [resume, slow] = [Promise.withResolvers<void>(), cluster.host('n3')]
+  slow.pictures.writing = () => resume.promise
+  void cluster.host('n2').api.pictures.add([{ width: 1, height: 1, bytes: new Uint8Array(1) }])
+  await vi.waitFor(() => expect(api.cluster.view().fetching).toEqual(['n3']), patienceMs)
+  await expect(souk('drain', 'n2', '--wait', '0s', ...there)).rejects.toThrow('is still being copied to n3')
+  await expect(souk('remove', 'n2', '--wait', '0s', ...there)).rejects.toThrow(
+    'n3 (images: 1 of 1 left). It is still a member',
+  )
+  resume.resolve()
+  expect((await souk('drain', 'n2', '--wait', '1m', ...there)).text).toBe('n2 has no shoppers any more.')
 })
 
 test('the log level of a node is changed through another one, and no other node gets it instead', async () => {

@@ -14,7 +14,8 @@ import { BackupDisk } from '../worlds/back-ups.ts'
 import { changeCatalog } from '../worlds/simulated-cluster.ts'
 import { ask, guest, stockedShop } from '../worlds/shop.ts'
 import type { Shop } from '../worlds/shop.ts'
-import { isTrue, select, selectorsOf, seriesOf } from './prometheus.ts'
+import { replace, variant } from '../worlds/store-world.ts'
+import { findHighest, isTrue, select, selectorsOf, seriesOf } from './prometheus.ts'
 import type { Readings, Series } from './prometheus.ts'
 import { needs, program } from '../harness/requirements.ts'
 
@@ -66,9 +67,20 @@ function rot(host: Host): void {
   host.parts.catalogFeed.audit.suspect()
 }
 
+/** A product gets an image that no member has. */
+async function referToLostImage({ cluster }: Shop): Promise<void> {
+  const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
+  await cluster
+    .host('n1')
+    .api.catalog.change([replace('poster', { images, variants: [variant('POSTER', 100)] })], 'test')
+}
+
 const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
   SoukMemberDead: ({ cluster }) => cluster.host('n3').kill(),
   SoukOrdersWait: killAllButFirst,
+  SoukReplicationBehind: leaveAlone,
+  SoukDataUnavailable: referToLostImage,
+  SoukBackupIncomplete: referToLostImage,
   SoukOrdersUndecided: async (shop) => {
     const token = await leaveAlone(shop)
     const headers = { 'idempotency-key': 'k' }
@@ -125,7 +137,7 @@ const raised = new Map<Rule, Readings>()
 /** For a quarter of an hour, counters go on as they did between the readings, and all else stays as it was last. */
 function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): object {
   const series = selectorsOf(expr).map((selector) => {
-    const [first, last] = [select(before, selector)[0]?.value ?? 0, select(now, selector)[0]?.value ?? 0]
+    const [first, last] = [findHighest(select(before, selector)), findHighest(select(now, selector))]
     const labels = Object.entries(selector.labels).map(([name, value]) => `${name}="${value}"`)
     const values = selector.name.endsWith('_total') ? `${first}+${last - first}x20` : `${last}+0x20`
     return { series: `${selector.name}{${labels.join()}}`, values }
@@ -146,6 +158,7 @@ describe('alerts', () => {
 
   test('a shop that is well raises none', async () => {
     const shop = await startWatched()
+    await vi.waitFor(() => expect(shop.door.replica.cluster.view().settled).toBe(true), waitMs)
     const before = await scrape(shop)
     const now = await scrape(shop)
     expect(rules.filter(({ expr }) => isTrue(expr, { before, now }))).toEqual([])

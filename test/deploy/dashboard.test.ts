@@ -40,7 +40,7 @@ test('deploy/grafana.json shows metrics that a node has, by labels that they hav
   expect(new Set(charts.map(({ targets = [] }) => targets.length > 0))).toEqual(new Set([true]))
   expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length)
   const rows = panels.filter(({ type }) => type === 'row').map(({ title }) => title)
-  expect(rows).toEqual(['Shoppers', 'Orders', 'Log', 'Carts', 'Catalog', 'Machines'])
+  expect(rows).toEqual(['Shoppers', 'Orders', 'Log', 'Carts', 'Catalog', 'Machines', 'Replication'])
 })
 
 test('a cart change and an order are timed: their commits, their flushes and the applying', async () => {

@@ -39,6 +39,11 @@ export function select(series: readonly Series[], { name, labels }: Selector): S
 /** Two readings of one node. */
 export type Readings = { readonly before: readonly Series[]; readonly now: readonly Series[] }
 
+/** Returns the highest value of these series, which is the first to raise an alert; 0 if there is none. */
+export function findHighest(series: readonly Series[]): number {
+  return series.length === 0 ? 0 : Math.max(...series.map(({ value }) => value))
+}
+
 /** A number, a metric, its `increase`, or one divided by another. */
 function valueOf(term: string, { before, now }: Readings): number {
   const [dividend = '', divisor] = term.split(' / ')
@@ -47,8 +52,9 @@ function valueOf(term: string, { before, now }: Readings): number {
   const [selector] = selectorsOf(term)
   const at = (series: readonly Series[]): number => {
     const found = selector === undefined ? [] : select(series, selector)
-    if (found.length !== 1) throw new Error(`${term} is ${found.length} series`)
-    return found[0]?.value ?? 0
+    const isByKind = found.length > 0 && found.every(({ labels }) => 'kind' in labels)
+    if (found.length !== 1 && !isByKind) throw new Error(`${term} is ${found.length} series`)
+    return findHighest(found)
   }
   return term.startsWith('increase(') ? at(now) - at(before) : at(now)
 }

@@ -71,7 +71,9 @@ const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] =
 const pure = new RegExp(
   '^(node/(raft|kit)/|crdt/)|/([a-z]+-)*(commands|decide|rules?|plan|placement|truncation|outcome|overload|voters|diff|canonical|digest)\\.ts$|^node/state/apply\\.ts$',
 )
-const usedByPure = new RegExp(`^node/(log/bounds|network/hello|[a-z]+/messages)\\.ts$|${values.source}`)
+const usedByPure = new RegExp(
+  `^node/(log/bounds|cluster/backlog|network/hello|[a-z]+/messages)\\.ts$|${values.source}`,
+)
 
 /** Only these may name time, chance and timers; everybody else gets them through a port. */
 const worldly =

@@ -28,6 +28,8 @@ const scanPageMax = 100
 const scanDelayMs = 10
 /** Sync intervals after which anybody who holds an undecided order gives it to the log. */
 const undecidedIntervals = 2
+/** Sync intervals within which a changed cart reaches its whole set, if all members are up. */
+const deliveredWithinIntervals = 5
 
 type DeliveryHooks = {
   /** Called for each open cart that this node answers for, whenever it is looked at. */
@@ -49,6 +51,8 @@ export class CartDelivery {
   readonly #settling: Settling
   readonly #isDead = (member: MemberId): boolean => this.#homes.asker.isKnownDead(member)
   #scans = 0
+  /** When the last scan of all carts ended; null while one is under way. */
+  #scannedAtMs: number | null = null
 
   constructor(
     context: CartContext,
@@ -85,6 +89,18 @@ export class CartDelivery {
 
   counts(): DeliveryCounts {
     return countsOf([...this.#waiting.values()], this.#context.clock.monotonicMs())
+  }
+
+  /**
+   * Returns true if more is undelivered than recent changes: the carts were not compared with their server sets yet, one that the
+   * comparison found still waits, or one has waited for long.
+   */
+  isBehind({ undelivered, oldestUndeliveredMs }: DeliveryCounts): boolean {
+    const { clock, settings } = this.#context
+    if (this.#scannedAtMs === null) return true
+    const sinceScanMs = Math.floor(clock.monotonicMs() - this.#scannedAtMs)
+    const toleratedMs = Math.min(sinceScanMs, deliveredWithinIntervals * settings.cartSyncIntervalMs)
+    return undelivered > 0 && oldestUndeliveredMs >= toleratedMs
   }
 
   /** Some cart here has been on too few disks of its set all the time since then. */
@@ -153,6 +169,7 @@ export class CartDelivery {
   /** Looks at all carts on disk, or at those with something unfinished, a page at a time. */
   #scan(which: 'all' | 'unfinished'): void {
     this.#scans += which === 'all' ? 1 : 0
+    if (which === 'all') this.#scannedAtMs = null
     const number = this.#scans
     const version = this.#context.members.version()
     const { clock, logger, stores } = this.#context
@@ -165,7 +182,9 @@ export class CartDelivery {
         if (this.#scans !== number) return
         if (users.length < scanPageMax) break
       }
-      if (which === 'all') this.#settling.scanned(version)
+      if (which !== 'all') return
+      this.#scannedAtMs = clock.monotonicMs()
+      this.#settling.scanned(version)
     }
     scan().catch((error: unknown) => {
       if (!clock.isStopped)

@@ -3,7 +3,10 @@
  * this sentence.
  */
 import { majorityOf } from '../../raft/quorum.ts'
+import type { Backlog } from '../backlog.ts'
 import { targetVoterCount } from '../voters.ts'
+import { findReplicatingTrouble, findReplicationTroubles } from './replication-rules.ts'
+import type { BacklogReport } from './replication-rules.ts'
 
 /** Kinds with which orders wait. */
 const waitingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
@@ -21,7 +24,11 @@ const lesserKinds = [
 ] as const
 
 export type Trouble = {
-  readonly kind: (typeof waitingKinds | typeof lesserKinds)[number] | 'few-voters'
+  readonly kind:
+    | (typeof waitingKinds | typeof lesserKinds)[number]
+    | 'few-voters'
+    | 'unavailable'
+    | 'replicating'
   /** The nodes that it is about, or that must be started. */
   readonly nodes: readonly string[]
   readonly sentence: string
@@ -57,6 +64,8 @@ export type MemberState = {
   readonly oldestThinMs: number
   /** It gets fewer shoppers for a while. */
   readonly isOverloaded: boolean
+  /** Null until it has compared its data with the cluster's. Undefined for an earlier release, which reports none. */
+  readonly backlogs?: readonly Backlog[] | null | undefined
 }
 
 /** The knowledge of one node, from the log or from announcements. */
@@ -65,6 +74,8 @@ export type Outlook = {
   readonly isMember: boolean
   /** An operator took it out of the cluster. */
   readonly isRemoved: boolean
+  /** It was removed, and has data left to hand over. */
+  readonly isHandingOver?: boolean
   /** Why no member accepts this node (acceptance.ts). */
   readonly refusal: string | null
   /** The primary whose lease is good as far as this node knows. */
@@ -87,9 +98,12 @@ const lostForEver =
 export function conditionOf(outlook: Outlook): Condition {
   const wait =
     outlook.isMember && outlook.refusal === null && outlook.primary !== null ? null : waitOf(outlook)
-  const troubles = [wait, ...lesserTroubles(outlook), fewVoters(outlook)].filter(
-    (trouble) => trouble !== null,
-  )
+  const troubles = [
+    wait,
+    ...lesserTroubles(outlook),
+    fewVoters(outlook),
+    ...findReplicationTroubles(collectReports(outlook.members)),
+  ].filter((trouble) => trouble !== null)
   const [worst] = troubles
   const state = wait !== null ? 'waiting' : worst === undefined ? 'well' : 'troubled'
   return { state, sentence: worst?.sentence ?? 'All is well.', remedy: worst?.remedy ?? null, troubles }
@@ -97,9 +111,12 @@ export function conditionOf(outlook: Outlook): Condition {
 
 // ---------------------------------------------------------------- orders wait
 
-function waitOf({ self, isMember, isRemoved, refusal, voters, eligible, fault }: Outlook): Trouble {
-  if (isRemoved)
-    return waiting('not-a-member', [self], `${self} was removed from the cluster`, `Stop ${self}.`)
+function waitOf(outlook: Outlook): Trouble {
+  const { self, isMember, isRemoved, isHandingOver = false, refusal, voters, eligible, fault } = outlook
+  if (isRemoved) {
+    const remedy = isHandingOver ? `Keep ${self} running: it is handing over its carts.` : `Stop ${self}.`
+    return waiting('not-a-member', [self], `${self} was removed from the cluster`, remedy)
+  }
   if (!isMember) return waiting('not-a-member', [self], `${self} is in no cluster`, null)
   // The other members are there, so an operator must not start or recover anything.
   if (refusal !== null) return waiting('not-a-member', [self], refusal, null)
@@ -196,7 +213,18 @@ function isIn(
 
 /** The troubles of one member, regardless of their effect on the shop. */
 export function troublesOf(member: MemberState): Trouble[] {
-  return lesserTroubles({ members: [member], primary: null, voters: [] })
+  const replicating = findReplicatingTrouble(collectReports([member]))
+  return [
+    ...lesserTroubles({ members: [member], primary: null, voters: [] }),
+    ...(replicating === null ? [] : [replicating]),
+  ]
+}
+
+/** Returns the backlogs of the members that are present and report them. */
+export function collectReports(members: readonly MemberState[]): BacklogReport[] {
+  return members.flatMap(({ node, absence, backlogs }) =>
+    absence !== null || backlogs === undefined ? [] : [{ node, backlogs }],
+  )
 }
 
 function lesserTroubles(outlook: Orders): Trouble[] {

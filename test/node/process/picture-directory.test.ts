@@ -25,13 +25,13 @@ test('a picture is a file for its owner only, with the time when it was needed l
   const read = async (start: number, sizeBytes: number): Promise<string> =>
     Buffer.from((await pictures.read(name, start, sizeBytes)) ?? []).toString()
   expect([await read(2, 3), await read(8, 100), await read(20, 5)]).toEqual(['234', '89', ''])
-  expect(await pictures.list()).toEqual([{ name, neededAtMs: 5_000 }])
+  expect(await Array.fromAsync(pictures.list())).toEqual([{ name, neededAtMs: 5_000 }])
   await pictures.markNeeded(name, 9_000)
   await pictures.markNeeded(other, 9_000)
-  expect(await pictures.list()).toEqual([{ name, neededAtMs: 9_000 }])
+  expect(await Array.fromAsync(pictures.list())).toEqual([{ name, neededAtMs: 9_000 }])
   await pictures.delete(name)
   await pictures.delete(name)
-  expect(await pictures.list()).toEqual([])
+  expect(await Array.fromAsync(pictures.list())).toEqual([])
 })
 
 test('what a crash left of a picture is removed at the next start', () => {
@@ -47,5 +47,5 @@ test('writes of the same picture at once don’t disturb each other', async () =
   const file = Buffer.alloc(200_000, 7)
   await Promise.all(Array.from({ length: 8 }, async () => await pictures.write(name, file, 1_000)))
   expect(file.equals((await pictures.read(name, 0, 1_000_000)) ?? Buffer.alloc(0))).toBe(true)
-  expect(await pictures.list()).toHaveLength(1)
+  expect(await Array.fromAsync(pictures.list())).toHaveLength(1)
 })

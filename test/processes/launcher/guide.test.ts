@@ -68,6 +68,7 @@ test('a lost disk, everyday work and exports, as the guide has them', async () =
 
     expect(run('Back-ups')).toMatch(/^a back-up of .+carts: 0/s)
     expect(readFileSync(join(directory, 'catalog.csv'), 'utf8')).toContain('hammered-copper-table-lamp')
+    type('souk status --wait 1m', directory, env)
     const work = run('Everyday work')
     expect(work).toMatch(/^All is well\.\n/)
     expect(work).toContain('n3 has no shoppers any more.\nn3 takes shoppers again.\nn3 left the cluster.')

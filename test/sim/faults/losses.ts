@@ -7,6 +7,7 @@ import type { MemberRecord } from '../../../node/cluster/member.ts'
 import { serverSet } from '../../../node/homes/placement.ts'
 import type { RaftConfig } from '../../../node/raft/types.ts'
 import type { MemberId, UserId } from '../../../node/kit/ids.ts'
+import type { PictureName } from '../../../node/pictures/picture.ts'
 import type { Stores } from '../../../node/state/databases.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
@@ -81,6 +82,16 @@ export function soleCopies(cluster: Cluster, host: Host, users: readonly UserId[
     union.merge(own.encode())
     return union.contentHash() !== before
   })
+}
+
+/** Returns true if a machine that stays in the cluster, other than `lost`, has the image on its disk. */
+export function isImageKept(cluster: Cluster, name: PictureName, lost: Host | null = null): boolean {
+  return staying(cluster).some((host) => host !== lost && host.pictures.files.has(name))
+}
+
+/** Makes each write of an image at this machine take `durationMs`. */
+export function slowDownImages(host: Host, durationMs: number): void {
+  host.pictures.writing = () => new Promise((resolve) => void host.life?.clock.timer(durationMs, resolve))
 }
 
 function copyOf(host: Host, user: UserId): CartDocument | null {

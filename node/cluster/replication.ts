@@ -1,0 +1,81 @@
+/**
+ * The one place where modules report what this node still lacks, or has yet to hand over. Status, metrics, draining and the removal
+ * of members all derive from these reports.
+ */
+import { assert } from '../kit/faults.ts'
+import type { MemberId } from '../kit/ids.ts'
+import type { Peers } from '../network/peers.ts'
+import { dataKinds, describeDataKind } from './backlog.ts'
+import type { Backlog, DataKind } from './backlog.ts'
+import type { Draining } from './draining.ts'
+import type { Members } from './members.ts'
+import type { Presence } from './presence.ts'
+
+/** A module's report on one kind of data. */
+export type BacklogSource = {
+  /** Called with every heartbeat, so it must be cheap. */
+  backlog(): Omit<Backlog, 'kind'>
+  /** Makes the backlog include all that `member` holds now. Needed for `pull` kinds. @throws Fault if `member` does not respond. */
+  compareWith?(member: MemberId): Promise<void>
+}
+
+type ReplicationOptions = {
+  readonly selfId: MemberId
+  readonly draining: Pick<Draining, 'ownTrouble'>
+  readonly members: Pick<Members, 'isRemoved'>
+  readonly peers: Pick<Peers, 'answer'>
+  readonly presence: Pick<Presence, 'says'>
+}
+
+function isEmpty({ pending, unavailable = 0, isBehind }: Backlog): boolean {
+  return pending === 0 && unavailable === 0 && !isBehind
+}
+
+/** Collects the backlogs of this node, and sends them with its heartbeat. */
+export class Replication {
+  readonly #options: ReplicationOptions
+  readonly #sources = new Map<DataKind, BacklogSource>()
+
+  constructor(options: ReplicationOptions) {
+    this.#options = options
+    options.presence.says(() => ({ backlogs: this.#report() }))
+    options.peers.answer({
+      backlogs: async (_from, { comparedWith }) => {
+        if (comparedWith !== null)
+          for (const source of this.#sources.values()) await source.compareWith?.(comparedWith)
+        return { backlogs: options.draining.ownTrouble() === 'starting' ? null : this.#report() }
+      },
+    })
+  }
+
+  /** Registers the source of one kind of data. */
+  register(kind: DataKind, source: BacklogSource): void {
+    assert(!this.#sources.has(kind), `one module reports on ${kind}`)
+    assert(dataKinds[kind].handOff !== 'pull' || source.compareWith !== undefined, `${kind} can be compared`)
+    this.#sources.set(kind, source)
+  }
+
+  /** Asserts that every kind of data has a source. */
+  checkComplete(): void {
+    for (const kind of Object.keys(dataKinds) as DataKind[])
+      assert(this.#sources.has(kind), `a module reports on ${kind}`)
+  }
+
+  /** Returns the current backlog of every kind. A removed member needs no more data, so it has only `push` kinds. */
+  backlogs(): Backlog[] {
+    const { members, selfId } = this.#options
+    const isRemoved = members.isRemoved(selfId)
+    return [...this.#sources]
+      .filter(([kind]) => !isRemoved || describeDataKind(kind).handOff === 'push')
+      .map(([kind, source]) => ({ kind, ...source.backlog() }))
+  }
+
+  /** Returns true if this node lacks nothing that it can get, and has nothing left to hand over. */
+  isSettled(): boolean {
+    return this.backlogs().every(({ pending, isBehind }) => pending === 0 && !isBehind)
+  }
+
+  #report(): Backlog[] {
+    return this.backlogs().filter((backlog) => !isEmpty(backlog))
+  }
+}

@@ -1,6 +1,6 @@
 /**
  * A short run of chaos with real processes, as `npm run chaos` makes long ones: shoppers, administrators and intruders are
- * busy while nodes are killed, paused, stopped, cut off and wiped, and all of the history is held against P1 to P11.
+ * busy while nodes are killed, paused, stopped, cut off and wiped, and all of the history is held against P1 to P12.
  */
 import { rmSync } from 'node:fs'
 import { expect, test } from 'vitest'

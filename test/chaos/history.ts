@@ -237,6 +237,15 @@ type FinalLine =
       readonly heard: readonly Heard[]
       readonly atMs: number
     }
+  /** The acknowledged images that a node does not serve, and how many were acknowledged. */
+  | {
+      readonly type: 'final'
+      readonly of: 'images'
+      readonly node: string
+      readonly count: number
+      readonly unreadable: readonly string[]
+      readonly atMs: number
+    }
   /** Something that was waited for in vain. */
   | { readonly type: 'final'; readonly of: 'stuck'; readonly why: string; readonly atMs: number }
 

@@ -18,6 +18,7 @@ import { markdownOf, summarize } from './summary.ts'
 import type { Summary } from './summary.ts'
 import { Administrator } from './workload/administrator.ts'
 import { Client } from './workload/client.ts'
+import { ImageUploader } from './workload/images.ts'
 import { intrude } from './workload/intruder.ts'
 import { Programs } from './workload/programs.ts'
 import { ChaosShopper } from './workload/shopper.ts'
@@ -59,6 +60,7 @@ class Run {
   readonly #shoppers: ChaosShopper[] = []
   readonly #wares = new Wares()
   readonly #programs: Programs
+  readonly #images: ImageUploader
   #isOver = false
 
   constructor(options: RunOptions, cluster: ChaosCluster) {
@@ -66,6 +68,7 @@ class Run {
     this.#cluster = cluster
     this.#random = seededRandom(options.seed)
     this.#programs = new Programs(cluster, this.#random.fork('programs'))
+    this.#images = new ImageUploader(cluster, this.#random.fork('images'))
   }
 
   readonly #over = (): boolean => this.#isOver
@@ -131,6 +134,7 @@ class Run {
     }
     say('everything heals')
     await recordEnd(this.#cluster, this.#shoppers)
+    await this.#images.record()
     await this.#programs.record()
   }
 
@@ -154,6 +158,7 @@ class Run {
       intrude(intruder),
       observe(this.#cluster, this.#over),
       this.#programs.work(this.#over),
+      this.#images.work(this.#over),
       nemesis.haunt(),
     ]
     const watched = works.map(async (work) => {

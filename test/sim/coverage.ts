@@ -56,6 +56,8 @@ const seen = [
   'power cuts that took versions back',
   'power cuts that took writes of the log back',
   'back-ups taken',
+  'images acknowledged',
+  'removals checked for images',
 ]
 
 /** The answers that clients got. */

@@ -6,6 +6,8 @@ import { AccountOwner } from './clients/account-owner.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { Watch } from './checkers/checkers.ts'
 import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
+import { checkImages } from './checkers/image-checks.ts'
+import { ImageUploader } from './clients/image-uploader.ts'
 import { Client } from './clients/client.ts'
 import type { Tally } from './clients/client.ts'
 import { Cluster } from './machines/cluster.ts'
@@ -94,6 +96,7 @@ class World {
   readonly archivist: Archivist
   readonly programs: Programs
   readonly cashier: Cashier
+  readonly uploader: ImageUploader
   readonly scene: Scene
   readonly nemesis: Nemesis
 
@@ -120,6 +123,9 @@ class World {
     const till = new Client(this.cluster, random.fork('till'), this.tally)
     this.cashier = new Cashier(this.cluster, till, random.fork('cashier'), this.shoppers)
     this.scene = new Scene(this.cluster, random.fork('nemesis'), this.shoppers)
+    const browser = new Client(this.cluster, random.fork('uploader’s requests'), this.tally)
+    this.uploader = new ImageUploader(this.cluster, browser, random.fork('uploader'))
+    this.scene.images = this.uploader.acknowledged
     this.nemesis = new Nemesis(this.scene, this.faults)
   }
 
@@ -147,6 +153,7 @@ class World {
     await checkSessions(cluster, this.owner, settleLimitMs)
     // Shoppers looked at their carts for a while, and the lease may be on its way to another voter.
     if (!(await this.#settles())) return
+    checkImages(cluster, this.uploader.acknowledged)
     checkOrders(cluster, this.shoppers)
     this.cashier.check()
     checkCatalogRows(cluster)
@@ -186,6 +193,7 @@ class World {
       this.archivist.live(goesOn),
       this.programs.live(goesOn),
       this.cashier.live(goesOn),
+      this.uploader.live(goesOn),
     ]
     let over = false
     void Promise.all(running).then(() => (over = true))

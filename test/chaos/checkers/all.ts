@@ -5,12 +5,22 @@ import { availability } from './availability.ts'
 import { carts } from './carts.ts'
 import { catalog } from './catalog.ts'
 import { doors } from './doors.ts'
+import { images } from './images.ts'
 import { nodes } from './nodes.ts'
 import { orders } from './orders.ts'
 import { programs } from './programs.ts'
 import type { Checker, Violation } from './violation.ts'
 
-export const checkers: readonly Checker[] = [nodes, catalog, orders, carts, doors, availability, programs]
+export const checkers: readonly Checker[] = [
+  nodes,
+  catalog,
+  orders,
+  carts,
+  doors,
+  availability,
+  programs,
+  images,
+]
 
 /** Everything that was found, in the order in which it happened. */
 export function checkHistory(history: History): Violation[] {

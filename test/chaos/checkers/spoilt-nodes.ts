@@ -187,6 +187,13 @@ export const nodeFaults: Bad[] = [
     })),
   },
   {
+    what: 'an image is lost',
+    promise: 'P12',
+    words: /1 of 9 images/,
+    spoil: (lines) =>
+      lines.push({ type: 'final', of: 'images', node: 'n1', count: 9, unreadable: ['/a'], atMs: 1 }) > 0,
+  },
+  {
     what: 'nothing settles',
     promise: 'progress',
     words: /healed/,

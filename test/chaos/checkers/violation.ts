@@ -3,7 +3,7 @@ import type { History } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 
 export type Violation = {
-  /** P1 to P11 of ARCHITECTURE.md, or `progress`. */
+  /** P1 to P12 of ARCHITECTURE.md, or `progress`. */
   readonly promise: string
   readonly text: string
   readonly atMs: number

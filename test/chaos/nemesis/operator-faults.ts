@@ -1,11 +1,13 @@
 /** An operator's actions on a busy cluster: replacing disks and nodes, draining, handing the lease over. */
 import { ask } from '../workload/http.ts'
 import { until } from '../harness/cluster.ts'
+import type { Host } from '../harness/host.ts'
 import type { Fault, Scene } from './scene.ts'
 
 /** Users of a drained node leave at once; on a busy machine within seconds. */
 const drainTimeoutMs = 30_000
 const handOverTimeoutMs = 6_000
+const moveSteps = 2
 
 /** Its disk is lost; it counts as down until it is a member again and everything is on enough disks. */
 async function wipe(scene: Scene): Promise<boolean> {
@@ -16,7 +18,8 @@ async function wipe(scene: Scene): Promise<boolean> {
     await host.kill()
     await host.wipe('wiped')
     await host.format()
-    const path = `/api/admin/cluster/members/${host.name}`
+    // An upload that was not acknowledged may be lost with the disk.
+    const path = `/api/admin/cluster/members/${host.name}?confirm=data-loss`
     await cluster.administer(
       path,
       { method: 'PATCH', json: { replaceable: true } },
@@ -43,6 +46,29 @@ async function joinAndRemove(scene: Scene): Promise<boolean> {
     await cluster.whole()
     await cluster.settled()
   })
+}
+
+/** A move to other machines as the guide describes it: add a node, wait until all is well, remove the oldest one. */
+async function move(scene: Scene): Promise<boolean> {
+  const { cluster } = scene
+  for (let step = 0; step < moveSteps && !scene.isOver(); step += 1) {
+    await scene.fault('join', [], async () => {
+      const { url } = await cluster.add()
+      await cluster.whole()
+      await until('all is well', async () => {
+        const { json } = await ask(`${url}/api/cluster`, {})
+        const condition = (json as { condition: { state: string; sentence: string } } | null)?.condition
+        return condition?.state === 'well' ? null : (condition?.sentence ?? 'no answer')
+      })
+    })
+    const oldest = cluster.hosts[0] as Host
+    await scene.fault('move', [oldest], async () => {
+      await cluster.remove(oldest)
+      await cluster.whole()
+      await cluster.settled()
+    })
+  }
+  return true
 }
 
 async function usersOf(scene: Scene, name: string): Promise<number> {
@@ -89,6 +115,7 @@ async function handOver(scene: Scene): Promise<boolean> {
 export const operatorFaults: readonly Fault[] = [
   { kind: 'wipe', weight: 0.8, perform: wipe },
   { kind: 'removal', weight: 0.5, perform: joinAndRemove },
+  { kind: 'move', weight: 0.3, perform: move },
   { kind: 'drain', weight: 1, perform: drain },
 ]
 

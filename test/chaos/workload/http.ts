@@ -9,7 +9,7 @@ export type Request = {
   readonly key?: string
   readonly json?: unknown
   /** Sent as it is, for what is no JSON. */
-  readonly raw?: string
+  readonly raw?: string | Uint8Array
   readonly headers?: { readonly [name: string]: string }
   readonly timeoutMs?: number
 }
@@ -39,7 +39,10 @@ function parsed(body: string): unknown {
   }
 }
 
-function headersOf({ token, key, json, headers }: Request, body: string | undefined): Record<string, string> {
+function headersOf(
+  { token, key, json, headers }: Request,
+  body: string | Uint8Array | undefined,
+): Record<string, string> {
   return {
     connection: 'close',
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),

@@ -8,7 +8,8 @@ import type { Life as LogLife } from '../../../node/log/lives.ts'
 import type { MemberId, NodeName, UserId } from '../../../node/kit/ids.ts'
 import type { StoreImages } from '../../../node/state/databases.ts'
 import type { Host, Life } from '../machines/host.ts'
-import { breaksMajority, newestMembers, soleCopies } from './losses.ts'
+import { watchRemoval } from '../checkers/image-checks.ts'
+import { breaksMajority, isImageKept, newestMembers, slowDownImages, soleCopies } from './losses.ts'
 import type { Action, Scene } from './scene.ts'
 
 /** Machines in service at once (the issue: 3 to 7), and over a whole world. */
@@ -50,6 +51,7 @@ export class Operators {
       { name: 'change eligibility', weight: 0.7, perform: () => this.#changeEligibility() },
       { name: 'a machine joins', weight: 0.7, perform: () => this.#join() },
       { name: 'a member is removed', weight: 0.8, perform: () => this.#remove() },
+      { name: 'a move with images', weight: 0.5, perform: () => this.#move() },
       { name: 'a disk is wiped', weight: 1.2, perform: () => this.#wipe() },
       { name: 'a restored copy', weight: 1.2, perform: () => this.#copy() },
     ]
@@ -109,6 +111,18 @@ export class Operators {
     return true
   }
 
+  /** Adds a machine with a slow disk and removes an old one, often while the images are still being copied. Often repeats that. */
+  #move(): boolean {
+    const { cluster, random } = this.#scene
+    const old = cluster.inService
+    if (!this.#join()) return false
+    slowDownImages(cluster.hosts.at(-1) as Host, random.between(50, 900))
+    this.#scene.later(1_000, 5_000, () => {
+      if (this.#remove(old) && random.chance(0.6)) this.#scene.later(2_000, 6_000, () => void this.#move())
+    })
+    return true
+  }
+
   // ---------------------------------------------------------------- losses
 
   #users(): UserId[] {
@@ -126,6 +140,7 @@ export class Operators {
   #canLose(host: Host): boolean {
     const { cluster } = this.#scene
     if (host.isRemoved || !host.hasData || breaksMajority(cluster, host)) return false
+    if (![...this.#scene.images].every((name) => isImageKept(cluster, name, host))) return false
     return soleCopies(cluster, host, this.#users()).length === 0
   }
 
@@ -222,7 +237,7 @@ export class Operators {
     return new Promise((resolve) => {
       life?.onEnd(() => resolve(false))
       life?.clock.run(() => {
-        life.api.cluster.patchMember(host.name, { replaceable: true }).then(
+        life.api.cluster.patchMember(host.name, { replaceable: true }, false, true).then(
           () => resolve(true),
           () => resolve(false),
         )
@@ -230,12 +245,12 @@ export class Operators {
     })
   }
 
-  #remove(): boolean {
+  #remove(among: readonly Host[] = this.#scene.cluster.inService): boolean {
     const { cluster, random } = this.#scene
     const staying = cluster.inService.filter(({ isRemoved }) => !isRemoved)
     if (staying.length <= 3) return false
     const host = random
-      .shuffle(staying)
+      .shuffle(staying.filter((other) => among.includes(other)))
       .find((other) => this.#isListed(other) && this.#maySpare(other) && this.#canLose(other))
     if (host === undefined) return false
     this.#scene.note(`removes ${host.name}`)
@@ -279,8 +294,12 @@ export class Operators {
     return new Promise((resolve) => {
       life.onEnd(() => resolve('again'))
       life.clock.run(() => {
+        const checkRemoval = watchRemoval(this.#scene.cluster, life, host, this.#scene.images)
         life.api.cluster.removeMember(host.name).then(
-          () => resolve('done'),
+          () => {
+            checkRemoval()
+            resolve('done')
+          },
           (error: unknown) => {
             if (!isFault(error)) return resolve('again')
             // An earlier attempt may have done it; a node that is behind may not know the member yet.

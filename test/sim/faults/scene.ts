@@ -1,4 +1,5 @@
 /** Where the nemesis acts: the cluster, its own chance, and whom it may strike. */
+import type { PictureName } from '../../../node/pictures/picture.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
@@ -11,6 +12,8 @@ export class Scene {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly shoppers: readonly SimShopper[]
+  /** The images whose upload was acknowledged. */
+  images: ReadonlySet<PictureName> = new Set()
   /** Everything heals from now on: what was planned for later does not happen any more. */
   isOver = false
   /** Nothing new goes wrong until then. */

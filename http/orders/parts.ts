@@ -13,7 +13,9 @@ export function staleNotice(words: Words, { stale }: { readonly stale: boolean }
   return stale ? html`<p class="notice" role="status">${words.say('order.stale')}</p>` : ''
 }
 
-export function orderLines(words: Words, { lines, total, currency }: OrderRecord): Html {
+/** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
+export function orderLines(words: Words, { lines, total, currency }: OrderRecord): Html | '' {
+  if (lines.length === 0) return ''
   return html`<ul class="lines">
       ${lines.map(
         ({ title, quantity, unitPrice }) =>

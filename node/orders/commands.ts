@@ -3,6 +3,7 @@ import {
   orderStepSchema,
   paymentLevel,
   referenceLengthMax,
+  refusalLevel,
   shipmentSchema,
   staffNameLengthMax,
 } from './order.ts'
@@ -13,6 +14,7 @@ import type { BodiesOf, CommandRules } from '../log/commands.ts'
 import {
   applyOrderChange,
   applyOrderPlace,
+  applyOrderRefuse,
   applyOrderShip,
   applyOrderStatus,
   asOf,
@@ -23,6 +25,8 @@ import type { OrderRows } from './orders-table.ts'
 
 const bodies = {
   'order.place': z.object({ intent: orderIntentSchema }),
+  /** `intent` is only the evidence against an order (refusals.ts). */
+  'order.refuse': z.object({ intent: orderIntentSchema }),
   'order.status': z.object({
     order: orderIdSchema,
     status: z.enum(['shipped', 'cancelled']),
@@ -73,6 +77,12 @@ export const orderCommands: CommandRules<keyof typeof bodies, OrderRows> = {
     level: 1,
     body: bodies['order.place'],
     decide: (rows, { intent }, { atMs, index }) => applyOrderPlace(rows, intent, atMs, index),
+    decided: (rows, { intent }) => placedBefore(rows, intent.id),
+  },
+  'order.refuse': {
+    level: refusalLevel,
+    body: bodies['order.refuse'],
+    decide: (rows, { intent }, { atMs, index }) => applyOrderRefuse(rows, intent, atMs, index),
     decided: (rows, { intent }) => placedBefore(rows, intent.id),
   },
   'order.status': {

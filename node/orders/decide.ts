@@ -133,6 +133,37 @@ export function asOf(order: OrderRecord, statuses: number): OrderRecord {
   return { ...core, history, ...standingAfter(history) }
 }
 
+function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal, atMs: number): OrderRecord {
+  const base = baseRecord(tables, intent)
+  const total = totalOf(intent)
+  return {
+    ...base,
+    number: null,
+    status: 'refused',
+    total: Number.isSafeInteger(total) ? total : 0,
+    ...refusal,
+    history: [
+      { status: 'pending', at: base.createdAt, by: 'user' },
+      { status: 'refused', at: instantText(atMs), by: 'system' },
+    ],
+  }
+}
+
+/**
+ * Refuses an order that has no decision yet, if the evidence names a sold cart entry or a wrong price, and stores it without
+ * lines. Otherwise it changes nothing, and its value is null. It never places an order.
+ */
+export function applyOrderRefuse(
+  tables: OrderRows,
+  evidence: OrderIntent,
+  atMs: number,
+  index: LogIndex,
+): ApplyOutcome {
+  const refusal = alreadySold(tables, evidence) ?? priceChanges(tables, evidence)
+  if (refusal === null) return done(null)
+  return insert(tables, toRefusedOrder(tables, { ...evidence, lines: [] }, refusal, atMs), index, [])
+}
+
 /** Places or refuses an order that has no decision yet. */
 export function applyOrderPlace(
   tables: OrderRows,
@@ -140,23 +171,11 @@ export function applyOrderPlace(
   atMs: number,
   index: LogIndex,
 ): ApplyOutcome {
-  const at = instantText(atMs)
   const refusal = refusalOf(tables, intent)
+  if (refusal !== null) return insert(tables, toRefusedOrder(tables, intent, refusal, atMs), index, [])
+  const at = instantText(atMs)
   const base = baseRecord(tables, intent)
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
-  if (refusal !== null) {
-    const total = totalOf(intent)
-    const history: OrderRecord['history'] = [pending, { status: 'refused', at, by: 'system' }]
-    const order: OrderRecord = {
-      ...base,
-      number: null,
-      status: 'refused',
-      total: Number.isSafeInteger(total) ? total : 0,
-      ...refusal,
-      history,
-    }
-    return insert(tables, order, index, [])
-  }
   const order: OrderRecord = {
     ...base,
     number: tables.orders.nextNumber(),

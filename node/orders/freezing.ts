@@ -6,6 +6,7 @@ import { titleLengthMax } from '../../crdt/cart.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { inOneText, orderIntentSchema, personalOf } from './order.ts'
 import type { OrderRecord, OrderRequest, PersonalData } from './order.ts'
+import { findEvidence, stripIntent } from './refusals.ts'
 import { instantText } from '../log/outcome.ts'
 import { atShownPrices, cartHash, cartTotal, readShownCart } from '../carts/rules.ts'
 import { Fault, assert } from '../kit/faults.ts'
@@ -49,9 +50,12 @@ type FreezeInput = {
   readonly nowMs: number
 }
 
+/** An intent for the log. `evidence` is the part of it for which this node expects a refusal, or null. */
+export type Proposal = { readonly intent: OrderIntent; readonly evidence: OrderIntent | null }
+
 type Freezing =
   /** Can be frozen; `isRefusal`: the log is to refuse it, if it knows no better. */
-  | { readonly kind: 'intent'; readonly intent: OrderIntent; readonly isRefusal: boolean }
+  | ({ readonly kind: 'intent'; readonly isRefusal: boolean } & Proposal)
   /** Not all of the cart is known here: what differs may only be missing, so nothing can be decided. */
   | { readonly kind: 'incomplete' }
 
@@ -125,7 +129,11 @@ export function freeze(document: CartDocument, input: FreezeInput): Freezing {
   })
   // An intent that does not parse would stop every voter at its log entry, so it must not get there.
   if (!intent.success) throw new Fault('too-large', 'this cart is too large for one order')
-  return { kind: 'intent', intent: intent.data as OrderIntent, isRefusal: now.verdict !== 'agreed' }
+  const whole = intent.data as OrderIntent
+  if (verdict !== 'agreed')
+    return { kind: 'intent', intent: stripIntent(whole), evidence: null, isRefusal: true }
+  const evidence = findEvidence(whole, catalog.products, sold !== null)
+  return { kind: 'intent', intent: whole, evidence, isRefusal: sold !== null }
 }
 
 /** An intent found in a cart, checked before it may go to the log; null when no log entry may hold it. */

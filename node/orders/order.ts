@@ -77,6 +77,8 @@ export const orderPaymentSchema = z.enum(['paid', 'refund-due', 'refunded'])
 export type OrderPayment = z.infer<typeof orderPaymentSchema>
 /** Programs from this level on know payments. */
 export const paymentLevel = 8
+/** The feature level of `order.refuse`. */
+export const refusalLevel = 9
 /** Of a payment or a refund, as a provider or a bank calls it. */
 export const referenceLengthMax = 200
 /** Of a person or a key. */

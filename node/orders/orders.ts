@@ -32,6 +32,8 @@ import {
   pendingOrder,
   withContact,
 } from './freezing.ts'
+import type { Proposal } from './freezing.ts'
+import { trimRefusedIntent } from './refusals.ts'
 import { OrderNews } from './news.ts'
 import { OrderReads } from './reads.ts'
 import { lowestLevel } from '../log/commands.ts'
@@ -65,9 +67,9 @@ type Asked = { readonly user: UserId; readonly id: OrderId; readonly request: Or
 
 type Look =
   /** The shopper agreed to this cart, and it is not known to be ordered. */
-  | { readonly kind: 'agreed'; readonly intent: OrderIntent }
+  | ({ readonly kind: 'agreed' } & Proposal)
   /** The log is to refuse this, unless it has decided the same key before. */
-  | { readonly kind: 'refusal'; readonly intent: OrderIntent }
+  | ({ readonly kind: 'refusal' } & Proposal)
   /** Too little of the cart is here to refuse it. The log may have decided the same key before. */
   | { readonly kind: 'incomplete' }
   /** The cart is frozen under this key, and no decision is known. */
@@ -189,7 +191,10 @@ export class OrderService {
         return step.order
       // This may be a retry of an order that was placed long ago, and the cart has changed since.
       case 'refusal':
-        return (await this.#reads.decided(id)) ?? (await askLog(this.#context, step.intent, refusalMs)).order
+        return (
+          (await this.#reads.decided(id)) ??
+          (await askLog(this.#context, step.intent, refusalMs, step.evidence)).order
+        )
       case 'incomplete':
         return (await this.#reads.decided(id)) ?? incomplete()
       case 'frozen':
@@ -205,10 +210,10 @@ export class OrderService {
   async #order(cart: HeldCart, asked: Asked): Promise<Step> {
     const look = await cart.edit((document, { complete }) => this.#lookAt(document, complete, asked))
     if (look.kind !== 'agreed') return look
-    const { intent } = look
+    const { intent, evidence } = look
     const { orderWaitMs } = this.#context.settings
     try {
-      const { order, tags } = await askLog(this.#context, intent, Math.min(directMs, orderWaitMs))
+      const { order, tags } = await askLog(this.#context, intent, Math.min(directMs, orderWaitMs), evidence)
       await this.#settle(cart, intent, { order, tags })
       return { kind: 'decided', order }
     } catch (error) {
@@ -229,7 +234,7 @@ export class OrderService {
       if (outcome.status !== 'refused') return await cart.settle(order.id, outcome)
       // The cart keeps what was refused, and so shows which prices have changed since.
       await cart.edit((document) => {
-        document.freeze(intent)
+        document.freeze(trimRefusedIntent(intent, order))
         // In the same edit: a copy with the intent alone would hide its entries.
         document.decide(order.id, outcome)
       })
@@ -281,7 +286,7 @@ export class OrderService {
     })
     if (frozen.kind === 'incomplete') return frozen
     const isRetry = isDecided || document.hasSoldTo(id)
-    return { kind: frozen.isRefusal || isRetry ? 'refusal' : 'agreed', intent: frozen.intent }
+    return { ...frozen, kind: frozen.isRefusal || isRetry ? 'refusal' : 'agreed' }
   }
 
   // ---------------------------------------------------------------- reading and changing

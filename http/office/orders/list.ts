@@ -75,7 +75,7 @@ function rowOf(shop: Shop, order: OrderRecord): (Html | string)[] {
     html`${customerOf(order)}<small>${contact?.name === undefined ? '' : contact.email}</small>`,
     itemsHtml(order),
     html`${badge(shop, order)}${parcelHtml(order)}`,
-    shop.words.money(total, currency),
+    order.lines.length === 0 ? '' : shop.words.money(total, currency),
   ]
 }
 

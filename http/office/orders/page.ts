@@ -37,8 +37,23 @@ import { carrierField, shipmentOf } from './ship.ts'
 const events = { ...statusNames, pending: 'ordered', placed: 'accepted' } as const
 const people = { user: 'the shopper', admin: 'the shop', system: null } as const
 
-function itemsTable({ words }: Shop, order: OrderRecord): Html {
+/** A refused order has no lines, but may name the prices that caused the refusal. */
+function changesTable({ words }: Shop, { changes = [], currency }: OrderRecord): Html | '' {
+  if (changes.length === 0) return ''
+  const rows = changes.map(({ sku, old, new: price }) => [
+    sku,
+    words.money(old, currency),
+    price === null ? 'not for sale' : words.money(price, currency),
+  ])
+  return html`<section class="box">
+    ${table('list amounts', ['SKU', 'Seen', 'In the catalog'], rows)}
+  </section>`
+}
+
+function itemsTable(shop: Shop, order: OrderRecord): Html | '' {
+  const { words } = shop
   const { lines, total, currency } = order
+  if (lines.length === 0) return changesTable(shop, order)
   const rows = lines.map(({ title, sku, quantity, unitPrice }) => [
     html`${title}<small>${sku}</small>`,
     html`${quantity} × ${words.money(unitPrice, currency)}`,

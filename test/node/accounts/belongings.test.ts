@@ -100,10 +100,11 @@ test('with an account goes the cart of its guest, which may hold a contact', asy
   const customer = await newCustomer(2)
   const { cluster } = customer
   await customer.add()
-  const hash = await customer.hash()
-  await customer.setPrice('LAMP', 2_000)
-  const { order } = await customer.place('key-1', { hash, contact: { name: 'Ada' } })
-  expect(order.status).toBe('refused')
+  customer.loseVoters()
+  const { order } = await customer.place('key-1', { contact: { name: 'Ada' } })
+  expect(order.status).toBe('pending')
+  customer.regainVoters()
+  await cluster.waitFor('the order is decided', () => customer.outbox().length === 0)
   const password = 'correct horse'
   const { users } = customer.home.api
   const registration = { email: account.email, password, guest: customer.user }

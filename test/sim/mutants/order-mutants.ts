@@ -91,11 +91,12 @@ const outageDuringCheckout: Scenario = {
   },
 }
 
-/** Makes `order.place` apply against the tables that `overrides` returns. */
+/** Makes `order.place` and `order.refuse` apply against the tables that `overrides` returns. */
 function mutateOrderTables(overrides: (tables: OrderRows, intent: OrderIntent) => Partial<OrderRows>): void {
-  mutate(orderApply, 'applyOrderPlace', (apply, tables, intent, ...rest) =>
-    apply(withOverrides(tables, overrides(tables, intent)), intent, ...rest),
-  )
+  for (const name of ['applyOrderPlace', 'applyOrderRefuse'] as const)
+    mutate(orderApply, name, (apply, tables, intent, atMs, index) =>
+      apply(withOverrides(tables, overrides(tables, intent)), intent, atMs, index),
+    )
 }
 
 /** Mutants that sell twice, change a decision, charge a wrong price, or drop an order (P2, P3, P4, P7). */

@@ -2,7 +2,7 @@
 import type { BlockList } from 'node:net'
 import { OpenAPIHono } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { Fault } from '../node/kit/faults.ts'
+import { Fault, isFault } from '../node/kit/faults.ts'
 import type { ProcessLog } from '../node/kit/log-level.ts'
 import type { Replica } from '../node/api.ts'
 import { accountPages } from './accounts/pages.ts'
@@ -27,18 +27,23 @@ import { feedRoutes } from './feed/routes.ts'
 import { addressLimits } from './guard/address-limits.ts'
 import { Gate } from './guard/auth.ts'
 import { Bodies } from './guard/bodies.ts'
+import { computeBudgets } from './guard/budgets.ts'
+import type { Budgets } from './guard/budgets.ts'
 import { Clients } from './guard/clients.ts'
 import { Connections } from './guard/connections.ts'
 import { Cors } from './guard/cors.ts'
 import { Keys } from './guard/keys.ts'
 import { LoadShedder } from './guard/load-shedder.ts'
+import { OrderLimiter } from './guard/order-limiter.ts'
+import { RateLimiter } from './guard/rate-limiter.ts'
 import { RateGuard } from './guard/rates.ts'
+import { TimeSlicer } from './guard/time-slicer.ts'
 import type { TokenSigner } from './guard/tokens.ts'
 import { SessionTokens } from './guard/tokens.ts'
 import { Answers } from './kit/answers.ts'
 import { Channels, Streams } from './kit/event-streams.ts'
 import { isForOperators } from './kit/audience.ts'
-import { failureAnswer } from './kit/failures.ts'
+import { failureAnswer, failureProblem } from './kit/failures.ts'
 import { patience as usualPatience } from './kit/limits.ts'
 import type { Patience } from './kit/limits.ts'
 import { RequestMetrics } from './kit/metrics.ts'
@@ -85,12 +90,16 @@ export type HttpOptions = {
   readonly corsOrigins: readonly string[]
   /** For tests. */
   readonly patience?: Patience
+  /** For tests: in place of those that follow from `shoppersPerAddress`. An absent budget has no limit. */
+  readonly budgets?: Partial<Budgets>
 }
 
 export type HttpDoor = {
   /** Answers without a socket. */
   readonly fetch: Answering
   listen(host: string, port: number, audience?: Audience): Promise<HttpServer>
+  /** Returns every route as `METHOD /path/{parameter}`. */
+  routes(): string[]
   setAdminToken(token: string): void
   /** How the shop looks at all nodes, where the merchant has set nothing else. */
   setTheme(theme: Brand): void
@@ -159,23 +168,25 @@ function serveAll(services: Omit<Shop, 'app' | 'audience' | 'words'>, audience: 
     for (const endpoint of described.filter(isServed)) {
       const { method, path, answer } = endpoint
       describe(shop, tag, endpoint)
-      serve(
-        shop,
-        method,
-        path,
-        atVersion(shop, (context) => answer(shop, context)),
-      )
+      serve(shop, method, path, (context) => answer(shop, context))
     }
   }
   for (const page of pages.filter(isServed)) servePage(shop, page)
   assetRoutes(shop)
   searchEngineRoutes(shop)
   pictureRoutes(shop)
-  app.onError((error, context) => failureAnswer(shop, context, error))
+  const isPageWanted = (context: Context): boolean =>
+    !context.req.path.startsWith('/api/') && wantsPage(context)
+  // A page shows its own errors, but a limit stops the request before the page runs.
+  app.onError((error, context) =>
+    isFault(error) && ['too-many-requests', 'overloaded'].includes(error.code) && isPageWanted(context)
+      ? problemPage(shop, context, failureProblem(shop, context, error))
+      : failureAnswer(shop, context, error),
+  )
   app.notFound(
     atVersion(shop, (context) => {
       const fault = unknownRoute(shop, context)
-      const isPage = fault.code === 'not-found' && !context.req.path.startsWith('/api/') && wantsPage(context)
+      const isPage = fault.code === 'not-found' && isPageWanted(context)
       return isPage ? problemPage(shop, context, problemOf(fault)) : answers.fault(fault)
     }),
   )
@@ -197,6 +208,7 @@ function servicesOf(options: HttpOptions): Omit<Shop, 'app' | 'audience' | 'word
   const clients = new Clients({ trustedProxies, isPublicUrlSecure }, logger)
   const limits = addressLimits(options.shoppersPerAddress)
   const look = new Look(replica)
+  const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
   const guarded = { replica, metrics, clients, logger }
   return {
     replica,
@@ -221,6 +233,9 @@ function servicesOf(options: HttpOptions): Omit<Shop, 'app' | 'audience' | 'word
     connections: new Connections(guarded, limits.connections, patience),
     bodies: new Bodies(guarded, limits.bodies, patience),
     rates: new RateGuard(limits),
+    limiter,
+    searches: new TimeSlicer(),
+    orderLimiter: new OrderLimiter(limiter, replica.orders),
     metrics,
     load: new LoadShedder(replica, metrics, logger),
     patience,
@@ -242,6 +257,7 @@ export function createHttp(options: HttpOptions): HttpDoor {
       servers.push(server)
       return server
     },
+    routes: () => shop.app.routes.map(({ method, path }) => `${method} ${path.replace(/:(\w+)/g, '{$1}')}`),
     setAdminToken: (token) => services.gate.setAdminToken(token),
     setTheme: (theme) => themes.publish(theme),
     leave: () => {

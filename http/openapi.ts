@@ -66,11 +66,16 @@ function successes(endpoint: Described): RouteConfig['responses'] {
 
 /** Problems grouped by status, with those that any endpoint may answer. */
 function failures(endpoint: Described): RouteConfig['responses'] {
-  const codes = new Set<FaultCode>(['invalid-request', 'behind', 'internal', 'overloaded'])
+  const codes = new Set<FaultCode>([
+    'invalid-request',
+    'behind',
+    'internal',
+    'overloaded',
+    'too-many-requests',
+  ])
   for (const code of endpoint.problems ?? []) codes.add(code)
   if (endpoint.caller !== 'anybody') codes.add('unauthorized').add('forbidden')
-  if (endpoint.body !== undefined)
-    codes.add('unsupported-type').add('too-large').add('too-slow').add('too-many-requests')
+  if (endpoint.body !== undefined) codes.add('unsupported-type').add('too-large').add('too-slow')
   const byStatus = Map.groupBy(codes, (code) => problemKinds[code].status)
   const response = (names: readonly FaultCode[]): RouteConfig['responses'][string] => ({
     description: names.map((name) => `${name}: ${problemKinds[name].title}`).join('; '),

@@ -3,8 +3,11 @@ import type { Context } from 'hono'
 import { traceIdOf } from '../node/kit/trace.ts'
 import type { Trace } from '../node/kit/trace.ts'
 import type { Incoming } from './guard/clients.ts'
+import { metered } from './guard/metering.ts'
+import { routeCosts } from './guard/route-costs.ts'
 import type { Route } from './kit/metrics.ts'
 import { inTrace, newTrace, traceOf } from './kit/trace.ts'
+import { atVersion } from './kit/versions.ts'
 import type { Shop } from './shop.ts'
 import { packed } from './kit/compression.ts'
 
@@ -12,17 +15,20 @@ import { packed } from './kit/compression.ts'
 type Passage = { readonly incoming?: Incoming; route?: Route }
 export type Answering = (request: Request, passage?: Passage) => Response | Promise<Response>
 
-/** Serves a route. `path` has parameters as `{name}` or `:name`. */
+/** Serves a route, within the client's budgets and at the catalog version that it asks for. `path` has parameters as `{name}` or `:name`. */
 export function serve(
-  { app, metrics }: Shop,
+  shop: Shop,
   method: string,
   path: string,
   handler: (context: Context<{ Bindings: Passage }>) => Response | Promise<Response>,
 ): void {
+  const { app, metrics } = shop
   const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
+  const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
+  const respond = atVersion(shop, cost === 'free' ? handler : metered(shop, cost, handler))
   app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: Passage }>) => {
     context.env.route = route
-    return handler(context)
+    return respond(context)
   })
 }
 

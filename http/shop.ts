@@ -10,7 +10,10 @@ import type { Connections } from './guard/connections.ts'
 import type { Cors } from './guard/cors.ts'
 import type { Keys } from './guard/keys.ts'
 import type { LoadShedder } from './guard/load-shedder.ts'
+import type { OrderLimiter } from './guard/order-limiter.ts'
+import type { RateLimiter } from './guard/rate-limiter.ts'
 import type { RateGuard } from './guard/rates.ts'
+import type { TimeSlicer } from './guard/time-slicer.ts'
 import type { SessionTokens } from './guard/tokens.ts'
 import type { Answers } from './kit/answers.ts'
 import type { Channels, Streams } from './kit/event-streams.ts'
@@ -54,6 +57,10 @@ export type Shop = {
   readonly imports: ImportJobs
   readonly uploads: Uploads
   readonly rates: RateGuard
+  readonly limiter: RateLimiter
+  /** Runs the requests of the budget `search`. */
+  readonly searches: TimeSlicer
+  readonly orderLimiter: OrderLimiter
   readonly metrics: RequestMetrics
   readonly load: LoadShedder
   readonly connections: Connections

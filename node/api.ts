@@ -20,6 +20,7 @@ import type { LogTime } from './kit/clock.ts'
 import { MetricsService } from './metrics.ts'
 import type { ReplicaOptions } from './options.ts'
 import type { OrdersAnywhere } from './orders/anywhere.ts'
+import { orderIdOf } from './orders/freezing.ts'
 import type { OrderService } from './orders/orders.ts'
 import type { Pictures } from './pictures/pictures.ts'
 import type { PreferenceService } from './preferences/preferences.ts'
@@ -40,7 +41,9 @@ export type Replica = {
   readonly carts: Pick<CartsAnywhere, 'view' | 'change'> &
     Pick<CartService, 'localView'> & { readonly homeOf: Homes['addressOf'] }
   readonly orders: Pick<OrdersAnywhere, 'place'> &
-    Pick<OrderService, 'get' | 'list' | 'listLocal' | 'cancel' | 'change' | 'summary'>
+    Pick<OrderService, 'get' | 'list' | 'listLocal' | 'cancel' | 'change' | 'summary'> & {
+      readonly computeId: typeof orderIdOf
+    }
   readonly feed: Pick<ShopFeed, 'read' | 'follow'>
   readonly webhooks: Omit<WebhookService, 'start' | 'counts'>
   readonly imports: ImportFinder
@@ -87,6 +90,7 @@ export function createApi(
       homeOf: (user) => homes.addressOf(user),
     },
     orders: {
+      computeId: orderIdOf,
       place: (user, request) => ordersAnywhere.place(user, request),
       get: (id, user) => orders.get(id, user),
       list: (query) => orders.list(query),

@@ -9,6 +9,7 @@ import type { Errors, Typed } from '../page/fields.ts'
 import type { Html, View } from '../page/layout.ts'
 import type { Page, Visit } from '../page/pages.ts'
 import { readForm, seeOther, visitors } from '../page/pages.ts'
+import { withProblemStatus } from '../page/problem-view.ts'
 import { alert, hidden } from '../page/parts.ts'
 import type { Shop } from '../shop.ts'
 import type { Words } from '../words/words.ts'
@@ -91,7 +92,7 @@ async function askForMail({ shop, context }: Visit): Promise<View> {
     return sentView(words, body.email)
   } catch (error) {
     if (!isFault(error) || error.code !== 'too-many-requests') throw error
-    return { ...askView(words, typed, {}, words.say('find.often')), status: 429 }
+    return withProblemStatus(askView(words, typed, {}, words.say('find.often')), error)
   }
 }
 

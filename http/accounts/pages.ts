@@ -8,7 +8,6 @@ import type { Admitted } from '../../node/accounts/account.ts'
 import { numberCookie } from '../cart/number.ts'
 import type { Shopper } from '../guard/auth.ts'
 import { checkForm } from '../kit/input.ts'
-import { problemKinds } from '../kit/problems.ts'
 import { accountBody, deleteAccountBody, logOnBody, passwordBody } from '../kit/schemas.ts'
 import { field, hasErrors } from '../page/fields.ts'
 import type { Errors, Typed } from '../page/fields.ts'
@@ -16,6 +15,7 @@ import { queryText } from '../page/format.ts'
 import type { Html, View } from '../page/layout.ts'
 import type { Page, Visit } from '../page/pages.ts'
 import { readForm, seeOther, visitors } from '../page/pages.ts'
+import { withProblemStatus } from '../page/problem-view.ts'
 import { alert, hidden } from '../page/parts.ts'
 import type { Words } from '../words/words.ts'
 import { addressList, addressPages } from './address-pages.ts'
@@ -54,7 +54,7 @@ async function orExplained(
   } catch (error) {
     const text = isFault(error) ? refusalText(words, error) : null
     if (!isFault(error) || text === null) throw error
-    return { ...(await form(text)), status: problemKinds[error.code].status }
+    return withProblemStatus(await form(text), error)
   }
 }
 

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isFault } from '../../node/kit/faults.ts'
 import { parseHandle } from '../../node/kit/ids.ts'
+import { charactersPerMs } from '../guard/metering.ts'
 import { encodingOf, isWorthPacking, packQuickly } from '../kit/compression.ts'
 import type { Encoding } from '../kit/compression.ts'
 import { checkQuery } from '../kit/input.ts'
@@ -61,7 +62,7 @@ export class HotAnswers {
     const beganMs = performance.now()
     this.#forgetOld()
     if (!this.#hasVersion(headers['souk-catalog-version'])) return false
-    const found = onlyKept ? this.#kept(url) : (this.#kept(url) ?? this.#fresh(url))
+    const found = onlyKept ? this.#kept(url) : (this.#kept(url) ?? this.#fresh(request, url))
     if (found === null) return false
     const answer = packedFor(found, headers['accept-encoding'])
     response.writeHead(200, answer.headers as string[])
@@ -102,8 +103,14 @@ export class HotAnswers {
     return known
   }
 
-  #fresh(url: string): Answer | null {
-    const made = this.#make(url)
+  /** Null also when the client has used up its budget, or has to wait for its turn: the route sees to both. */
+  #fresh(request: IncomingMessage, url: string): Answer | null {
+    const { limiter, clients, searches } = this.#shop
+    const budget = url.startsWith(productPath) ? 'shop' : 'search'
+    const client = { address: clients.addressOf(request) }
+    if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
+    const made = limiter.measure(budget, client, () => searches.runNow(() => this.#make(url)))
+    limiter.charge(budget, client, (made?.body.length ?? 0) / charactersPerMs)
     if (made !== null && url.length <= addressLengthMax) this.#keep(url, made)
     return made
   }

@@ -3,7 +3,6 @@ import type { Context } from 'hono'
 import { Fault } from '../../node/kit/faults.ts'
 import { ownPageHref } from '../brand/own-page.ts'
 import { queryText } from '../page/format.ts'
-import { atVersion } from '../kit/versions.ts'
 import { packable } from '../kit/compression.ts'
 import { serve } from '../requests.ts'
 import type { Shop } from '../shop.ts'
@@ -81,20 +80,15 @@ function sitemap(shop: Shop, context: Context): string {
 
 export function searchEngineRoutes(shop: Shop): void {
   const text = (path: string, type: string, make: (context: Context) => string): void =>
-    serve(
-      shop,
-      'get',
-      path,
-      atVersion(shop, (context) => {
-        const headers = {
-          'Content-Type': type,
-          'Cache-Control': 'public, max-age=3600',
-          Vary: 'Accept-Encoding',
-        }
-        const made = make(context)
-        return packable(shop.answers.raw(made, 200, headers), made)
-      }),
-    )
+    serve(shop, 'get', path, (context) => {
+      const headers = {
+        'Content-Type': type,
+        'Cache-Control': 'public, max-age=3600',
+        Vary: 'Accept-Encoding',
+      }
+      const made = make(context)
+      return packable(shop.answers.raw(made, 200, headers), made)
+    })
   text('/sitemap.xml', 'application/xml; charset=utf-8', (context) => sitemap(shop, context))
   text('/robots.txt', 'text/plain; charset=utf-8', (context) =>
     [

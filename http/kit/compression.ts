@@ -56,6 +56,11 @@ export function packable(answer: Response, text: string): Response {
   return answer
 }
 
+/** Returns the number of characters of a `packable` response, or 0 for another one. */
+export function textLength(response: Response): number {
+  return texts.get(response)?.length ?? 0
+}
+
 /** The answer as a client with this Accept-Encoding gets it. */
 export function packed(answer: Response, accepted: string | string[] | undefined): Response {
   const text = texts.get(answer)

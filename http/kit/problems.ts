@@ -101,7 +101,8 @@ export const problemKinds = {
   'too-many-requests': {
     status: 429,
     title: 'Too many requests',
-    meaning: 'There were too many attempts from this address or for this account.',
+    meaning:
+      'This IP address, shopper or account has made more requests or attempts than its limit allows. Nothing was done.',
     remedy: 'Wait as long as Retry-After says.',
     retryAfterSeconds: 60,
   },

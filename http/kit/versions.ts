@@ -1,6 +1,8 @@
 /** Clients may name what they saw: no answer is older, and nothing newer is changed. */
 import type { Context } from 'hono'
 import { Fault, isFault } from '../../node/kit/faults.ts'
+import { admit } from '../guard/metering.ts'
+import { versionWaitCost } from '../guard/route-costs.ts'
 import type { Shop } from '../shop.ts'
 import { headerOf, invalidRequest } from './input.ts'
 
@@ -20,6 +22,7 @@ export function atVersion(shop: Shop, handler: Handler): Handler {
     if (!/^\d+$/.test(wanted)) throw invalidRequest('Souk-Catalog-Version: not a version')
     const version = Number(wanted)
     if (version <= shop.replica.catalog.version()) return handler(context)
+    admit(shop, context, versionWaitCost)
     return requireVersion(shop, version).then(() => handler(context))
   }
 }

@@ -15,7 +15,6 @@ import { knownContact, savedAddresses } from '../accounts/known.ts'
 import { numberCookie } from '../cart/number.ts'
 import type { Shopper } from '../guard/auth.ts'
 import { check } from '../kit/input.ts'
-import { problemKinds } from '../kit/problems.ts'
 import { emailField, keyField, orderBody } from '../kit/schemas.ts'
 import { field, hasErrors } from '../page/fields.ts'
 import type { Errors, Filled, Typed } from '../page/fields.ts'
@@ -23,6 +22,7 @@ import { picture } from '../page/picture.ts'
 import type { Html, View } from '../page/layout.ts'
 import type { Page, Visit } from '../page/pages.ts'
 import { readForm, seeOther, visitors } from '../page/pages.ts'
+import { withProblemStatus } from '../page/problem-view.ts'
 import { alert, hidden } from '../page/parts.ts'
 import type { Shop } from '../shop.ts'
 import type { Words } from '../words/words.ts'
@@ -164,6 +164,8 @@ function refusalText(words: Words, { code, data }: Fault): Html | string {
     case 'empty-cart':
     case 'conflict':
       return words.say('checkout.nothing')
+    case 'too-many-requests':
+      return words.say('problem.oftenText')
     case 'outcome-unknown':
       return words.say('checkout.unknown')
     default:
@@ -218,7 +220,7 @@ async function order({ shop, context }: Visit, shopper: Shopper): Promise<View |
   const note = typed['note']?.trim() === '' ? undefined : typed['note']
   try {
     const body = check(orderBody, withoutAbsent({ hash, contact, note }), 'form')
-    const placed = await placeOrder(shop, user, key, body)
+    const placed = await placeOrder(shop, context, user, key, body)
     if (typed['save'] === 'true' && typed['to'] === elsewhere && !form.isGuest)
       await saveAddress(shop, shopper, key, contact)
     const isToPay = shop.payments.urlFor(placed) !== null
@@ -229,7 +231,7 @@ async function order({ shop, context }: Visit, shopper: Shopper): Promise<View |
     const cart = await replica.carts.view(user)
     const attempt = decided.has(error.code) ? {} : { attempt: { key, hash } }
     const view = checkoutView(shop, cart, { ...form, ...attempt, message: refusalText(words, error) })
-    return { ...view, status: problemKinds[error.code].status }
+    return withProblemStatus(view, error)
   }
 }
 

@@ -4,12 +4,12 @@ import { Fault, isFault } from '../../node/kit/faults.ts'
 import { emailKey } from '../../node/kit/ids.ts'
 import type { OrderFound } from '../../node/orders/order.ts'
 import { incomingOf } from '../guard/clients.ts'
-import { problemKinds } from '../kit/problems.ts'
 import { field } from '../page/fields.ts'
 import type { Typed } from '../page/fields.ts'
 import type { Html, View } from '../page/layout.ts'
 import type { Page, Visit } from '../page/pages.ts'
 import { readForm, visitors } from '../page/pages.ts'
+import { withProblemStatus } from '../page/problem-view.ts'
 import { alert } from '../page/parts.ts'
 import type { Shop } from '../shop.ts'
 import type { Words } from '../words/words.ts'
@@ -85,7 +85,7 @@ async function find({ shop, context }: Visit): Promise<View> {
   } catch (error) {
     const text = isFault(error) ? refusalText(shop.words, error) : null
     if (!isFault(error) || text === null) throw error
-    return { ...formView(shop.words, typed, text), status: problemKinds[error.code].status }
+    return withProblemStatus(formView(shop.words, typed, text), error)
   }
 }
 

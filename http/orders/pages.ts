@@ -13,6 +13,7 @@ import { savedAddresses } from '../accounts/known.ts'
 import { numberCookie } from '../cart/number.ts'
 import { changeCart, keyOfPart } from '../cart/routes.ts'
 import type { Shopper } from '../guard/auth.ts'
+import { incomingOf } from '../guard/clients.ts'
 import { check, pathOrder, readQuery } from '../kit/input.ts'
 import { keyField, ordersQuery } from '../kit/schemas.ts'
 import { staleHeaders } from '../kit/views.ts'
@@ -172,7 +173,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     html`<a href="/orders/${order.id}">${order.number ?? words.say('order.title')}</a>`,
     words.day(order.createdAt),
     html`${statusBadge(words, order)} ${payLink(shop, order, false)}`,
-    words.money(order.total, order.currency),
+    order.lines.length === 0 ? '' : words.money(order.total, order.currency),
   ])
   const heads = (['number', 'day', 'status', 'total'] as const).map((name) => words.say(`orders.${name}`))
   const body = html`<h1>${words.say('orders.title')}</h1>
@@ -202,6 +203,9 @@ async function orderAgain({ shop, context }: Visit, shopper: Shopper): Promise<R
   const { user } = shopper.claims
   const { order } = await orderOf(shop, user, pathOrder(context))
   const { key } = check(againForm, await readForm(context), 'form')
+  const client = { address: shop.clients.addressOf(incomingOf(context)), user }
+  shop.limiter.require('cartChanges', client)
+  shop.limiter.charge('cartChanges', client, order.lines.length)
   const add = async ({ sku, quantity }: OrderRecord['lines'][number]): Promise<boolean> => {
     const change = { kind: 'add', sku, quantity: Math.min(quantity, quantityMax) } as const
     try {

@@ -1,11 +1,13 @@
 /** Orders of a shopper. */
 import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
 import type { OrderRecord, OrderAnswer, OrderFound } from '../../node/orders/order.ts'
 import { withoutAbsent } from '../../node/kit/id-schemas.ts'
 import { Fault } from '../../node/kit/faults.ts'
 import type { UserId } from '../../node/kit/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { shopper, shopperOrAdministrator } from '../endpoint.ts'
+import { incomingOf } from '../guard/clients.ts'
 import { orderDocument, orderFoundDocument, orderList, staleHeader } from '../kit/documents.ts'
 import { idempotencyKey, invalidRequest, pathOrder } from '../kit/input.ts'
 import { keyHeader, orderBody, ordersQuery } from '../kit/schemas.ts'
@@ -51,15 +53,17 @@ async function refusalOf(shop: Shop, user: UserId, { order, cart }: OrderAnswer)
   }
 }
 
-/** Orders the cart. Throws the fault of a refusal; the order may still be pending. */
+/** Orders the cart. Throws the fault of a refusal, or `too-many-requests`; the order may still be pending. */
 export async function placeOrder(
   shop: Shop,
+  context: Context,
   user: UserId,
   key: string,
   { contact, ...body }: z.output<typeof orderBody>,
 ): Promise<OrderRecord> {
   const request = { key, ...withoutAbsent({ ...body, contact: contact && withoutAbsent(contact) }) }
-  const answer = await shop.replica.orders.place(user, request)
+  const address = shop.clients.addressOf(incomingOf(context))
+  const answer = await shop.orderLimiter.place({ address, user }, request)
   const { status, number } = answer.order
   // A placed order that was cancelled since has its number.
   const isRefused = status === 'refused' || (status === 'cancelled' && number === null)
@@ -100,7 +104,7 @@ export const orderRoutes: readonly Endpoint[] = [
         throw invalidRequest('an order needs an Idempotency-Key', [
           { path: 'Idempotency-Key', message: 'missing' },
         ])
-      const order = await placeOrder(shop, user, key, body)
+      const order = await placeOrder(shop, context, user, key, body)
       const status = order.status === 'pending' ? 202 : 201
       const document = withPaymentUrl(shop, order, ownOrderDocumentOf(order, shop.replica.catalog.currency()))
       return shop.answers.json(document, status, { Location: `/api/orders/${order.id}` })

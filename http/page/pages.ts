@@ -11,7 +11,6 @@ import { failureProblem } from '../kit/failures.ts'
 import { decodeText, invalidRequest, readBytes, requireType } from '../kit/input.ts'
 import { jsonSizeBytesMax } from '../kit/limits.ts'
 import type { Problem } from '../kit/problems.ts'
-import { atVersion } from '../kit/versions.ts'
 import { serve } from '../requests.ts'
 import type { Shop } from '../shop.ts'
 import { render } from './layout.ts'
@@ -150,7 +149,7 @@ export function servePage(shop: Shop, { method, path, answer }: Page): void {
       return await problemPage(shop, context, failureProblem(shop, context, error))
     }
   }
-  serve(shop, method, path, atVersion(shop, handler))
+  serve(shop, method, path, handler)
 }
 
 export function seeOther(shop: Shop, location: string, ...cookies: string[]): Response {

@@ -1,6 +1,7 @@
 /** The page for a failed request. Shoppers learn what to do, and staff learn what happened. */
 import { html } from 'hono/html'
-import { problemKinds } from '../kit/problems.ts'
+import type { Fault } from '../../node/kit/faults.ts'
+import { problemKinds, problemOf } from '../kit/problems.ts'
 import type { Problem } from '../kit/problems.ts'
 import type { Words } from '../words/words.ts'
 import type { View } from './layout.ts'
@@ -23,6 +24,12 @@ const kinds = {
   503: 'busy',
   504: 'unknown',
 } as const satisfies { readonly [status in Problem['status']]: string }
+
+/** Gives a form that explains an error the status and the headers of that error, such as `Retry-After`. */
+export function withProblemStatus(view: View, fault: Fault): View {
+  const { status, headers } = problemOf(fault)
+  return { ...view, status, headers: { ...view.headers, ...headers } }
+}
 
 export function shopperProblemView({ status, headers, body }: Problem, words: Words): View {
   const kind = kinds[status]

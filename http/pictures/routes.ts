@@ -1,8 +1,8 @@
 /** Pictures and drawings, as pages show them. */
+import type { Context } from 'hono'
 import { Fault } from '../../node/kit/faults.ts'
 import { pictureNameSchema } from '../../node/pictures/picture.ts'
 import { packable } from '../kit/compression.ts'
-import { atVersion } from '../kit/versions.ts'
 import { serve } from '../requests.ts'
 import type { Shop } from '../shop.ts'
 import { drawingOf } from './drawings/drawing.ts'
@@ -24,7 +24,7 @@ function noPicture(): Fault {
 
 export function pictureRoutes(shop: Shop): void {
   const { answers, replica } = shop
-  const picture = atVersion(shop, async ({ req }) => {
+  const picture = async ({ req }: Context): Promise<Response> => {
     const { data: name } = pictureNameSchema.safeParse(req.param('name'))
     const width = widthOf(req.param('file') ?? '')
     if (name === undefined || width === null) throw noPicture()
@@ -35,8 +35,8 @@ export function pictureRoutes(shop: Shop): void {
       'Cache-Control': forEver,
       'X-Content-Type-Options': 'nosniff',
     })
-  })
-  const drawing = atVersion(shop, ({ req }) => {
+  }
+  const drawing = ({ req }: Context): Response => {
     const name = (req.param('name') ?? '').replace(/\.svg$/, '')
     const text = drawingOf(name)
     const headers = {
@@ -47,7 +47,7 @@ export function pictureRoutes(shop: Shop): void {
       'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'",
     }
     return packable(answers.raw(text, 200, headers), text)
-  })
+  }
   serve(shop, 'get', '/pictures/:name/:file', picture)
   serve(shop, 'get', '/drawings/:name', drawing)
 }

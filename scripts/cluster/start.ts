@@ -97,7 +97,7 @@ export async function launch(
 }
 
 /** Every client of such a cluster is on this machine, so one address stands for all shoppers of a load test. */
-const shoppersHere = '100000'
+const shoppersHere = '1000000'
 
 /** The variables of the flags that the launcher sets for each node. */
 const ownVariable =

@@ -23,7 +23,8 @@ export const signer: TokenSigner = {
   verify: (label, payload, signatures) => signatures.some((one) => signer.sign(label, payload).includes(one)),
 }
 
-const silent: ProcessLog = {
+/** A log that discards everything. */
+export const silent: ProcessLog = {
   level: 'error',
   errorCount: 0,
   debug: () => {},
@@ -65,6 +66,8 @@ export function doorOf(host: Host, http: Partial<HttpOptions> = {}): Door {
     ),
     trustedProxies: new BlockList(),
     shoppersPerAddress: 1_000,
+    // Time is measured, so on a busy machine any test could use up the usual budgets.
+    budgets: {},
     corsOrigins: [],
     ...http,
   }

@@ -1,0 +1,48 @@
+/** How much of a node one client may use without a staff key. docs/http.md has the same numbers as a table. */
+import type { Rate } from './token-buckets.ts'
+
+/** Budgets in milliseconds of the event loop. They are separate, so that a flood of searches does not stop a checkout. */
+export type TimeBudget = 'search' | 'shop' | 'files' | 'system'
+/** Budgets that count what is stored, written to the log, or computed outside the event loop. */
+export type CountBudget = 'cartChanges' | 'orders' | 'refusedOrders' | 'accountChanges' | 'passwords'
+/** The name of a budget. */
+export type Budget = TimeBudget | CountBudget
+
+/** The rate of each budget for one IP address and for one shopper. An absent rate is no limit. */
+export type Budgets = { readonly [name in Budget]: { readonly address?: Rate; readonly shopper?: Rate } }
+
+/**
+ * Returns the budgets for `shoppers` behind one IP address (--shoppers-per-address). With 1,000 of them:
+ * - 150 open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360 images at 0.3 ms.
+ * - They change carts 33 times a second, and 30 log in within a minute.
+ * - All of them order in the same minute, and again half an hour later.
+ *
+ * One shopper may use a tenth of what the address may, which is enough to fill a cart at once.
+ */
+export function computeBudgets(shoppers: number): Budgets {
+  const scale = (factor: number, perSecond: number, burst: number): Rate => ({
+    perSecond: factor * perSecond,
+    burst: factor * burst,
+  })
+  // One page needs as much time for one shopper as for a thousand, so these budgets never shrink.
+  const time = (perSecond: number, burst: number) => ({
+    address: scale(Math.max(1, shoppers / 1_000), perSecond, burst),
+  })
+  const factor = Math.max(0.1, shoppers / 1_000)
+  const count = (perSecond: number, burst: number) => ({
+    address: scale(factor, perSecond, burst),
+    shopper: scale(Math.max(0.1, factor / 10), perSecond, burst),
+  })
+  return {
+    search: time(200, 2_000),
+    shop: time(250, 3_000),
+    files: time(200, 3_000),
+    system: time(100, 1_000),
+    cartChanges: count(50, 10_000),
+    orders: count(0.5, 1_000),
+    // No load test needs more, because a placed order fills this bucket.
+    refusedOrders: { shopper: { perSecond: 0.1, burst: 20 } },
+    accountChanges: count(0.5, 500),
+    passwords: { address: scale(factor, 1, 200) },
+  }
+}

@@ -1,0 +1,226 @@
+/** What one client can cause without a staff key is bounded. No budget here recovers during a test, so none depends on time. */
+import { get } from 'node:http'
+import { describe, expect, test, vi } from 'vitest'
+import { computeBudgets } from '../../../http/guard/budgets.ts'
+import type { Budgets } from '../../../http/guard/budgets.ts'
+import { RateLimiter } from '../../../http/guard/rate-limiter.ts'
+import { routeCosts } from '../../../http/guard/route-costs.ts'
+import { TimeSlicer } from '../../../http/guard/time-slicer.ts'
+import type { Rate } from '../../../http/guard/token-buckets.ts'
+import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
+import { asAdmin, ask, silent, startShop, stockedShop } from '../../worlds/shop.ts'
+import type { Answered, Ask, Door, ShopOptions } from '../../worlds/shop.ts'
+import { ada } from '../../worlds/shopper.ts'
+
+const from = '203.0.113.1'
+const asBrowser = { accept: 'text/html' }
+const formType = 'application/x-www-form-urlencoded'
+
+const only = (burst: number): Rate => ({ perSecond: 1e-6, burst })
+
+function withBudgets(budgets: Partial<Budgets>, http: ShopOptions['http'] = {}): ShopOptions {
+  return { http: { ...http, budgets } }
+}
+
+async function newGuest(door: Door): Promise<string> {
+  return String((await ask(door, '/api/guests', { method: 'POST' })).json['token'])
+}
+
+async function addShirt(door: Door, token: string): Promise<Answered> {
+  return await ask(door, '/api/cart/items', { token, from, json: { sku: 'SHIRT-S', quantity: 1 } })
+}
+
+async function order(door: Door, token: string, key: string, more: Ask = {}): Promise<Answered> {
+  const headers = { 'idempotency-key': key, ...more.headers }
+  return await ask(door, '/api/orders', { token, from, json: { hash: '*' }, ...more, headers })
+}
+
+function expectLimited({ status, headers }: Answered): void {
+  expect(status).toBe(429)
+  expect(Number(headers.get('retry-after'))).toBeGreaterThan(0)
+}
+
+describe('routes', () => {
+  const fill = (path: string): string => path.replaceAll(/\{\w+\}/g, 'x')
+
+  test('each one declares a cost, or turns away a client without a staff key', async () => {
+    const { door } = await startShop()
+    const routes = door.door.routes()
+    expect([...routeCosts.keys()].filter((route) => !routes.includes(route))).toEqual([])
+    const token = await newGuest(door)
+    const undeclared = routes.filter((route) => !routeCosts.has(route))
+    expect(undeclared).toContain('GET /api/admin/orders')
+    for (const route of undeclared) {
+      const [method = '', path = ''] = route.split(' ')
+      const { status, headers, json } = await ask(door, fill(path), { method, token })
+      const isForStaff =
+        headers.get('location')?.startsWith('/admin/log-on') ??
+        (status === 403 && json['detail'] === 'this is for administrators')
+      expect({ route, isForStaff }).toEqual({ route, isForStaff: true })
+    }
+  })
+
+  test('all but the probes are refused when the address has used up its time, pages as pages', async () => {
+    const address = { address: only(1) }
+    const { door } = await startShop(
+      withBudgets({ search: address, shop: address, files: address, system: address }),
+    )
+    for (const path of ['/', '/cart', '/robots.txt', '/problems']) await ask(door, path, { from })
+    const served: string[] = []
+    for (const route of routeCosts.keys()) {
+      const [method = '', path = ''] = route.split(' ')
+      const response = await ask(door, fill(path), { method, from, headers: asBrowser })
+      const type = path.startsWith('/api/') ? 'json' : 'html'
+      const { status, headers } = response
+      if (
+        status !== 429 ||
+        !headers.has('retry-after') ||
+        headers.get('content-type')?.includes(type) !== true
+      )
+        served.push(route)
+    }
+    expect(served).toEqual(['GET /healthz', 'GET /readyz'])
+    expectLimited(await ask(door, '/healthz', { from, headers: { 'souk-catalog-version': '99' } }))
+    expect((await ask(door, '/api/cluster', { from, headers: asAdmin })).status).toBe(200)
+    expect((await ask(door, '/cart', { from: '203.0.113.2' })).status).toBe(200)
+  })
+
+  test('searches that bypass the framework are limited too, and leave the rest of the shop open', async () => {
+    const { door } = await stockedShop(withBudgets({ search: { address: only(1) } }))
+    const { port } = await door.door.listen('127.0.0.1', 0)
+    const status = (path: string): Promise<number | undefined> =>
+      new Promise((resolve, reject) => {
+        get({ host: '127.0.0.1', port, path, agent: false }, (response) =>
+          resolve(response.resume().statusCode),
+        ).on('error', reject)
+      })
+    expect(await status('/api/products?q=linen')).toBe(200)
+    expect(await status('/api/products?q=shirt')).toBe(429)
+    expect(await status('/cart')).toBe(200)
+  })
+
+  test('a shopper’s cart changes are limited, and ordering again counts each line', async () => {
+    const { door } = await stockedShop(withBudgets({ cartChanges: { shopper: only(3) } }))
+    const token = await newGuest(door)
+    await addShirt(door, token)
+    const id = String((await order(door, token, 'key')).json['id'])
+    expect((await ask(door, `/orders/${id}/again`, { token, body: 'key=k', type: formType })).status).toBe(
+      303,
+    )
+    expectLimited(await addShirt(door, token))
+    expect((await addShirt(door, await newGuest(door))).status).toBe(200)
+  })
+})
+
+describe('a flood of searches', () => {
+  test('from many addresses lets the event loop turn after each slow one', async () => {
+    const { door } = await stockedShop()
+    const { catalog } = door.replica
+    const products = catalog.products.bind(catalog)
+    const steps: string[] = []
+    vi.spyOn(catalog, 'products').mockImplementation((query) => {
+      steps.push('search')
+      setImmediate(() => steps.push('turn'))
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 55)
+      return products(query)
+    })
+    const responses = await Promise.all(
+      [1, 2, 3, 4].map((host) => ask(door, '/api/products?q=linen', { from: `203.0.113.${host}` })),
+    )
+    expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 200])
+    expect(steps.indexOf('turn')).toBeGreaterThan(0)
+    expect(steps.indexOf('turn')).toBeLessThan(3)
+  })
+
+  test('waits in a bounded queue, and runs in order', async () => {
+    let nowMs = 0
+    const slicer = new TimeSlicer(() => nowMs)
+    const job = (): number => (nowMs += 50)
+    const ended = Array.from({ length: 257 }, async () => await slicer.run(job))
+    expect(() => slicer.run(job)).toThrow('too many searches')
+    expect(await Promise.all(ended)).toEqual(ended.map((_, index) => 50 * (index + 1)))
+  })
+})
+
+describe('orders', () => {
+  test('a shopper gets 20 refusals in a row, even where addresses have no limit', async () => {
+    const refusedOrders = {
+      shopper: { ...(computeBudgets(1_000_000).refusedOrders.shopper as Rate), perSecond: 1e-6 },
+    }
+    const { door } = await stockedShop(withBudgets({ refusedOrders }))
+    const token = await newGuest(door)
+    expect((await order(door, token, 'before')).status).toBe(409)
+    await addShirt(door, token)
+    expect((await order(door, token, 'placed')).status).toBe(201)
+    for (let key = 0; key < 20; key += 1) expect((await order(door, token, `key-${key}`)).status).toBe(409)
+    expectLimited(await order(door, token, 'one-more'))
+    expect((await order(door, token, 'key-3')).json['type']).toBe('/problems/empty-cart')
+    expect((await ask(door, '/api/admin/orders', { headers: asAdmin })).json['items']).toHaveLength(22)
+  })
+
+  test('new guests share the budget of their IPv6 network, also behind a proxy', async () => {
+    const http = { trustedProxies: trustedProxies.parse(from) }
+    const { door } = await stockedShop(withBudgets({ orders: { address: only(2) } }, http))
+    const statuses: number[] = []
+    for (const address of ['2001:db8:0:1::1', '2001:db8:0:2::2', '2001:db8:0:3::3', '2001:db8:1::1'])
+      statuses.push(
+        (await order(door, await newGuest(door), 'key', { headers: { 'x-forwarded-for': address } })).status,
+      )
+    expect(statuses).toEqual([409, 409, 429, 409])
+  })
+
+  test('a retry gets its outcome at any node, although the budget is used up', async () => {
+    const { doors } = await stockedShop({ nodes: 2, ...withBudgets({ orders: { shopper: only(1) } }) })
+    const [one, other] = doors as [Door, Door]
+    const token = await newGuest(one)
+    await addShirt(one, token)
+    const placed = await Promise.all([order(one, token, 'key'), order(one, token, 'key')])
+    await order(other, token, 'uses-it-up')
+    for (const door of doors) {
+      expectLimited(await order(door, token, 'new'))
+      placed.push(await order(door, token, 'key'))
+    }
+    // On a busy machine the first responses may be 202.
+    expect(placed.filter(({ status }) => status !== 201 && status !== 202)).toEqual([])
+    expect(new Set(placed.map(({ json }) => json['id'])).size).toBe(1)
+  })
+
+  test('the checkout page keeps the form and its key', async () => {
+    const { door } = await stockedShop(withBudgets({ orders: { shopper: only(1) } }))
+    const token = await newGuest(door)
+    await order(door, token, 'uses-it-up')
+    await addShirt(door, token)
+    const body = new URLSearchParams({ ...ada, key: 'the-key', hash: '*' }).toString()
+    const page = await ask(door, '/checkout', { token, from, body, type: formType, headers: asBrowser })
+    expectLimited(page)
+    for (const text of ['There were many attempts', 'value="the-key"', ada.email])
+      expect(page.text).toContain(text)
+  })
+})
+
+describe('the default budgets', () => {
+  function newLimiter(): { limiter: RateLimiter; clock: { nowMs: number } } {
+    const clock = { nowMs: 0 }
+    return { limiter: new RateLimiter(computeBudgets(1_000), silent, () => clock.nowMs), clock }
+  }
+  const client = { address: from }
+
+  test('give a flood of slow searches a fifth of the event loop', () => {
+    const { limiter, clock } = newLimiter()
+    let busyMs = 0
+    while (clock.nowMs < 60_000) {
+      if (limiter.waitMs('search', client) > 0) clock.nowMs += 1
+      else {
+        limiter.measure('search', client, () => (clock.nowMs += 56))
+        busyMs += 56
+      }
+    }
+    expect(busyMs / clock.nowMs).toBeCloseTo(0.2, 1)
+  })
+
+  test('do not charge a client for a stall of the process', () => {
+    const { limiter, clock } = newLimiter()
+    limiter.measure('search', client, () => (clock.nowMs += 30_000))
+    expect(limiter.waitMs('search', client)).toBe(0)
+  })
+})

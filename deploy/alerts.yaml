@@ -27,6 +27,14 @@ groups:
           summary: '{{ $labels.instance }} knows no primary, so orders wait. Start the nodes that its /readyz?orders names.'
           runbook: docs/operating.md#a-majority-is-away
 
+      - alert: SoukSecondShop
+        expr: souk_second_shop == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} sees a second shop with the same origin. Stop the wrong one; souk status names it.'
+          runbook: docs/operating.md#two-shops
+
       - alert: SoukOrdersUndecided
         expr: souk_outbox_orders > 0
         for: 5m

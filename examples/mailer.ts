@@ -120,7 +120,13 @@ async function send(id: string, { to, subject, parts }: Mail, { name }: Shop): P
 async function read<Answer>(path: string): Promise<Answer> {
   const signal = AbortSignal.timeout(30_000)
   const answer = await fetch(SOUK_URL + path, { headers: { authorization }, signal })
-  if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`)
+  if (!answer.ok) {
+    const problem = await answer.text()
+    // After a restore, the shop names the last event that it has kept. Mails about later ones can't be taken back.
+    const { fork } = (answer.status === 410 ? JSON.parse(problem) : {}) as { fork?: string | null }
+    if (typeof fork === 'string') keepPlace(fork)
+    throw new Error(`${path}: ${answer.status} ${problem}`)
+  }
   return (await answer.json()) as Answer
 }
 

@@ -34,6 +34,8 @@ export type Replica = {
   readonly self: NodeAddress
   /** The time for sessions and all else that expires: the same at every node, whatever its own clock says. */
   readonly logTime: LogTime
+  /** Where the numbers of the shop's timeline begin: 0 unless it was restored or recovered. */
+  readonly timelineOffset: () => number
   readonly catalog: Catalog
   readonly preferences: PreferenceService
   readonly users: Omit<UserService, 'start' | 'erased'>
@@ -79,6 +81,7 @@ export function createApi(
   return {
     self: { node: settings.node, url: settings.nodeUrl },
     logTime: parts.logTime,
+    timelineOffset: () => stores.shop.timelines.current()?.firstEvent ?? 0,
     catalog: parts.catalog,
     preferences: parts.preferences,
     users: parts.users,

@@ -57,6 +57,7 @@ export class MetricsService {
     const view = this.#options.reads.view()
     const { term, primary, members, commitIndex, appliedIndex, halted, catalog } = view
     const aliveCount = members.filter(({ alive }) => alive).length
+    const hasSibling = view.condition.troubles.some(({ kind }) => kind === 'second-shop')
     const leaseSeconds = view.leaseRemainingMs / 1_000
     return [
       gauge('term', 'Raft term this node knows.', term),
@@ -69,6 +70,7 @@ export class MetricsService {
       gauge('catalog_version', 'Catalog version of the own copy.', catalog.version),
       gauge('members', 'Members of the cluster.', members.length),
       gauge('members_alive', 'Members that this node takes for alive.', aliveCount),
+      gauge('second_shop', '1 while another shop with the same origin is running.', hasSibling ? 1 : 0),
       gauge('outbox_orders', 'Orders without a decision in the own outbox.', this.#options.outbox()),
     ]
   }

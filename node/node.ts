@@ -7,6 +7,7 @@ import { prepareStores } from './cluster/joining/start-up.ts'
 import { createApi } from './api.ts'
 import type { Replica } from './api.ts'
 import { Fault, SupersededData, isFault } from './kit/faults.ts'
+import { withoutAbsent } from './kit/id-schemas.ts'
 import type { LogIndex, MemberId } from './kit/ids.ts'
 import { productionBounds } from './log/bounds.ts'
 import type { Succession } from './log/lives.ts'
@@ -61,6 +62,7 @@ export class ReplicaNode {
       fatal: (error) => this.#fatal(error),
     })
     this.parts.rendezvous.clusterKnown.on(() => this.#setHello())
+    stores.shop.replaced.on(() => this.#setHello())
     this.#successions = new Successions({
       ...options,
       members: this.parts.members,
@@ -81,18 +83,21 @@ export class ReplicaNode {
     this.parts.readiness.started()
     this.#lives.start()
     this.parts.start()
-    this.#successions.start()
   }
 
   #setHello(successions = this.#options.stores.log.successions()): void {
     const { transport, settings } = this.#options
-    const { log } = this.#options.stores
+    const { log, shop } = this.#options.stores
     const { starts, id: life } = log.life()
     const lastIndex = log.lastIndex()
     const lastTerm = log.termAt(lastIndex) ?? 0
     const { clusterId } = log.identity()
-    const node = settings.node
-    transport.setHello({ clusterId, node, starts, life, lastTerm, lastIndex, successions })
+    const about = {
+      node: settings.node,
+      url: settings.nodeUrl.slice(0, 300),
+      ...withoutAbsent({ origin: shop.timelines.origin() ?? undefined }),
+    }
+    transport.setHello({ ...about, clusterId, starts, life, lastTerm, lastIndex, successions })
   }
 
   #endCopy(reason: string): void {
@@ -215,6 +220,7 @@ export class ReplicaNode {
   #admit(peer: PeerInfo): void {
     this.parts.rendezvous.heardHello()
     this.#successions.hear(peer.hello)
+    this.parts.siblings.observeHello(peer)
     const own = this.#options.stores.log.identity().clusterId
     if (!this.#clock.isStopped && own !== null && own === peer.hello.clusterId) this.#lives.admit(peer)
     if (this.#clock.isStopped)

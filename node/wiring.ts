@@ -3,6 +3,7 @@ import { UserService } from './accounts/accounts.ts'
 import { AddressBook } from './accounts/address-book.ts'
 import type { ReplicaOptions } from './options.ts'
 import { Backups } from './backup/backups.ts'
+import { Beacons } from './backup/beacons.ts'
 import { BackupSchedule } from './backup/schedule.ts'
 import { CartsAnywhere } from './carts/anywhere.ts'
 import { CartService } from './carts/carts.ts'
@@ -28,6 +29,7 @@ import { Presence } from './cluster/presence.ts'
 import { Voting } from './cluster/primary.ts'
 import { Readiness } from './cluster/readiness.ts'
 import { Replication } from './cluster/replication.ts'
+import { SiblingWatch } from './cluster/timelines/siblings.ts'
 import { UserListeners } from './cluster/user-events.ts'
 import { ClusterReads } from './cluster/view.ts'
 import { ShopFeed } from './feed/feed.ts'
@@ -107,7 +109,8 @@ function wireCluster(options: Options) {
   const services = { members, announcer, voting, presence, log, events, draining, readiness, consensus }
   const snapshots = new Snapshots({ ...base, ...services, shelf })
   const preferences = new PreferenceService({ ...base, ...services, replication })
-  const monitoring = { clusterEvents, history, eventWatch, replication }
+  const siblings = new SiblingWatch({ ...base, members, presence })
+  const monitoring = { siblings, clusterEvents, history, eventWatch, replication }
   return { ...base, ...services, ...monitoring, snapshots, preferences, admission, rendezvous }
 }
 
@@ -159,7 +162,11 @@ function wireBackups(
   { schedule = null }: Options,
 ) {
   const backups = new Backups(cluster)
-  return { backups, schedule: new BackupSchedule({ ...cluster, backups, schedule, erased: users.erased }) }
+  return {
+    backups,
+    beacons: new Beacons({ ...cluster, store: schedule?.place ?? null }),
+    schedule: new BackupSchedule({ ...cluster, backups, schedule, erased: users.erased }),
+  }
 }
 
 export function wire(options: Options) {
@@ -183,7 +190,7 @@ export function wire(options: Options) {
   const programs = wirePrograms(cluster)
   const condition = new ConditionWatch({ ...cluster, reads })
   const control = new ClusterControlService({ ...cluster, reads })
-  const { backups, schedule } = wireBackups({ ...cluster, ...pictures, catalog }, users, options)
+  const { backups, beacons, schedule } = wireBackups({ ...cluster, ...pictures, catalog }, users, options)
   options.peers.checkComplete(requests, topics)
   cluster.replication.checkComplete()
 
@@ -193,7 +200,7 @@ export function wire(options: Options) {
   const copies = [catalogFeed, pictures.imageSync, pictures.pictureKeeping]
   const shop = [...copies, homes, mover, carts, orders, users, ...events, schedule]
   /** The parts that run by themselves, in the order in which they start. */
-  const lasting = [...floor, ...shop]
+  const lasting = [...floor, ...shop, cluster.siblings, beacons]
   return {
     ...cluster,
     ...shoppers,

@@ -49,6 +49,10 @@ export const eventDocument = z
         .object({ handle: z.string(), now: productDocument.nullable() })
         .optional()
         .openapi({ description: '`now`: the product as it is now; null when it was deleted' }),
+      fork: z.string().optional().openapi({
+        description:
+          'With `shop.restored`: the `id` of the last event that was kept. Later events that you got before this one are lost',
+      }),
     }),
   })
   .openapi('ShopEvent')
@@ -57,6 +61,7 @@ type EventDocument = z.input<typeof eventDocument>
 function dataOf(event: ShopEvent, currency: Currency, links: PasswordLinks | null): object {
   const { type, subject, order, account, product } = event
   if (order !== undefined) return { order: orderDocumentOf(order, currency) }
+  if (event.fork !== undefined) return { fork: String(event.fork) }
   if (type.startsWith('account.')) {
     const reset = links?.of(event) ?? null
     return { account: account ?? { id: subject }, ...(reset === null ? {} : { reset }) }

@@ -6,6 +6,7 @@ import type { PasswordLinks } from '../accounts/password-links.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import type { EventStream } from '../kit/event-streams.ts'
+import { check } from '../kit/input.ts'
 import { eventsPageDefault, eventsPageMax } from '../kit/limits.ts'
 import { openStream, streaming } from '../orders/events.ts'
 import type { Shop } from '../shop.ts'
@@ -46,8 +47,10 @@ async function read(shop: Shop, query: FeedQuery): Promise<FeedPage> {
   try {
     return await shop.replica.feed.read(query)
   } catch (error) {
-    if (!isFault(error) || error.code !== 'too-old') throw error
-    throw new Fault('too-old', error.message, { exports, latest: String(error.data['newest']) })
+    if (!isFault(error) || !['too-old', 'other-timeline'].includes(error.code)) throw error
+    const { newest, fork } = error.data as { newest: number; fork?: number | null }
+    const forkMember = fork === undefined ? {} : { fork: fork?.toString() ?? null }
+    throw new Fault(error.code, error.message, { ...forkMember, exports, latest: String(newest) })
   }
 }
 
@@ -128,12 +131,12 @@ export const feedRoutes: readonly Endpoint[] = [
         ...streaming.answers[200],
       },
     },
-    problems: ['too-old', 'conflict', 'no-primary', 'overloaded'],
+    problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],
     handler: async ({ shop, context, staff, query: { after: given, types, limit } }) => {
       const links = staff.role === 'operator' ? shop.passwordLinks : null
       const isStream = (context.req.header('accept') ?? '').includes('text/event-stream')
-      const last = placeText.safeParse(isStream ? context.req.header('last-event-id') : undefined)
-      const after = placeOf(last.data ?? given)
+      const last = isStream ? (context.req.header('last-event-id') ?? '') : ''
+      const after = placeOf(last === '' ? given : check(placeText, last, 'Last-Event-ID'))
       const wanted = { types, limit }
       const page = await read(shop, { ...wanted, after })
       if (!isStream)

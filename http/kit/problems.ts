@@ -74,6 +74,14 @@ export const problemKinds = {
     meaning: 'The feed of events no longer goes back so far.',
     remedy: 'Take the exports that `exports` names, then go on after `latest`.',
   },
+  'other-timeline': {
+    status: 410,
+    title: 'Other timeline',
+    meaning:
+      'The shop does not have this event. It was lost when the shop was restored or recovered, or is from another copy of the shop.',
+    remedy:
+      'Review what you did for events after `fork`, then continue after `fork`. If it is null, take the exports that `exports` names, then continue after `latest`.',
+  },
   'too-slow': {
     status: 408,
     title: 'Too slow',

@@ -1,6 +1,7 @@
 /** Clients may name what they saw: no answer is older, and nothing newer is changed. */
 import type { Context } from 'hono'
 import { Fault, isFault } from '../../node/kit/faults.ts'
+import type { OrderRecord } from '../../node/orders/order.ts'
 import { admit } from '../guard/metering.ts'
 import { versionWaitCost } from '../guard/route-costs.ts'
 import type { Shop } from '../shop.ts'
@@ -10,6 +11,18 @@ import { headerOf, invalidRequest } from './input.ts'
 export function numberToMatch(context: Context): number | null {
   const tag = context.req.header('if-match')?.trim() ?? '*'
   return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? Number.MAX_SAFE_INTEGER)
+}
+
+/** Returns an order's revision as clients see it. The offset keeps two timelines from giving one revision to different changes. */
+export function formatRevision({ replica }: Shop, { history }: Pick<OrderRecord, 'history'>): string {
+  return String(replica.timelineOffset() + history.length)
+}
+
+/** Reverses `formatRevision`. A revision of another timeline becomes one that no order has. */
+export function parseRevision({ replica }: Shop, shown: number | null | undefined): number | undefined {
+  if (shown === null || shown === undefined) return undefined
+  const revision = shown - replica.timelineOffset()
+  return revision < 0 ? Number.MAX_SAFE_INTEGER : revision
 }
 
 type Handler = (context: Context) => Response | Promise<Response>

@@ -6,6 +6,7 @@ import type { Assignment } from '../../node/api.ts'
 import type { CartView } from '../../node/carts/cart.ts'
 import type { UserInfo } from '../../node/accounts/account.ts'
 import type { Shop } from '../shop.ts'
+import { formatRevision } from './versions.ts'
 import { trackingUrl } from './carriers.ts'
 import { cartDocument, orderDocument } from './documents.ts'
 import type { moneyDocument } from './documents.ts'
@@ -77,8 +78,8 @@ export function withPaymentUrl({ payments }: Shop, order: OrderRecord, document:
 }
 
 /** An entity tag counts the changes of an order. */
-export function orderHeaders({ history }: OrderRecord): { [name: string]: string } {
-  return { ETag: `"${history.length}"` }
+export function orderHeaders(shop: Shop, order: OrderRecord): { [name: string]: string } {
+  return { ETag: `"${formatRevision(shop, order)}"` }
 }
 
 /** For answers that no majority of the voters could confirm: something newer may have been decided. */
@@ -102,7 +103,7 @@ type Telling = typeof orderDocumentOf
 export function orderFoundAnswer(shop: Shop, found: OrderFound, tell: Telling): Response {
   const { order } = found
   const document = tell(order, shop.replica.catalog.currency())
-  return markStale(shop, withPaymentUrl(shop, order, document), found, orderHeaders(order))
+  return markStale(shop, withPaymentUrl(shop, order, document), found, orderHeaders(shop, order))
 }
 
 export function orderPageAnswer(shop: Shop, page: OrderPage, tell: Telling): Response {

@@ -21,12 +21,12 @@ import { productRow } from './products/list.ts'
 const shownMax = 10
 /** Each page looks at 5,000 orders. */
 const orderPagesMax = 10
-/** `S-000123`, or its digits alone. */
-const numberPattern = /^(?:s-?)?(\d{1,12})$/i
+/** `S-000123`, or its digits alone. Spaces are ignored, because long numbers are dictated in groups. */
+const numberPattern = /^(?:s-?)?(\d{1,14})$/i
 const numberDigits = 6
 
 async function orderNumbered(shop: Shop, q: string): Promise<OrderRecord | undefined> {
-  const digits = numberPattern.exec(q)?.[1]
+  const digits = numberPattern.exec(q.replaceAll(' ', ''))?.[1]
   if (digits === undefined) return undefined
   const number = `S-${String(Number(digits)).padStart(numberDigits, '0')}`
   return (await shop.replica.orders.list({ number, limit: 1 })).items[0]

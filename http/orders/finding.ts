@@ -48,7 +48,7 @@ function formView(words: Words, typed: Typed, message: string | null): View {
 
 /** A number counts up, so it gives nothing without the right address. Fault `not-found` for both. */
 async function findOrder({ replica }: Shop, typed: Typed): Promise<OrderFound> {
-  const number = (typed['number'] ?? '').trim().toUpperCase().slice(0, numberLengthMax)
+  const number = (typed['number'] ?? '').replaceAll(/\s/g, '').toUpperCase().slice(0, numberLengthMax)
   const email = emailKey((typed['email'] ?? '').slice(0, 254))
   const { items, stale } = await replica.orders.list({ number, limit: 1 })
   const [order] = items

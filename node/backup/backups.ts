@@ -109,6 +109,7 @@ export class Backups {
     if (missingImages > 0 || unreached.length > 0) counters.add('backups_incomplete_total')
     yield summaryPart({
       cluster: stores.local.clusterId() as ClusterId,
+      members: this.#context.members.list().map(({ id, node, p2p }) => ({ id, node, p2p })),
       atMs,
       index,
       catalogVersion,

@@ -8,6 +8,7 @@
 import { createHash } from 'node:crypto'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
+import { formerMemberSchema } from '../cluster/timelines/timelines-table.ts'
 import { Fault } from '../kit/faults.ts'
 import { clusterIdSchema, nodeNameSchema } from '../kit/id-schemas.ts'
 import { cartCopySchema, shopContentsSchema } from './messages.ts'
@@ -28,6 +29,8 @@ const count = z.int().min(0)
 const summarySchema = shopContentsSchema.extend({
   /** Of the cluster that it was taken from. */
   cluster: clusterIdSchema,
+  /** Its members, so that a restored shop notices when they still run. Backups of 0.5 name none. */
+  members: z.array(formerMemberSchema).default([]),
   /** By the log time. The orders are of this moment, the carts of this one or a little earlier. */
   atMs: z.number(),
   /** The last entry of the log that is in it. */

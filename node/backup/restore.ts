@@ -2,23 +2,19 @@
 import { CartDocument } from '../../crdt/cart.ts'
 import { eraseAccount } from '../accounts/decide.ts'
 import type { CartRow } from '../carts/carts-table.ts'
+import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
 import type { Random } from '../kit/clock.ts'
 import type { ClusterId, UserId } from '../kit/ids.ts'
 import type { Identity } from '../log/store.ts'
 import { nameOfFile } from '../pictures/file.ts'
 import type { PictureName } from '../pictures/picture.ts'
+import { forkTimeline } from '../state/fork.ts'
 import { readerOf, unpack } from '../state/snapshots/format.ts'
 import { openForRestore } from '../state/restoring.ts'
 import type { RestoringStores } from '../state/restoring.ts'
 import { cartsOf } from './file.ts'
 import type { Backup, Summary } from './file.ts'
 import type { CartCopy } from './messages.ts'
-
-/**
- * The lost shop may have gone on after the back-up. So many numbers of orders and events, versions of the catalog and entries of
- * the log are left out, and nothing gets one that something else had.
- */
-const numbersSkipped = 1_000_000
 
 export type RestorePorts = {
   readonly random: Random
@@ -91,17 +87,15 @@ function merged(one: CartRow, other: CartRow, random: Random): CartRow {
   }
 }
 
-/** The new cluster goes on after all that the lost one may have done. */
-function goOn(stores: RestoringStores, { index }: Summary, { random, nowMs, erased }: RestorePorts): void {
+/** The new cluster is a timeline of its own, whatever the lost one and other restores have done. */
+function goOn(stores: RestoringStores, summary: Summary, { random, nowMs, erased }: RestorePorts): void {
   const { shop, local } = stores
-  const beginning = index + numbersSkipped
+  const id = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
+  const beginning = skipAhead('logIndex', summary.index, id)
   shop.transaction((tables) => {
-    const { version, digest } = tables.versions.current()
-    tables.versions.setCurrent({ version: version + numbersSkipped, digest })
-    tables.orders.skipNumbers(numbersSkipped)
-    tables.events.skip(numbersSkipped)
     // It would need ten days to make up for one.
     tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
+    forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
     for (const user of erased) {
       const account = tables.accounts.get(user)
       if (account !== null) eraseAccount(tables, account, beginning)
@@ -112,5 +106,5 @@ function goOn(stores: RestoringStores, { index }: Summary, { random, nowMs, eras
   local.transaction(() => {
     for (const user of erased) local.eraseUser(user)
   })
-  stores.begin(Buffer.from(random.bytes(16)).toString('hex') as ClusterId, beginning)
+  stores.begin(id, beginning)
 }

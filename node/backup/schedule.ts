@@ -5,6 +5,7 @@ import type { UserId } from '../kit/ids.ts'
 import type { Signal } from '../kit/signal.ts'
 import { every } from '../kit/waits.ts'
 import type { Backups } from './backups.ts'
+import type { BeaconStore } from './beacons.ts'
 import { isTurnOf, newestOf } from './schedule-rules.ts'
 import type { Keeper, Keeping } from './schedule-rules.ts'
 
@@ -14,7 +15,7 @@ const lookIntervalMs = 1_000
 const failedForMs = 10 * 60_000
 
 /** Where back-ups are kept, by the log time at which they were begun. */
-export interface BackupPlace {
+export interface BackupPlace extends BeaconStore {
   /** Newest first. */
   times(): Promise<number[]>
   /** Resolves with the size once the file is whole. Leaves nothing behind when it fails. */

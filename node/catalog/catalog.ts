@@ -158,7 +158,11 @@ export class Catalog {
   async waitForVersion(version: number): Promise<boolean> {
     if (version <= this.version()) return true
     if (version > this.#options.feed.highestHeard() + versionsAheadMax) {
-      throw new Fault('invalid-request', `no node of this cluster can have shown catalog version ${version}`)
+      const advice = 'it may be from before a restore or recovery, so forget it'
+      throw new Fault(
+        'invalid-request',
+        `no node of this cluster can have shown catalog version ${version}; ${advice}`,
+      )
     }
     return this.#reached(version, behindWaitMs)
   }

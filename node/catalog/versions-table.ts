@@ -39,6 +39,13 @@ export class VersionTable {
     this.#meta.set('catalog', { version, digest })
   }
 
+  /** Gives the catalog a later version without a change. No member can pull across the gap, so the earlier versions are dropped. */
+  skipTo(version: CatalogVersion): void {
+    this.setCurrent({ ...this.current(), version })
+    this.#connection.run('DELETE FROM catalog_versions')
+    this.#sizeBytes = null
+  }
+
   append(record: CatalogVersionRecord): void {
     const json = JSON.stringify(record)
     const sizeBytes = Buffer.byteLength(json)

@@ -2,6 +2,7 @@ import type { LogStore } from '../log/store.ts'
 import type { MemberRecord } from './member.ts'
 import { capacityInUse } from './capacity/overload.ts'
 import type { PlacementMember } from './capacity/overload.ts'
+import type { TimelineTable } from './timelines/timelines-table.ts'
 import type { CatalogVersion, ClusterId, Digest, LogIndex, MemberId } from '../kit/ids.ts'
 import type { LogRows } from '../log/rows.ts'
 import type { Connection } from '../sqlite/connection.ts'
@@ -12,6 +13,7 @@ import type { Currency } from '../kit/currencies.ts'
 /** The part of `shop.db` that this room sees: its own tables, and how far those of the rooms above are. */
 export type ClusterRows = LogRows & {
   readonly members: MemberTable
+  readonly timelines: TimelineTable
   readonly versions: { current(): { readonly version: CatalogVersion; readonly digest: Digest } }
   readonly accounts: { newestIndex(): LogIndex; erasedIndex(): LogIndex }
   readonly orders: { newestIndex(): LogIndex; state(): { readonly count: number; readonly digest: Digest } }

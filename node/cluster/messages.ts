@@ -22,6 +22,9 @@ const term = z.int().min(0)
 /** Log time at the sender (log/time-rules.ts). */
 const logTimeMs = z.int().min(0)
 
+/** Nodes of siblings that a heartbeat, and the status, name. */
+export const siblingNodesMax = 3
+
 const memberListSchema = z.object({
   clusterId: clusterIdSchema,
   currency: currencySchema,
@@ -141,6 +144,8 @@ export const clusterTopics = {
     backlogs: backlogsSchema.optional(),
     /** Changes whenever it gets an image (pictures/inventory.ts). */
     imageCursor: text().max(100).optional(),
+    /** Describes nodes of other live shops with the same origin (timelines/siblings.ts). Absent when there are none. */
+    siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
     /** Absent when there is nothing to report. */
     report: selfReportSchema.optional(),
     vitals: vitalsSchema.nullable().optional(),

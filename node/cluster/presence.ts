@@ -49,6 +49,7 @@ export type PresenceInfo = PlacementVersions & {
   /** Absent for a member of an earlier release. */
   readonly backlogs?: Backlog[]
   readonly imageCursor?: string
+  readonly siblings?: string[]
   readonly report: SelfReport
   /** Null when it has not said. */
   readonly vitals: Vitals | null
@@ -364,6 +365,7 @@ function infoOf(
     ...(message.backups === undefined ? {} : { backups: message.backups }),
     ...(message.backlogs === undefined ? {} : { backlogs: message.backlogs }),
     ...(message.imageCursor === undefined ? {} : { imageCursor: message.imageCursor }),
+    ...(message.siblings === undefined ? {} : { siblings: message.siblings }),
     report: message.report ?? quiet,
     vitals: message.vitals ?? null,
     heardAtMs,

@@ -8,6 +8,7 @@ import type { Members } from './members.ts'
 import type { Presence, PresenceInfo } from './presence.ts'
 import type { MemberId, NodeName } from '../kit/ids.ts'
 import type { MemberRecord, NodeAddress } from './member.ts'
+import type { SiblingWatch } from './timelines/siblings.ts'
 import { capacityInUse } from './capacity/overload.ts'
 import type { Backlog } from './backlog.ts'
 import type { Replication } from './replication.ts'
@@ -81,6 +82,7 @@ type ClusterViewOptions = Environment & {
   consensus: Consensus
   readiness: Readiness
   replication: Pick<Replication, 'isSettled'>
+  siblings: Pick<SiblingWatch, 'nodes'>
   halted: () => string | null
 }
 
@@ -175,6 +177,7 @@ export class ClusterReads {
       voters: voting.voters().map(voterOf),
       eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [voterOf(id)] : [])),
       fault: consensus.fault,
+      siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#stateOf(member)),
     })
   }

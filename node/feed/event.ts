@@ -24,7 +24,7 @@ export const eventTypes = [
 export type EventType = (typeof eventTypes)[number]
 
 export const shopEventSchema = z.object({
-  /** Counts up, with gaps after a restored back-up. No number is ever used twice. */
+  /** Counts up, and skips ahead at a restore or recovery. No two timelines of a shop give one number to different events. */
   number: z.int().min(1),
   /** One of `eventTypes`, or one that a later release knows. */
   type: text().max(60),
@@ -39,6 +39,8 @@ export const shopEventSchema = z.object({
   sessionsSince: z.int().min(0).optional(),
   /** The stored JSON, as it is now; absent when it is gone. */
   product: text().optional(),
+  /** With `shop.restored`: the last event that was kept. Absent when none was. */
+  fork: z.int().min(1).optional(),
 })
 export type ShopEvent = z.infer<typeof shopEventSchema>
 

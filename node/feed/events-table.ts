@@ -30,15 +30,22 @@ export class EventTable {
   }
 
   /** Drops the earlier events, because they depend on when this voter got this release. */
-  begin(): void {
+  begin(number = 1, type: EventType = 'shop.opened'): void {
     this.#connection.run('DELETE FROM shop_events')
-    this.#put(1, 'shop.opened')
+    this.#put(number, type)
     this.#meta.set('feed_begun', true)
   }
 
-  /** No event gets the next so many numbers. */
-  skip(count: number): void {
-    if (this.isBegun()) this.#put(this.newest() + count, 'shop.restored')
+  /** Continues the feed with a `shop.restored` event that has this number. A feed that has not begun begins with it. */
+  skipTo(number: number): void {
+    if (this.isBegun()) this.#put(number, 'shop.restored')
+    else this.begin(number, 'shop.restored')
+  }
+
+  /** Whether a reader can continue after this number: it is that of an event, or directly precedes one. */
+  hasCursor(number: number): boolean {
+    const sql = 'SELECT 1 FROM shop_events WHERE number IN (?, ?)'
+    return this.#connection.one(sql, number, number + 1) !== undefined
   }
 
   #put(number: number, type: EventType): void {

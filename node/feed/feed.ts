@@ -1,6 +1,7 @@
 /** Reads what happened, in order and once, at any voter. */
 import { z } from 'zod'
 import type { Context } from '../cluster/context.ts'
+import { findFork } from '../cluster/timelines/timeline-rules.ts'
 import type { CancelTimer } from '../kit/clock.ts'
 import { Fault } from '../kit/faults.ts'
 import { text } from '../kit/id-schemas.ts'
@@ -32,7 +33,12 @@ const querySchema = z.object({
 /** `problem`: faults of a voter are taken for its failures, and another one would be asked. */
 const answerSchema = z.union([
   z.object({ events: z.array(shopEventSchema), next: z.int(), isEnd: z.boolean() }),
-  z.object({ problem: z.enum(['too-old', 'not-begun']), newest: z.int() }),
+  z.object({
+    problem: z.enum(['too-old', 'not-begun']),
+    newest: z.int(),
+    /** Present when the cursor is from another timeline, which nodes of 0.5 report as `too-old`. */
+    fork: z.int().nullable().optional(),
+  }),
 ])
 type Question = z.infer<typeof querySchema>
 type Answer = z.infer<typeof answerSchema>
@@ -59,18 +65,21 @@ export class ShopFeed {
   }
 
   /**
-   * The events after a place, the oldest first and without a gap. Faults: `too-old` when the feed begins later or has no such place, `conflict` while
-   * a member runs a release without a feed, `no-primary`.
+   * The events after a place, the oldest first and without a gap. Faults: `too-old` when the feed begins later,
+   * `other-timeline` with `fork` when it never had the place, `conflict` while a member runs a release without a feed, `no-primary`.
    */
   async read({ isCurrent = true, ...query }: FeedQuery): Promise<FeedPage> {
     const asked = { ...query, types: [...query.types], isCurrent }
     const answer = await this.#context.log.query({ kind: 'feed', ...asked }, { current: isCurrent })
     const page = answerSchema.parse(answer)
     if (!('problem' in page)) return page as FeedPage
-    if (page.problem === 'too-old')
-      throw new Fault('too-old', 'the feed no longer has all events since then, or never had this one', {
-        newest: page.newest,
-      })
+    const { problem, newest, fork } = page
+    if (fork !== undefined) {
+      const message = 'this event was lost in a restore or recovery, or is from another shop'
+      throw new Fault('other-timeline', message, { newest, fork })
+    }
+    if (problem === 'too-old')
+      throw new Fault('too-old', 'the feed no longer has all events since then', { newest })
     throw new Fault(
       'conflict',
       'the feed begins once every member runs Souk 0.4',
@@ -115,14 +124,15 @@ export class ShopFeed {
   }
 
   #answer({ after, types, limit, isCurrent }: Question): Answer {
-    const { events: table } = this.#context.stores.shop
+    const { events: table, timelines } = this.#context.stores.shop
     const newest = table.newest()
     if (!table.isBegun()) return { problem: 'not-begun', newest }
     if (after === 'latest') return { events: [], next: newest, isEnd: true }
     const begin = after ?? table.oldest() - 1
-    // A place in the future is that of another shop.
-    const isUnknown = isCurrent === true && begin > newest
-    if (begin < table.oldest() - 1 || isUnknown) return { problem: 'too-old', newest }
+    if (begin < table.oldest() - 1) return { problem: 'too-old', newest }
+    const mayBeBehind = isCurrent !== true && begin > newest
+    if (!mayBeBehind && !table.hasCursor(begin))
+      return { problem: 'too-old', newest, fork: findFork(timelines.all(), begin) }
     const events: ShopEvent[] = []
     let next = begin
     let sizeBytes = 0
@@ -139,7 +149,7 @@ export class ShopFeed {
 
   /** Builds the event from a row of this voter and the current data. */
   eventOf({ number, at_ms: atMs, type, subject, statuses }: EventRow): ShopEvent {
-    const { orders, accounts, products } = this.#context.stores.shop
+    const { orders, accounts, products, timelines } = this.#context.stores.shop
     const event = { number, at: instantText(atMs), type, subject }
     if (type.startsWith('order.')) {
       const order = orders.get(subject as OrderId)
@@ -152,6 +162,10 @@ export class ShopFeed {
       const told = { ...event, account: name === undefined ? { id, email } : { id, email, name } }
       const isGood = type === 'account.password-forgotten' && statuses === sessionsSince
       return isGood ? { ...told, sessionsSince } : told
+    }
+    if (type === 'shop.restored') {
+      const fork = timelines.all().find(({ firstEvent }) => firstEvent === number)?.forkEvent ?? 0
+      return fork === 0 ? event : { ...event, fork }
     }
     const product = type.startsWith('product.') ? products.text(subject as Handle) : null
     return product === null ? event : { ...event, product }

@@ -12,6 +12,7 @@ export const faultCodes = [
   'method-not-allowed',
   'precondition-failed',
   'too-old',
+  'other-timeline',
   'too-slow',
   'too-large',
   'unsupported-type',

@@ -49,7 +49,10 @@ export type Proof = z.infer<typeof proofSchema>
 export const helloSchema = z.object({
   /** Null: a node that belongs to no cluster yet; it may only ask to join. */
   clusterId: clusterIdSchema.nullable(),
+  /** The cluster with which the shop began, before any restore or recovery (cluster/timelines/). Nodes of 0.5 omit it and `url`. */
+  origin: clusterIdSchema.optional(),
   node: text().max(63),
+  url: text().max(300).optional(),
   /** Starts of this node so far, and the random id of this one: on disk before the first hello. */
   starts: z.int().min(1),
   life: lifeIdSchema,

@@ -1,6 +1,8 @@
 /** Tables `orders`, `order_contacts` and `sold`; triggers keep `order_hours`. */
 import { countedMax, personalOf, withoutPersonal } from './order.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
+import type { Timeline } from '../cluster/timelines/timeline-rules.ts'
+import type { TimelineTable } from '../cluster/timelines/timelines-table.ts'
 import { emptyDigest } from '../kit/digest.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '../kit/ids.ts'
 import type { Connection, Value } from '../sqlite/connection.ts'
@@ -79,12 +81,13 @@ function conditionsOf(
   return { sql: where.length === 0 ? '' : ` WHERE ${where.join(' AND ')}`, values }
 }
 
-/** A cursor belongs to the list that it was made for. */
+/** A cursor belongs to the list and the timeline that it was made for. */
 type List = { readonly name: string; readonly byTime: boolean }
 
-function listOf({ from, to, oldest }: OrderPageQuery): List {
+function listOf({ from, to, oldest }: OrderPageQuery, timeline: Timeline | null): List {
   const byTime = from !== undefined || to !== undefined
-  return { name: `orders${byTime ? '-by-time' : ''}${oldest === true ? '-oldest' : ''}`, byTime }
+  const name = `orders${byTime ? '-by-time' : ''}${oldest === true ? '-oldest' : ''}`
+  return { name: timeline === null ? name : `${name}@${timeline.id}`, byTime }
 }
 
 function mentions(order: OrderRecord, words: string): boolean {
@@ -123,12 +126,14 @@ const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 export class OrderTable {
   readonly #connection: Connection
   readonly #meta: Meta
+  readonly #timelines: TimelineTable
   /** Of the newest change, for those who look again. */
   #summary: { readonly key: string; readonly value: OrderSummary } | null = null
 
-  constructor(connection: Connection, meta: Meta) {
+  constructor(connection: Connection, meta: Meta, timelines: TimelineTable) {
     this.#connection = connection
     this.#meta = meta
+    this.#timelines = timelines
   }
 
   state(): OrdersState {
@@ -140,24 +145,25 @@ export class OrderTable {
   }
 
   nextNumber(): string {
-    return numberText(this.#countNumbers(1))
+    const count = this.numberCount() + 1
+    this.skipTo(count)
+    return numberText(count)
   }
 
   /** Null when no order was placed. */
   newestNumber(): string | null {
-    const count = this.#meta.get('order_number', 0)
+    const count = this.numberCount()
     return count === 0 ? null : numberText(count)
   }
 
-  /** No order gets the next so many numbers. */
-  skipNumbers(count: number): void {
-    this.#countNumbers(count)
+  /** How many order numbers were given or skipped. */
+  numberCount(): number {
+    return this.#meta.get('order_number', 0)
   }
 
-  #countNumbers(more: number): number {
-    const count = this.#meta.get('order_number', 0) + more
+  /** The next order gets the number after `count`. */
+  skipTo(count: number): void {
     this.#meta.set('order_number', count)
-    return count
   }
 
   get(id: OrderId): OrderRecord | null {
@@ -223,7 +229,7 @@ export class OrderTable {
   /** As `OrderPageQuery` says. Fault `invalid-request` for a cursor of another list. */
   page(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
     const { limit, q } = query
-    const list = listOf(query)
+    const list = listOf(query, this.#timelines.current())
     const { sql: conditions, values } = conditionsOf(query, list)
     const way = query.oldest === true ? 'ASC' : 'DESC'
     const order = list.byTime ? `${createdAt} ${way}, o.id ${way}` : `o.decided_index ${way}`

@@ -1,7 +1,9 @@
 /** `--backup-to`: the files of scheduled back-ups, and the accounts that were erased since. */
-import { appendFile, readdir, rm } from 'node:fs/promises'
+import { appendFile, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { beaconSchema } from '../backup/beacons.ts'
+import type { Beacon } from '../backup/beacons.ts'
 import type { BackupPlace } from '../backup/schedule.ts'
 import { parseUserId } from '../kit/ids.ts'
 import type { NodeName, UserId } from '../kit/ids.ts'
@@ -9,6 +11,7 @@ import { makeDirectory } from '../state/places.ts'
 import { ownerOnly, writeWhole } from './whole-file.ts'
 
 const filePattern = /^shop-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
+const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
 /** `shop-20260131T140000Z.backup` */
@@ -61,6 +64,24 @@ export class BackupDirectory implements BackupPlace {
   async noteErased(user: UserId): Promise<void> {
     const path = join(this.#path, `erased-accounts-${this.#node}.txt`)
     await appendFile(path, `${user}\n`, { mode: ownerOnly })
+  }
+
+  async readBeacons(): Promise<Beacon[]> {
+    const beacons: Beacon[] = []
+    for (const name of await readdir(this.#path)) {
+      if (!beaconPattern.test(name)) continue
+      try {
+        beacons.push(beaconSchema.parse(JSON.parse(await readFile(join(this.#path, name), 'utf8'))))
+      } catch {
+        // It is being written, and the next poll reads it.
+      }
+    }
+    return beacons
+  }
+
+  async writeBeacon(beacon: Beacon): Promise<void> {
+    const path = join(this.#path, `beacon-${beacon.cluster}.json`)
+    await writeFile(path, JSON.stringify(beacon), { mode: ownerOnly })
   }
 }
 

@@ -1,11 +1,14 @@
 /** `souk recover`: a majority of the voters is lost for ever, and a survivor becomes a cluster of its own. The README says how. */
 import { Fault, StoreFailure, assert } from '../kit/faults.ts'
 import { boundedAddresses, statementOf } from '../cluster/lives/succession-rules.ts'
+import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
 import type { ClusterId, LogIndex, Term } from '../kit/ids.ts'
 import type { MemberRecord } from '../cluster/member.ts'
 import type { Identity } from '../log/store.ts'
 import { Applier } from '../state/applier.ts'
+import { forkTimeline } from '../state/fork.ts'
 import { Counters } from '../kit/counters.ts'
+import type { RecoveryMarker } from '../state/places.ts'
 import type { Beginning, RecoveryStores } from '../state/recovery.ts'
 import type { Logger, Random } from '../kit/clock.ts'
 
@@ -20,7 +23,8 @@ type Survivor = {
   readonly hasOrders: boolean
   readonly lastIndex: LogIndex
   readonly lastTerm: Term
-  readonly appliedIndex: LogIndex
+  /** The other members can't have committed other entries up to this index. */
+  readonly committedIndex: LogIndex
   /** Notices of orders and accounts were taken in through this index, perhaps from members whose log was longer. */
   readonly heardIndex: LogIndex
   readonly others: readonly string[]
@@ -34,6 +38,23 @@ type Survivor = {
 
 function refuse(reason: string): never {
   throw new StoreFailure('recovery', reason)
+}
+
+/**
+ * Returns the last entry that is known to be committed. The commit index is not stored, and a power cut may have taken applied rows
+ * back, so other evidence counts too.
+ */
+function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
+  const { index, config } = shop.applied()
+  const { term, vote } = log.hardState()
+  const self = log.identity().memberId
+  const lastIndex = log.lastIndex()
+  if (log.termAt(lastIndex) !== term) return index
+  // The primary of this term sent the last entry, and two of three voters are a majority.
+  if (vote !== self && config.voters.includes(self) && config.voters.length <= 3)
+    return Math.max(index, lastIndex)
+  const soldIndex = local.carts.soldWatermark()
+  return soldIndex <= lastIndex ? Math.max(index, soldIndex) : index
 }
 
 /** Changes nothing. Throws StoreFailure when this node can't be recovered from. */
@@ -60,7 +81,7 @@ export function survey(stores: RecoveryStores): Survivor {
     hasOrders,
     lastIndex: Math.max(log.lastIndex(), applied.index),
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
-    appliedIndex: applied.index,
+    committedIndex: findCommittedIndex(stores),
     heardIndex: Math.max(local.carts.soldWatermark(), local.endedSessions.watermark()),
     others: members.filter(({ id }) => id !== selfId).map(({ node }) => node),
     addresses:
@@ -84,7 +105,7 @@ export function confirmationFor({ clusterId, hasOrders }: Survivor): string {
 
 /** Says what this survivor has and what may be missing, one statement a line. */
 export function describe(survivor: Survivor): string[] {
-  const { member, clusterId, lastIndex, lastTerm, appliedIndex, heardIndex, counts, others } = survivor
+  const { member, clusterId, lastIndex, lastTerm, committedIndex, heardIndex, counts, others } = survivor
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
     `catalog version ${survivor.catalogVersion}, ${counts.carts} carts, ${counts.outbox} orders waiting for a decision`,
@@ -93,10 +114,11 @@ export function describe(survivor: Survivor): string[] {
     lines.push(
       `log through entry ${lastIndex} of term ${lastTerm}; ${counts.orders} orders, ${counts.accounts} accounts`,
     )
-    if (lastIndex > appliedIndex)
+    if (lastIndex > committedIndex)
       lines.push(
-        `entries ${appliedIndex + 1} to ${lastIndex} are not known to be committed; they are kept, because they may have been`,
+        `entries ${committedIndex + 1} to ${lastIndex} are not known to be committed; they are kept, because they may have been`,
         '(a change whose sender was told that it did not happen may then have happened)',
+        'orders in these entries get new numbers, because the others may have given theirs to other orders',
       )
     lines.push(
       `may be missing: catalog changes, orders and accounts that the others accepted after entry ${lastIndex}`,
@@ -119,11 +141,10 @@ export function describe(survivor: Survivor): string[] {
   return lines
 }
 
-/** Applies the rest of the log, whether or not it is known to be committed. */
-function applyAll({ log, shop }: RecoveryStores, logger: Logger): void {
+function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Logger): void {
   const applier = new Applier({ log, shop, logger, counters: new Counters() })
-  while (applier.applied.index < log.lastIndex()) {
-    if (applier.applyNext(log.lastIndex()).length > 0) continue
+  while (applier.applied.index < index) {
+    if (applier.applyNext(index).length > 0) continue
     refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)
   }
 }
@@ -146,9 +167,12 @@ export function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId
   const marker = stores.marker() ?? { from, to: drawn, hasOrders, addresses }
   stores.begin(marker)
   if (stores.clusterIdOf('shop') !== marker.to) {
-    if (survivor.hasOrders) applyAll(stores, ports.logger)
+    if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)
+    // The others may have committed different entries in place of the rest, so it belongs to the new timeline.
+    forkOnce(stores, marker)
+    if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger)
     const member = { ...survivor.member, eligible: true, draining: false }
-    stores.rebindShop(marker.to, member, beginningOf(stores, survivor))
+    stores.rebindShop(marker.to, member, beginningOf(stores, survivor, marker.to))
   }
   if (stores.clusterIdOf('local') !== marker.to) stores.rebindLocal(marker.to, survivor.member.id)
   if (stores.clusterIdOf('log') !== marker.to) {
@@ -162,10 +186,19 @@ export function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId
   return marker.to
 }
 
-/** The new log begins after every index that this node has heard of, and in a new term. So no index means two things. */
-function beginningOf({ log, shop }: RecoveryStores, { lastIndex, heardIndex, member }: Survivor): Beginning {
+function forkOnce({ shop }: RecoveryStores, { from, to }: RecoveryMarker): void {
+  if (shop.timelines.current()?.id === to) return
+  shop.transaction((tables) => forkTimeline(tables, { id: to, parent: from, members: shop.members.all() }))
+}
+
+/** The new log begins in the range of the new timeline, and in a new term. So no index means two things. */
+function beginningOf(
+  { log, shop }: RecoveryStores,
+  { lastIndex, heardIndex, member }: Survivor,
+  id: ClusterId,
+): Beginning {
   const known = [shop.members.version(), shop.orders.newestIndex(), shop.accounts.newestIndex()]
-  const index = Math.max(lastIndex, heardIndex, ...known) + 1
+  const index = skipAhead('logIndex', Math.max(lastIndex, heardIndex, ...known), id)
   return { index, term: log.hardState().term + 1, config: { voters: [member.id], learners: [] } }
 }
 
@@ -186,6 +219,7 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
     const clusterId = recover(stores, ports)
     return (
       `recovered as cluster ${clusterId}:\n${facts}` +
+      `New orders come after ${stores.shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
       'Start this node as before. Every other node: empty its directory, then start it as before, with this node’s address\n' +
       'among those of --join. An old member that comes back stops as soon as it hears of this\n' +
       'cluster.\n'

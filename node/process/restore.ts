@@ -82,6 +82,7 @@ export function runRestore(
         ? []
         : [`${erased.length} accounts and guests that were noted as erased are not in the new shop`]),
       `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
+      'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
       'start this node as ever, and all others with empty directories',
     ]
   })

@@ -16,9 +16,6 @@ import { DirectoryPlace } from './places.ts'
 import type { RecoveryMarker, StoreName } from './places.ts'
 import { ShopDatabase } from './shop.ts'
 
-/** More than the others can have had that this survivor lacks. */
-const eventsSkipped = 1_000_000
-
 /** Where the new cluster's log begins. */
 export type Beginning = { readonly index: LogIndex; readonly term: Term; readonly config: RaftConfig }
 
@@ -124,8 +121,6 @@ function rebindShop(
     // Carts that only the others had are lost, so nobody need be asked for them.
     tables.members.setPlacements([])
     tables.members.setVersion(beginning.index)
-    // Readers may know events that were lost with the others.
-    tables.events.skip(eventsSkipped)
     shop.setFeed('log')
     shop.setApplied(beginning)
     setClusterId(connection, clusterId)

@@ -304,6 +304,18 @@ export const shopSchema: Schema = {
         WHERE status IN ('placed', 'paid');
       `,
     },
+    {
+      // The numbers that a timeline skips are no events, so they don't count toward the bound.
+      additive: `
+      DROP TRIGGER events_bounded;
+      CREATE TRIGGER events_bounded AFTER INSERT ON shop_events BEGIN
+        DELETE FROM shop_events WHERE number = (SELECT min(number) FROM shop_events) AND new.number - number >= ${eventsMax} + (
+          SELECT ifnull(sum((value ->> 'firstEvent') - (value ->> 'forkEvent') - 1), 0)
+          FROM json_each((SELECT value FROM meta WHERE key = 'timelines')) WHERE value ->> 'forkEvent' >= number
+        );
+      END;
+      `,
+    },
   ],
 }
 
@@ -335,7 +347,9 @@ export const publicMeta = [
   'cluster_id',
   'currency',
   'currency_digits',
+  'former_members',
   'log_time_ms',
   'members_version',
   'placements',
+  'timelines',
 ] as const

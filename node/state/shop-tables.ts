@@ -4,6 +4,7 @@ import { HistoryTable } from '../catalog/history-table.ts'
 import { ProductTable } from '../catalog/products-table.ts'
 import { VersionTable } from '../catalog/versions-table.ts'
 import { MemberTable } from '../cluster/members-table.ts'
+import { TimelineTable } from '../cluster/timelines/timelines-table.ts'
 import { EventTable } from '../feed/events-table.ts'
 import { assert } from '../kit/faults.ts'
 import { LogRows } from '../log/rows.ts'
@@ -16,6 +17,7 @@ import type { StateMark } from './messages.ts'
 /** The tables of `shop.db`. Commands are decided against them. */
 export class ShopTables extends LogRows {
   readonly members: MemberTable
+  readonly timelines: TimelineTable
   readonly products: ProductTable
   readonly versions: VersionTable
   readonly history: HistoryTable
@@ -29,12 +31,13 @@ export class ShopTables extends LogRows {
   constructor(connection: Connection) {
     super(connection)
     this.members = new MemberTable(connection, this.meta)
+    this.timelines = new TimelineTable(this.meta)
     this.products = new ProductTable(connection)
     this.versions = new VersionTable(connection, this.meta)
     this.history = new HistoryTable(connection)
     this.accounts = new AccountTable(connection, this.meta)
     this.belongings = new BelongingsTable(connection)
-    this.orders = new OrderTable(connection, this.meta)
+    this.orders = new OrderTable(connection, this.meta, this.timelines)
     this.preferences = new PreferenceTable(connection)
     this.events = new EventTable(connection, this.meta)
     this.webhooks = new ProgressTable(this.meta)

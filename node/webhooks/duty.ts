@@ -161,7 +161,7 @@ export class WebhookDuty {
   #progressOf(name: string, { id, after }: Webhook['run']): Progress {
     const { events, webhooks } = this.#context.stores.shop
     const noted = webhooks.all()
-    // A shop that was recovered without its orders counts its events anew, and still has its webhooks.
+    // A shop that 0.5 recovered without its orders counts its events anew, and still has its webhooks.
     const place = after > events.newest() ? 0 : after
     const begin = { name, run: id, place, open: [], failingSinceMs: 0, givenUp: [] }
     return noted.find((one) => one.name === name && one.run === id) ?? begin

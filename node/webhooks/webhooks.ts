@@ -120,7 +120,7 @@ export class WebhookService {
     return secret
   }
 
-  /** Sends everything after a place of the feed once more. Faults `not-found`, `too-old`. */
+  /** Sends everything after a place of the feed once more. Faults `not-found`, `too-old`, `other-timeline`. */
   async replay(name: string, after: number | 'latest' | null): Promise<void> {
     const place = await this.#place(after)
     await this.#changeKnown(name, (webhook) => ({ ...webhook, run: this.#run(place) }))

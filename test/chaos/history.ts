@@ -5,6 +5,7 @@
 import { createWriteStream } from 'node:fs'
 import type { WriteStream } from 'node:fs'
 import { once } from 'node:events'
+import type { TimelineRecord } from '../sim/checkers/timelines.ts'
 
 /** 503 means that nothing happened, 504 that nobody knows. */
 export type Outcome = 'ok' | 'fail' | 'unknown'
@@ -244,6 +245,12 @@ type FinalLine =
       readonly node: string
       readonly count: number
       readonly unreadable: readonly string[]
+      readonly atMs: number
+    }
+  | {
+      readonly type: 'final'
+      readonly of: 'timelines'
+      readonly record: TimelineRecord
       readonly atMs: number
     }
   /** Something that was waited for in vain. */

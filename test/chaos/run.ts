@@ -13,6 +13,7 @@ import { Recorder } from './history.ts'
 import type { History } from './history.ts'
 import { Nemesis } from './nemesis/nemesis.ts'
 import { Scene } from './nemesis/scene.ts'
+import { restoreTwice } from './nemesis/second-restore.ts'
 import { observe, watchOwnStalls } from './observer.ts'
 import { markdownOf, summarize } from './summary.ts'
 import type { Summary } from './summary.ts'
@@ -136,6 +137,8 @@ class Run {
     await recordEnd(this.#cluster, this.#shoppers)
     await this.#images.record()
     await this.#programs.record()
+    say('a backup is restored twice')
+    await restoreTwice(this.#cluster)
   }
 
   /** The first that fails ends all others. */
@@ -182,7 +185,7 @@ function write(directory: string, summary: Summary): void {
 async function performed(options: RunOptions, cluster: ChaosCluster): Promise<void> {
   const { recorder } = cluster
   const unwatch = watchOwnStalls(cluster)
-  const abandon = (): void => cluster.hosts.forEach((host) => host.abandon())
+  const abandon = (): void => [...cluster.hosts, ...cluster.outsiders].forEach((host) => host.abandon())
   process.once('exit', abandon)
   try {
     await new Run(options, cluster).perform()

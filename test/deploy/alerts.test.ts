@@ -10,7 +10,7 @@ import type { Product } from '../../node/catalog/product.ts'
 import type { Digest, Sku } from '../../node/kit/ids.ts'
 import { root } from '../repository/sources.ts'
 import type { Host } from '../sim/machines/host.ts'
-import { BackupDisk } from '../worlds/back-ups.ts'
+import { BackupDisk, restoreHost, takeBackup } from '../worlds/back-ups.ts'
 import { changeCatalog } from '../worlds/simulated-cluster.ts'
 import { ask, guest, stockedShop } from '../worlds/shop.ts'
 import type { Shop } from '../worlds/shop.ts'
@@ -81,6 +81,13 @@ const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
   SoukReplicationBehind: leaveAlone,
   SoukDataUnavailable: referToLostImage,
   SoukBackupIncomplete: referToLostImage,
+  SoukSecondShop: async ({ cluster }) => {
+    const file = await takeBackup(cluster.host('n2'))
+    const host = cluster.addHost()
+    host.settings = { ...host.settings, join: [], expect: 1 }
+    restoreHost(host, file, { random: cluster.random })
+    host.start()
+  },
   SoukOrdersUndecided: async (shop) => {
     const token = await leaveAlone(shop)
     const headers = { 'idempotency-key': 'k' }

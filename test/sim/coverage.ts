@@ -58,6 +58,7 @@ const seen = [
   'back-ups taken',
   'images acknowledged',
   'removals checked for images',
+  'second restores',
 ]
 
 /** The answers that clients got. */

@@ -18,6 +18,7 @@ import { checkOrders, undecided, unequalCarts, unsettled, withoutPrimary } from 
 import { breaksMajority, soleCopies } from './faults/losses.ts'
 import { seededRandom } from './machines/random.ts'
 import { Programs } from './clients/programs.ts'
+import { restoreTwice } from './faults/second-restore.ts'
 import { Scene } from './faults/scene.ts'
 import { Shop } from './clients/shop.ts'
 import { SimShopper } from './clients/shopper.ts'
@@ -160,6 +161,7 @@ class World {
     checkOrderPrices(cluster)
     await this.#checkPrograms()
     await this.#lastOrder()
+    await this.#restoreTwice()
     // The healed cluster must stay healthy.
     await cluster.runFor(Math.max(0, worldMin.virtualMs - cluster.nowMs))
     this.#checkSize()
@@ -270,6 +272,13 @@ class World {
     if (!(await cluster.finish(programs.readAll(), settleLimitMs)))
       cluster.violation('progress: the feed can’t be read although all is well')
     programs.check()
+  }
+
+  /** The same backup twice, or two in any order. */
+  async #restoreTwice(): Promise<void> {
+    const { files } = this.archivist
+    const random = this.cluster.random.fork('backups to restore')
+    if (files.length > 0) await restoreTwice(this.cluster, [random.pick(files), random.pick(files)])
   }
 
   /** A new shopper comes and buys: the cluster works. */

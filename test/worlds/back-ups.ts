@@ -1,8 +1,10 @@
 /** Back-ups of simulated clusters, and clusters that begin with one. */
 import { onTestFinished } from 'vitest'
+import type { Beacon } from '../../node/backup/beacons.ts'
 import { checkBackup } from '../../node/backup/file.ts'
 import { restore } from '../../node/backup/restore.ts'
 import type { BackupPlace } from '../../node/backup/schedule.ts'
+import type { Random } from '../../node/kit/clock.ts'
 import { Fault } from '../../node/kit/faults.ts'
 import type { UserId } from '../../node/kit/ids.ts'
 import type { PictureName } from '../../node/pictures/picture.ts'
@@ -25,30 +27,48 @@ export function shopIn(file: Uint8Array): Buffer {
   return Buffer.concat([...unpack(readerOf(parts.map(({ bytes }) => bytes)))])
 }
 
-type RestoreChoice = Choice & { readonly erased?: readonly UserId[]; readonly nowMs?: number }
+type RestoreOptions = { readonly erased?: readonly UserId[]; readonly nowMs?: number }
 
-/** A cluster whose first node begins with the file. The others are new. */
-export async function restoredCluster(
+/** Runs `souk restore` on a machine that is down. */
+export function restoreHost(
+  host: Host,
   file: Uint8Array,
-  choice: RestoreChoice = {},
-): Promise<SimulatedCluster> {
-  const { erased = [], nowMs = wallStartMs, ...more } = choice
-  const cluster = newCluster({ nodes: 3, ...more })
-  onTestFinished(() => cluster.close())
-  const [first] = cluster.hosts as [Host]
-  const identity = { memberId: first.id, privateKey: new Uint8Array([1]) }
+  { random, erased = [], nowMs = wallStartMs }: RestoreOptions & { readonly random: Random },
+): void {
+  const identity = { memberId: host.id, privateKey: new Uint8Array([1]) }
   const keepPicture = (name: PictureName, bytes: Uint8Array): void =>
-    void first.pictures.write(name, bytes, nowMs)
-  const ports = { random: cluster.random, nowMs, identity, erased, keepPicture }
+    void host.pictures.write(name, bytes, nowMs)
+  const ports = { random, nowMs, identity, erased, keepPicture }
   const stores = restore(
     checkBackup(() => readerOf([file])),
     null,
     ports,
   )
-  first.restore(stores.images())
+  host.restore(stores.images())
   stores.close(true)
+}
+
+/** Restores the file on the first machine of a new cluster, and starts all machines. */
+export async function bootFromBackup(
+  cluster: SimulatedCluster,
+  file: Uint8Array,
+  options: RestoreOptions = {},
+): Promise<void> {
+  restoreHost(cluster.hosts[0] as Host, file, { ...options, random: cluster.random })
   if (!(await cluster.boot(patienceMs))) throw new Error('the restored cluster does not begin')
   await cluster.votersSettle()
+}
+
+/** A cluster whose first node begins with the file. The others are new. Two restores of one file need different seeds. */
+export async function restoredCluster(
+  file: Uint8Array,
+  choice: Choice & RestoreOptions = {},
+): Promise<SimulatedCluster> {
+  const { erased = [], nowMs = wallStartMs, ...more } = choice
+  // With the default seed it could draw the id of the original cluster.
+  const cluster = newCluster({ nodes: 3, seed: 1_001, ...more })
+  onTestFinished(() => cluster.close())
+  await bootFromBackup(cluster, file, { erased, nowMs })
   return cluster
 }
 
@@ -58,6 +78,7 @@ export class BackupDisk implements BackupPlace {
   static writingMost = 0
   files: number[] = []
   erased: UserId[] = []
+  readonly beacons = new Map<string, Beacon>()
   attempts = 0
   isFull = false
 
@@ -88,5 +109,13 @@ export class BackupDisk implements BackupPlace {
 
   async noteErased(user: UserId): Promise<void> {
     this.erased.push(user)
+  }
+
+  async readBeacons(): Promise<Beacon[]> {
+    return [...this.beacons.values()]
+  }
+
+  async writeBeacon(beacon: Beacon): Promise<void> {
+    this.beacons.set(beacon.cluster, beacon)
   }
 }

@@ -9,6 +9,7 @@ import { check, commandIdOf, pathOrder } from '../../kit/input.ts'
 import { keyField, orderStatusBody } from '../../kit/schemas.ts'
 import { staleHeaders } from '../../kit/views.ts'
 import { queryText } from '../../page/format.ts'
+import { formatRevision, parseRevision } from '../../kit/versions.ts'
 import type { Html, View } from '../../page/layout.ts'
 import type { Page } from '../../page/pages.ts'
 import { readForm, seeOther } from '../../page/pages.ts'
@@ -74,7 +75,7 @@ function itemsTable(shop: Shop, order: OrderRecord): Html | '' {
 type Typed = { readonly carrier?: string; readonly tracking?: string; readonly reference?: string }
 
 function shipForm(shop: Shop, order: OrderRecord, typed: Typed): Html | '' {
-  const { id, status, shipment, history } = order
+  const { id, status, shipment } = order
   if (!isOpen(order) && status !== 'shipped') return ''
   const isFirst = status !== 'shipped'
   const isEarly = isFirst && !isToShip(shop, order)
@@ -83,7 +84,7 @@ function shipForm(shop: Shop, order: OrderRecord, typed: Typed): Html | '' {
     <h2>${isFirst ? 'Ship it' : 'Parcel'}</h2>
     ${isEarly ? html`<p>It is not paid yet.</p>` : ''}
     <form method="post" action="${orderHref(id)}">
-      ${hidden({ key: randomUUID(), revision: String(history.length), status: 'shipped' })}
+      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'shipped' })}
       ${carrierField(carrier)}
       <label
         >Tracking number <input name="tracking" value="${tracking ?? ''}" maxlength="100" autocomplete="off"
@@ -128,13 +129,13 @@ function historyHtml(shop: Shop, { history }: OrderRecord): Html {
   </section>`
 }
 
-function cancelForm(order: OrderRecord): Html | '' {
+function cancelForm(shop: Shop, order: OrderRecord): Html | '' {
   if (!isOpen(order)) return ''
-  const { id, payment, history } = order
+  const { id, payment } = order
   return html`<details class="import">
     <summary role="button" class="secondary outline">Cancel the order</summary>
     <form method="post" action="${orderHref(id)}">
-      ${hidden({ key: randomUUID(), revision: String(history.length), status: 'cancelled' })}
+      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'cancelled' })}
       <p>
         The shopper sees it as cancelled. This can’t be taken back.
         ${payment === undefined ? '' : 'The money must go back to the shopper then.'}
@@ -159,7 +160,7 @@ function orderView(shop: Shop, found: OrderFound, message: string | null = null,
     <header class="page-head">
       <h1>${title} ${badge(shop, order)} <small>${when(shop, createdAt)}</small></h1>
       <div class="toolbar">
-        ${print('slip', 'Packing slip')} ${print('invoice', 'Invoice')} ${cancelForm(order)}
+        ${print('slip', 'Packing slip')} ${print('invoice', 'Invoice')} ${cancelForm(shop, order)}
       </div>
     </header>
     ${staleNotice(found)} ${alert(message)}
@@ -184,7 +185,8 @@ const formSchema = z.object({
 async function change({ shop, context, staff }: OfficeVisit): Promise<View | Response> {
   const id = pathOrder(context)
   const form = check(formSchema, await readForm(context), 'form')
-  const { status: to, revision, reference, key, carrier, tracking } = form
+  const { status: to, reference, key, carrier, tracking } = form
+  const revision = parseRevision(shop, form.revision)
   const { orders } = shop.replica
   try {
     const shipment = to === 'shipped' ? shipmentOf(carrier, tracking) : undefined

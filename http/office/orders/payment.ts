@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { OrderRecord } from '../../../node/orders/order.ts'
 import { isUnpaid, referenceLengthMax } from '../../../node/orders/order.ts'
+import { formatRevision } from '../../kit/versions.ts'
 import type { Html } from '../../page/layout.ts'
 import { hidden } from '../../page/parts.ts'
 import type { Shop } from '../../shop.ts'
@@ -16,9 +17,9 @@ const sentences = {
 
 type Note = { readonly to: 'paid' | 'refunded'; readonly button: string; readonly hint: string }
 
-function noteForm({ id, history }: OrderRecord, { to, button, hint }: Note, reference: string): Html {
-  return html`<form method="post" action="${orderHref(id)}">
-    ${hidden({ key: randomUUID(), revision: String(history.length), status: to })}
+function noteForm(shop: Shop, order: OrderRecord, { to, button, hint }: Note, reference: string): Html {
+  return html`<form method="post" action="${orderHref(order.id)}">
+    ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: to })}
     <label
       >Reference
       <input
@@ -46,15 +47,17 @@ const paid: Note = {
 }
 
 /** `reference`: one that was typed and could not be saved. */
-export function paymentCard({ words }: Shop, order: OrderRecord, reference = ''): Html | '' {
+export function paymentCard(shop: Shop, order: OrderRecord, reference = ''): Html | '' {
+  const { words } = shop
   const { payment, total, currency } = order
   if (payment === undefined && !isUnpaid(order)) return ''
   const amount = words.money(total, currency)
-  const refund = noteForm(order, refunded, reference)
+  const refund = noteForm(shop, order, refunded, reference)
   return html`<section class="box payment">
     <h2>Payment <small>${amount}</small></h2>
     <p>${payment === undefined ? 'No payment is known.' : sentences[payment]}</p>
-    ${payment === undefined ? noteForm(order, paid, reference) : ''} ${payment === 'refund-due' ? refund : ''}
+    ${payment === undefined ? noteForm(shop, order, paid, reference) : ''}
+    ${payment === 'refund-due' ? refund : ''}
     ${
       payment === 'paid'
         ? html`<details ${raw(reference === '' ? '' : 'open')}>

@@ -24,7 +24,7 @@ import {
   orderExportQuery,
   orderStatusBody,
 } from '../../kit/schemas.ts'
-import { numberToMatch } from '../../kit/versions.ts'
+import { numberToMatch, parseRevision } from '../../kit/versions.ts'
 import {
   cartDocumentOf,
   orderDocumentOf,
@@ -104,16 +104,17 @@ export const adminOrderRoutes: readonly Endpoint[] = [
         const { status } = (await orders.get(id)).order
         throw new Fault('conflict', `an order that is ${status} can't become ${body.status}`, { status })
       }
+      const matched = parseRevision(shop, numberToMatch(context))
       const change = {
         ...changeOf(step.data, body),
         by: staff.name,
-        ...withoutAbsent({ revision: numberToMatch(context) ?? (await shownRevision(orders, id, body)) }),
+        ...withoutAbsent({ revision: matched ?? (await shownRevision(orders, id, body)) }),
       }
       const order = await orders.change(id, change)
       return shop.answers.json(
         orderDocumentOf(order, shop.replica.catalog.currency()),
         200,
-        orderHeaders(order),
+        orderHeaders(shop, order),
       )
     },
   }),

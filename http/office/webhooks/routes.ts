@@ -172,7 +172,7 @@ export const webhookRoutes: readonly Endpoint[] = [
     summary: 'Sends everything after an event once more, under the same ids',
     body: replayBody,
     answers: { 204: 'It begins' },
-    problems: ['not-found', 'too-old', ...changes],
+    problems: ['not-found', 'too-old', 'other-timeline', ...changes],
     handler: async ({ shop, context, body: { after } }) => {
       await shop.replica.webhooks.replay(webhookName(context), placeOf(after))
       return shop.answers.empty(204)

@@ -1,22 +1,17 @@
-/** After `souk recover`, finds members of the old cluster and tells them to stop, so that there is one shop. */
+/** After `souk recover`, tells members of the old cluster to stop, so that there is one shop. timelines/siblings.ts dials them. */
 import type { Environment } from '../../kit/environment.ts'
 import type { ClusterStores } from '../members-table.ts'
 import type { Members } from '../members.ts'
 import type { ClusterId } from '../../kit/ids.ts'
 import type { Hello } from '../../network/hello.ts'
-import type { PeerInfo, Transport } from '../../network/port.ts'
+import type { PeerInfo } from '../../network/port.ts'
 import type { Succession } from '../../log/lives.ts'
 import { mergedSuccessions, statementOf } from './succession-rules.ts'
 import { whileThereIsSpace } from '../../sqlite/disk-full.ts'
 
-/** How often each member dials one address of a former member. */
-const lookIntervalMs = 5_000
-const dialTimeoutMs = 2_000
-
 type SuccessionsOptions = Environment & {
-  readonly transport: Transport
   readonly stores: ClusterStores
-  readonly members: Pick<Members, 'get' | 'list'>
+  readonly members: Pick<Members, 'get'>
   readonly isSignedBy: (member: Succession['by'], text: string, signature: string) => boolean
   /** Another cluster goes on in the place of this node's: `heard` says so to its other members. */
   readonly superseded: (reason: string, heard: Succession) => void
@@ -26,18 +21,9 @@ type SuccessionsOptions = Environment & {
 
 export class Successions {
   readonly #options: SuccessionsOptions
-  #looked = 0
 
   constructor(options: SuccessionsOptions) {
     this.#options = options
-  }
-
-  start(): void {
-    const { clock, random } = this.#options
-    clock.timer(lookIntervalMs * (0.5 + random.next()), () => {
-      this.#look()
-      this.start()
-    })
   }
 
   /** A peer of any cluster said hello. It may know that this node's cluster is over. */
@@ -68,20 +54,6 @@ export class Successions {
       )
     )
       learnt()
-  }
-
-  /** Dials the next address of a former member, unless a present member has it. The hellos do the rest. */
-  #look(): void {
-    const { stores, members, settings, transport, logger } = this.#options
-    const taken = new Set([settings.p2p, ...members.list().map(({ p2p }) => p2p)])
-    const known = stores.log.successions().flatMap(({ addresses }) => addresses)
-    const addresses = [...new Set(known)].filter((address) => !taken.has(address))
-    const address = addresses[this.#looked % Math.max(1, addresses.length)]
-    if (address === undefined) return
-    this.#looked += 1
-    transport.dial(address, dialTimeoutMs).catch((error: unknown) => {
-      logger.debug({ address, reason: String(error) }, 'no former member was met at its address')
-    })
   }
 }
 

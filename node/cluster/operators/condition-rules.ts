@@ -26,6 +26,7 @@ const lesserKinds = [
 export type Trouble = {
   readonly kind:
     | (typeof waitingKinds | typeof lesserKinds)[number]
+    | 'second-shop'
     | 'few-voters'
     | 'unavailable'
     | 'replicating'
@@ -87,6 +88,8 @@ export type Outlook = {
   /** Why this node can't lead although it votes: its disk is full, or it applies nothing more. */
   readonly fault: string | null
   readonly members: readonly MemberState[]
+  /** Describes nodes of other live shops with the same origin (timelines/siblings.ts). */
+  readonly siblings: readonly string[]
 }
 
 /** Copies travel every two seconds, and after the death of a node with many carts for some time. */
@@ -100,6 +103,7 @@ export function conditionOf(outlook: Outlook): Condition {
     outlook.isMember && outlook.refusal === null && outlook.primary !== null ? null : waitOf(outlook)
   const troubles = [
     wait,
+    secondShop(outlook),
     ...lesserTroubles(outlook),
     fewVoters(outlook),
     ...findReplicationTroubles(collectReports(outlook.members)),
@@ -234,6 +238,17 @@ function lesserTroubles(outlook: Orders): Trouble[] {
     const [what, remedy] = words[kind](list(nodes, 'and'), nodes.length === 1 ? 'is' : 'are')
     return [{ kind, nodes, sentence: `${what}${outcomeOf(kind, nodes, outlook)}.`, remedy }]
   })
+}
+
+function secondShop({ siblings }: Outlook): Trouble | null {
+  if (siblings.length === 0) return null
+  return {
+    kind: 'second-shop',
+    nodes: [],
+    sentence: `A second shop with the same origin is running: ${list(siblings, 'and')}.`,
+    remedy:
+      'Each takes its own orders. Export the orders of the wrong one, and stop it (docs/operating.md, “Two shops”).',
+  }
 }
 
 /** A node that joined gets its vote when it has caught up. Until then the cluster survives fewer deaths than it should. */

@@ -9,6 +9,7 @@ import { images } from './images.ts'
 import { nodes } from './nodes.ts'
 import { orders } from './orders.ts'
 import { programs } from './programs.ts'
+import { timelines } from './timelines.ts'
 import type { Checker, Violation } from './violation.ts'
 
 export const checkers: readonly Checker[] = [
@@ -20,6 +21,7 @@ export const checkers: readonly Checker[] = [
   availability,
   programs,
   images,
+  timelines,
 ]
 
 /** Everything that was found, in the order in which it happened. */

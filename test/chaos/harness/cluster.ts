@@ -60,6 +60,8 @@ export class ChaosCluster {
   readonly network: Network
   /** Members, and those that are down for a while; a removed one is gone. */
   hosts: Host[] = []
+  /** Machines that run other shops. */
+  readonly outsiders: Host[] = []
   #nextIndex = 1
   #cuts: readonly Pair[] = []
 
@@ -88,7 +90,7 @@ export class ChaosCluster {
 
   // ---------------------------------------------------------------- nodes
 
-  async #newHost(): Promise<Host> {
+  async #newHost(recorder = this.recorder, list = this.hosts): Promise<Host> {
     const index = this.#nextIndex
     this.#nextIndex += 1
     if (index > namesMax) throw new Error('too many nodes for one run')
@@ -98,14 +100,19 @@ export class ChaosCluster {
       directory: this.directory,
       secretFile: this.#secretFile,
       adminTokenFile: this.#adminTokenFile,
-      recorder: this.recorder,
+      recorder,
       // Every third disk is small, and every other clock can be set: the others are as fast as they can be.
       hasSmallDisk: this.abilities['small disks'].available && index % 3 === 2,
       hasOwnClock: this.abilities['clock jumps'].available && index % 2 === 1,
     })
     await host.format()
-    this.hosts.push(host)
+    list.push(host)
     return host
+  }
+
+  /** A machine on the same network that is no member, and is not started yet. It reports to `recorder`. */
+  async addOutsider(recorder: Recorder): Promise<Host> {
+    return await this.#newHost(recorder, this.outsiders)
   }
 
   /** A whole cluster: all are members, as many vote as should, and there is a primary. */
@@ -249,7 +256,7 @@ export class ChaosCluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.hosts.map((host) => host.abandoned()))
+    await Promise.all([...this.hosts, ...this.outsiders].map((host) => host.abandoned()))
     await this.network.close()
   }
 }

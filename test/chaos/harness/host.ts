@@ -20,7 +20,8 @@ import { ask } from '../workload/http.ts'
 import { clockEnvironment, command, fsyncArguments } from './abilities.ts'
 import type { Spot } from './network.ts'
 
-const entry = fileURLToPath(new URL('../../../command/main.ts', import.meta.url))
+/** The program `souk`. */
+export const entry = fileURLToPath(new URL('../../../command/main.ts', import.meta.url))
 /** On a machine where everything else runs too; a node is ready within two seconds as a rule. */
 const readyTimeoutMs = 60_000
 const readyPollMs = 100

@@ -1,10 +1,10 @@
 /** The feed tells each thing once and in one order, at every node, whoever is primary. */
 import { expect, test } from 'vitest'
 import type { FeedPage, ShopEvent } from '../../../node/feed/event.ts'
-import type { OrderId, UserId } from '../../../node/kit/ids.ts'
+import type { ClusterId, OrderId, UserId } from '../../../node/kit/ids.ts'
 import type { OrderChange } from '../../../node/orders/order.ts'
+import { forkTimeline } from '../../../node/state/fork.ts'
 import type { Host } from '../../sim/machines/host.ts'
-import { restoredCluster, takeBackup } from '../../worlds/back-ups.ts'
 import { stockedCluster } from '../../worlds/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
 import { applying, handle, replace, variant } from '../../worlds/store-world.ts'
@@ -125,33 +125,34 @@ test('one order of events through failovers, for a reader that goes on at other 
   expect(new Set(rows).size).toBe(1)
 })
 
-test('a reader that knows more than the back-up goes on after it', async () => {
-  const cluster = await stockedCluster(3)
-  await begun(cluster)
-  const guest = cluster.guest()
-  await order(cluster, guest, 'in the back-up')
-  const file = await cluster.run(takeBackup(cluster.hosts[0] as Host))
-  await order(cluster, guest, 'lost')
-  const known = (await readAll(cluster, null)).at(-1)?.number ?? 0
-  const restored = await restoredCluster(file)
-  const later = await order(restored, restored.guest(), 'later')
-  const events = (await readAll(restored, known)).filter(({ type }) => !type.startsWith('product.'))
-  expect(events.map(({ type }) => type)).toEqual(['shop.restored', 'order.placed'])
-  expect(events[1]?.subject).toBe(later)
-})
-
 test('a reader that comes too late, or from another shop, is told so', async () => {
   const cluster = await stockedCluster(1)
   await begun(cluster)
   const { stores, api } = cluster.hosts[0] as Host
-  // As many events as the feed keeps, but one.
-  stores.shop.events.skip(1_999_999)
+  // The feed keeps two million events, so the first one goes.
+  stores.shop.events.skipTo(2_000_001)
   const read = (after: number | null) => cluster.run(api.feed.read({ after, types: [], limit: 10 }))
   const { events } = await read(null)
   const newest = events.at(-1)?.number
   await expect(read(0)).rejects.toMatchObject({ code: 'too-old', data: { newest } })
-  expect((await read((events[0]?.number ?? 0) - 1)).events).toEqual(events)
-  await expect(read((newest ?? 0) + 1)).rejects.toMatchObject({ code: 'too-old', data: { newest } })
+  expect((await read(1)).events).toEqual(events)
+  await expect(read((newest ?? 0) + 1)).rejects.toMatchObject({ code: 'other-timeline', data: { newest } })
+})
+
+test('the numbers that timelines skip do not count toward the two million events that are kept', () => {
+  const { shop } = applying()
+  shop.transaction((tables) => {
+    const { events } = tables
+    events.begin()
+    for (const id of ['7', 'a'].map((digit) => digit.repeat(32) as ClusterId))
+      forkTimeline(tables, { id, parent: id, members: [] })
+    const [, second] = events.after(0, 3)
+    // Three events so far. Without a timeline, skipped numbers count as events.
+    events.skipTo(events.newest() + 2_000_000 - 3)
+    expect(events.oldest()).toBe(1)
+    events.skipTo(events.newest() + 1)
+    expect(events.oldest()).toBe(second?.number)
+  })
 })
 
 test('voters that got this release at different times number events alike', () => {

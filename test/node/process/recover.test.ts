@@ -28,6 +28,7 @@ import {
   temporaryDirectory,
   user,
 } from '../../worlds/store-world.ts'
+import { skipAhead } from '../../../node/cluster/timelines/timeline-rules.ts'
 import type { Logger, Random } from '../../../node/kit/clock.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
@@ -160,14 +161,15 @@ function stateOf(directory: string) {
   return state
 }
 
+const firstIndex = skipAhead('logIndex', 6, recovered)
 const whole = {
   clusters: [recovered, recovered, recovered],
   members: ['n1 true'],
-  begins: { index: 7, last: 7, term: 5, hard: { term: 5, vote: null } },
+  begins: { index: firstIndex, last: firstIndex, term: 5, hard: { term: 5, vote: null } },
   config: [true],
   applied: [true, 1, 'log'],
   orders: ['placed', 'placed', null],
-  catalog: 1,
+  catalog: skipAhead('catalogVersion', 1, recovered),
   homes: [[5, true]],
   carts: [{}, {}],
   succeeds: [[clusterId, recovered, true, 2]],
@@ -209,7 +211,8 @@ describe('a voter that survived', () => {
     const directory = survivorDirectory({ heardIndex: 40 })
     const said = attempt(directory, confirmation)
     expect(said).toContain('certainly missing: decisions of orders or accounts between entry 6 and 40')
-    expect(stateOf(directory).begins).toMatchObject({ index: 41, last: 41 })
+    const index = skipAhead('logIndex', 40, recovered)
+    expect(stateOf(directory).begins).toMatchObject({ index, last: index })
   })
 })
 
@@ -269,7 +272,11 @@ describe('a survivor that was no voter', () => {
     )
     expect(attempt(directory, `${confirmation}-without-orders`)).toContain('recovered')
     const state = stateOf(directory)
-    expect([state.orders, state.catalog, state.applied]).toEqual([[null, null, null], 1, [true, 1, 'log']])
+    expect([state.orders, state.catalog, state.applied]).toEqual([
+      [null, null, null],
+      whole.catalog,
+      [true, 1, 'log'],
+    ])
   })
 })
 

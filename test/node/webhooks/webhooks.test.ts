@@ -230,7 +230,7 @@ test('a replay sends everything after a place once more, with the same ids', asy
   await cluster.waitFor('they come again', () => receiver.heard.size === 2)
   expect([...receiver.heard.keys()].toSorted()).toEqual(rest)
   await expect(cluster.run(api.webhooks.replay('books', 1_000_000))).rejects.toMatchObject({
-    code: 'too-old',
+    code: 'other-timeline',
   })
   await expect(cluster.run(api.webhooks.replay('nobody', null))).rejects.toMatchObject({ code: 'not-found' })
 })

@@ -50,7 +50,9 @@ test('the survivor of three goes on with its orders, catalog and carts, and two 
       home: { node: 'n3' },
     })
     expect((await api.order('n3', token, 'once', { hash: '*' })).json).toEqual(placed.json)
-    expect((await api.order('n3', token, 'twice', { hash: '*' })).json).toMatchObject({ number: 'S-000002' })
+    const newest = Number(/New orders come after S-(\d{12,13})\./.exec(done.stdout)?.[1])
+    const second = await api.order('n3', token, 'twice', { hash: '*' })
+    expect(second.json).toMatchObject({ number: `S-${newest + 1}` })
 
     // The lost ones come back, with a majority of the old cluster: there is one shop all the same.
     const old = await Promise.all(['n1', 'n2'].map((node) => cluster.run('start', node)))
@@ -68,7 +70,9 @@ test('the survivor of three goes on with its orders, catalog and carts, and two 
     })
     await cluster.crash('n3')
     await api.add('n1', token, 'LAMP')
-    expect((await api.order('n1', token, 'thrice', { hash: '*' })).json).toMatchObject({ number: 'S-000003' })
+    expect((await api.order('n1', token, 'thrice', { hash: '*' })).json).toMatchObject({
+      number: `S-${newest + 2}`,
+    })
     expect(((await api.ask('n2', '/api/orders', { token })).json['items'] as unknown[]).length).toBe(3)
   })
 })

@@ -129,7 +129,7 @@ test('a cluster loses all disks under load: every order up to the back-up is the
       expect(own + left).toBeLessThanOrEqual(added)
     }
     expect(quantities(await quiet.cart())).toEqual({ LAMP: 5 })
-    expect((await quiet.order('*')).order.number).toMatch(/^S-1\d{6}$/)
+    expect((await quiet.order('*')).order.number).toMatch(/^S-\d{12,13}$/)
 
     // Which sessions ended after the back-up is forgotten, so accounts log on again.
     expect((await api.ask('n1', '/api/cart', { token })).status).toBe(401)

@@ -21,6 +21,8 @@ export class Archivist {
   readonly #cluster: Cluster
   readonly #random: SeededRandom
   readonly #shoppers: readonly SimShopper[]
+  /** The backups that were taken, oldest first. */
+  readonly files: Buffer[] = []
 
   constructor(cluster: Cluster, random: SeededRandom, shoppers: readonly SimShopper[]) {
     this.#cluster = cluster
@@ -38,7 +40,9 @@ export class Archivist {
       const file = await this.#take(life)
       this.#cluster.count(file === null ? 'back-ups that failed' : 'back-ups taken')
       this.#cluster.note(`a back-up at ${host.name} ${file === null ? 'fails' : `has ${file.length} bytes`}`)
-      if (file !== null) this.#check(file, decided)
+      if (file === null) continue
+      this.files.push(file)
+      this.#check(file, decided)
     }
   }
 

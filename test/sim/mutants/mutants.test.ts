@@ -7,6 +7,7 @@ import { logMutants } from './log-mutants.ts'
 import { orderMutants } from './order-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
 import { runScenario } from './simulation.ts'
+import { timelineMutants } from './timeline-mutants.ts'
 
 const groups = {
   log: logMutants,
@@ -14,6 +15,7 @@ const groups = {
   catalog: catalogMutants,
   carts: cartMutants,
   security: securityMutants,
+  timelines: timelineMutants,
 }
 
 afterEach(() => void vi.restoreAllMocks())

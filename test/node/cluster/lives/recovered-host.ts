@@ -20,10 +20,9 @@ function readClosed(path: string): Buffer {
   return bytes
 }
 
-/** The machine must be down; it is started again by the caller. */
-export function recoverHost(cluster: Cluster, host: Host): void {
+/** The machine must be down; it is started again by the caller. `images`: a copy of its disk to recover instead. */
+export function recoverHost(cluster: Cluster, host: Host, images = host.image()): void {
   const directory = temporaryDirectory()
-  const images = host.image()
   for (const name of names) writeFileSync(join(directory, `${name}.db`), images[name] as Buffer)
   const stores = openForRecovery(directory)
   runRecovery(stores, confirmationFor(survey(stores)), { random: cluster.random, logger, sign: signAs })

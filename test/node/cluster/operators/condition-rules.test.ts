@@ -12,6 +12,7 @@ const known = {
   eligible: [],
   fault: null,
   members: [],
+  siblings: [],
 }
 
 /** `n1 -n2 -?`: n2 is dead, and one that was replaced. */

@@ -1,0 +1,28 @@
+/** Begins a new timeline in `shop.db`, for `souk restore` and `souk recover`. */
+import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
+import type { FormerMember } from '../cluster/timelines/timelines-table.ts'
+import type { ClusterId } from '../kit/ids.ts'
+import type { ShopTables } from './shop-tables.ts'
+
+/** `id` is the new cluster, `parent` the one whose data it continues, and `members` are the parent's. */
+export type Fork = {
+  readonly id: ClusterId
+  readonly parent: ClusterId
+  readonly members: readonly FormerMember[]
+}
+
+/**
+ * Moves order numbers, event ids and catalog versions into the ranges of the new timeline, and records the fork. Call it in a
+ * transaction. The caller begins the new log at `skipAhead('logIndex', …)`, because revisions and sessions are log indexes.
+ */
+export function forkTimeline(tables: ShopTables, { id, parent, members }: Fork): void {
+  const { orders, versions, events, timelines } = tables
+  orders.skipTo(skipAhead('order', orders.numberCount(), id))
+  versions.skipTo(skipAhead('catalogVersion', versions.current().version, id))
+  const forkEvent = events.isBegun() ? events.newest() : 0
+  // A non-voter has no events, but knows where the current range begins.
+  const firstEvent = skipAhead('event', Math.max(forkEvent, timelines.current()?.firstEvent ?? 0), id)
+  // The trigger that bounds the feed reads the timelines.
+  timelines.append({ id, parent, forkEvent, firstEvent }, members)
+  events.skipTo(firstEvent)
+}

@@ -1,0 +1,11 @@
+/** The second restore (P13), judged by the simulator's checker. */
+import { checkTimelines } from '../../sim/checkers/timelines.ts'
+import type { Checker } from './violation.ts'
+
+export const timelines: Checker = {
+  name: 'timelines',
+  check: (history) =>
+    history
+      .final('timelines')
+      .flatMap(({ record, atMs }) => checkTimelines(record).map((text) => ({ promise: 'P13', text, atMs }))),
+}

@@ -1,0 +1,84 @@
+/** The last fault of a run: an operator restores one backup twice beside the running shop, and all three shops sell. */
+import { execFile } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { recordTimelines } from '../../sim/checkers/timelines.ts'
+import type { FeedEntry, FeedResponse, TimelineProbe } from '../../sim/checkers/timelines.ts'
+import { until } from '../harness/cluster.ts'
+import type { ChaosCluster } from '../harness/cluster.ts'
+import { entry } from '../harness/host.ts'
+import type { Host } from '../harness/host.ts'
+import { Recorder } from '../history.ts'
+import { ask } from '../workload/http.ts'
+
+type EventDocument = {
+  readonly id: string
+  readonly type: string
+  readonly data: { readonly order?: { readonly id: string; readonly number: string | null } }
+}
+
+function toEntry({ id, type, data: { order } }: EventDocument): FeedEntry {
+  return { id, type, subject: order?.id ?? '', orderNumber: order?.number ?? null }
+}
+
+function probeHost({ name, url }: Host, token: string): TimelineProbe {
+  const read = async (cursor: string | null): Promise<FeedResponse> => {
+    const events: FeedEntry[] = []
+    let after = cursor ?? 'oldest'
+    for (;;) {
+      const { status, problem, json } = await ask(`${url}/api/admin/events?limit=1000&after=${after}`, {
+        token,
+      })
+      if (problem === 'other-timeline') return { fork: (json as { fork: string | null }).fork }
+      if (status !== 200) throw new Error(`the feed of ${name} after ${after} came to ${status} ${problem}`)
+      const page = json as { items: EventDocument[]; next: string; more: boolean }
+      events.push(...page.items.map(toEntry))
+      if (!page.more) return { events }
+      after = page.next
+    }
+  }
+  return { name, read }
+}
+
+async function sell({ name, url }: Host, adminToken: string): Promise<void> {
+  const variants = [{ sku: 'RESTORED', price: { amount: 100, currency: 'USD' } }]
+  await until(`${name} sells`, async () => {
+    const product = { method: 'PUT', token: adminToken, json: { title: 'Restored', variants } }
+    await ask(`${url}/api/admin/products/restored`, product)
+    const guest = await ask(`${url}/api/guests`, { method: 'POST' })
+    const post = { method: 'POST', token: (guest.json as { token?: string } | null)?.token ?? '' }
+    await ask(`${url}/api/cart/items`, { ...post, json: { sku: 'RESTORED', quantity: 1 } })
+    const order = await ask(`${url}/api/orders`, { ...post, key: randomUUID(), json: { hash: '*' } })
+    return order.status === 201 ? null : `${order.status} ${order.problem}`
+  })
+}
+
+async function restoreAndStart(host: Host, file: string): Promise<void> {
+  await promisify(execFile)(process.execPath, [entry, 'restore', file, '--data', host.dataDirectory])
+  await host.launch([host.p2p])
+  await host.ready()
+}
+
+/** Records the feeds of the three shops. Call it after the final state was recorded, because it places one more order. */
+export async function restoreTwice(cluster: ChaosCluster): Promise<void> {
+  const { directory, adminToken, recorder } = cluster
+  const original = cluster.hosts[0] as Host
+  const file = join(directory, 'shop.backup')
+  const headers = { authorization: `Bearer ${adminToken}` }
+  await writeFile(file, await (await fetch(`${original.url}/api/admin/backup`, { headers })).bytes())
+  // The checkers would take these nodes for members.
+  const ownRecorder = new Recorder(join(directory, 'restores.jsonl'))
+  const restored = [await cluster.addOutsider(ownRecorder), await cluster.addOutsider(ownRecorder)]
+  try {
+    await Promise.all(restored.map((host) => restoreAndStart(host, file)))
+    const hosts = [original, ...restored]
+    for (const host of hosts) await sell(host, adminToken)
+    const record = await recordTimelines(hosts.map((host) => probeHost(host, adminToken)))
+    recorder.add({ type: 'final', of: 'timelines', record, atMs: recorder.nowMs() })
+  } finally {
+    await Promise.all(restored.map((host) => host.abandoned()))
+    await ownRecorder.close()
+  }
+}

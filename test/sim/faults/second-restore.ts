@@ -1,0 +1,78 @@
+/** An operator restores twice, on machines that never meet and whose clocks are equal and set back. All three shops go on selling. */
+import type { ShopEvent } from '../../../node/feed/event.ts'
+import { isFault } from '../../../node/kit/faults.ts'
+import { bootFromBackup } from '../../worlds/back-ups.ts'
+import { newCluster } from '../../worlds/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
+import { replace, variant } from '../../worlds/store-world.ts'
+import { checkTimelines, recordTimelines } from '../checkers/timelines.ts'
+import type { FeedEntry, FeedResponse, TimelineProbe } from '../checkers/timelines.ts'
+import type { Cluster } from '../machines/cluster.ts'
+import type { Host } from '../machines/host.ts'
+
+const readLimitMs = 60_000
+const retryPauseMs = 200
+
+function toEntry({ number, type, subject, order }: ShopEvent): FeedEntry {
+  return { id: String(number), type, subject, orderNumber: order?.number ?? null }
+}
+
+async function readFeed(cluster: Cluster, cursor: string | null): Promise<FeedResponse> {
+  const events: FeedEntry[] = []
+  for (let after = cursor === null ? null : Number(cursor); ;) {
+    try {
+      const { api } = cluster.inService.find(({ isUp, isRemoved }) => isUp && !isRemoved) as Host
+      const page = await api.feed.read({ after, types: [], limit: 1_000 })
+      events.push(...page.events.map(toEntry))
+      if (page.isEnd) return { events }
+      after = page.next
+    } catch (error) {
+      if (!isFault(error)) throw error
+      const { fork } = error.data as { fork?: number | null }
+      if (error.code === 'other-timeline') return { fork: fork?.toString() ?? null }
+      await cluster.sleep(retryPauseMs)
+    }
+  }
+}
+
+/** Reads the feed of a simulated cluster, and lets its time pass meanwhile. */
+export function probeCluster(name: string, cluster: Cluster): TimelineProbe {
+  const read = async (after: string | null): Promise<FeedResponse> => {
+    const response = await cluster.finish(readFeed(cluster, after), readLimitMs)
+    if (response === null) throw new Error(`the feed of ${name} can't be read after ${after}`)
+    return response
+  }
+  return { name, read }
+}
+
+/** Orders a lamp as a new guest, and returns the order's number. */
+export async function sellLamp(cluster: SimulatedCluster): Promise<string | null> {
+  const [host] = cluster.up as [Host]
+  const guest = cluster.guest()
+  await cluster.add(guest, host)
+  return (await cluster.run(host.api.orders.place(guest, { key: 'lamp', hash: '*' }))).order.number
+}
+
+/** Restores each file into a cluster of its own, and reports violations to `original`. The files may be one and the same. */
+export async function restoreTwice(original: Cluster, files: readonly [Buffer, Buffer]): Promise<void> {
+  const random = original.random.fork('second restore')
+  const restored = files.map((file) => ({
+    file,
+    shop: newCluster({ nodes: 1, seed: random.below(2 ** 32) }),
+  }))
+  try {
+    for (const { file, shop } of restored) {
+      await bootFromBackup(shop, file)
+      await shop.changeCatalog(replace('lamp', { variants: [variant('LAMP', 1_000)] }))
+      if ((await sellLamp(shop)) === null) original.violation('progress: a restored shop refuses an order')
+    }
+    const probes = restored.map(({ shop }, index) => probeCluster(`restore ${index + 1}`, shop))
+    const record = await recordTimelines([probeCluster('the original', original), ...probes])
+    for (const text of checkTimelines(record)) original.violation(`P13: ${text}`)
+    for (const text of restored.flatMap(({ shop }) => shop.violations))
+      original.violation(`after a restore, ${text}`)
+    original.count('second restores')
+  } finally {
+    for (const { shop } of restored) shop.close()
+  }
+}

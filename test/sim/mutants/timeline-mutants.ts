@@ -1,0 +1,32 @@
+/** Mutants that confuse two timelines of a shop, with their scenario. */
+import * as timelineRules from '../../../node/cluster/timelines/timeline-rules.ts'
+import { EventTable } from '../../../node/feed/events-table.ts'
+import { takeBackup } from '../../worlds/back-ups.ts'
+import { restoreTwice } from '../faults/second-restore.ts'
+import { mutate } from './mutations.ts'
+import type { Mutant, Scenario } from './simulation.ts'
+
+/** One backup is restored twice, after the original shop has written another event. */
+const secondRestore: Scenario = {
+  async run(simulation) {
+    const file = await simulation.finish(takeBackup(simulation.primary))
+    await simulation.finish(simulation.shop.reopen())
+    await restoreTwice(simulation.cluster, [file, file])
+  },
+}
+
+/** Mutants that give one number to two things, or let a feed reader miss events (P13). */
+export const timelineMutants: readonly Mutant[] = [
+  {
+    name: 'every restore skips the same distance',
+    scenario: secondRestore,
+    violation: /P13: order number S-\d+ means/,
+    apply: () => mutate(timelineRules, 'skipAhead', (_skipAhead, _counter, newest) => newest + 1_000_000),
+  },
+  {
+    name: 'the feed accepts a cursor from another timeline',
+    scenario: secondRestore,
+    violation: /P13: a reader of .* without an error/,
+    apply: () => mutate(EventTable.prototype, 'hasCursor', () => true),
+  },
+]

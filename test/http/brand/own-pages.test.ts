@@ -1,5 +1,6 @@
 /** The merchant's own pages: written in the back office, read from the footer of every page. */
 import { expect, test, vi } from 'vitest'
+import { ownPages, ownPagesSchema } from '../../../http/brand/own-page.ts'
 import { asAdmin, ask, startShop } from '../../worlds/shop.ts'
 import type { Door } from '../../worlds/shop.ts'
 import { Clerk } from '../office/clerk.ts'
@@ -93,4 +94,13 @@ test('a page that somebody has deleted meanwhile is written again, and deleting 
     revision: seen,
   })
   expect([late.status, late.text.includes('For long')]).toEqual([412, true])
+})
+
+test('a stored name is read although this runtime does not know its letters', () => {
+  const unassignedCharacter = '\u{50000}'
+  const pages = [{ name: unassignedCharacter, title: 'Imprint', text: '' }]
+  expect([ownPagesSchema, ownPages.schema].map((schema) => schema.safeParse(pages).success)).toEqual([
+    false,
+    true,
+  ])
 })

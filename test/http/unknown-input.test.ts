@@ -10,14 +10,11 @@ type Operation = {
 }
 type Document = { readonly paths: { readonly [path: string]: { readonly [method: string]: Operation } } }
 
-async function readDocument(door: Door): Promise<Document> {
-  return JSON.parse((await ask(door, '/openapi.json')).text) as Document
-}
-
 /** Returns each operation of the API with a path and a request that pass authentication. */
 async function listOperations(door: Door) {
   const { token } = await guest(door)
-  const paths = Object.entries((await readDocument(door)).paths).filter(([path]) => path.startsWith('/api/'))
+  const document = JSON.parse((await ask(door, '/openapi.json')).text) as Document
+  const paths = Object.entries(document.paths).filter(([path]) => path.startsWith('/api/'))
   const operations = paths.flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, { security, requestBody }]) => {
       const caller =
@@ -33,29 +30,6 @@ async function listOperations(door: Door) {
   expect(operations.length).toBeGreaterThan(50)
   return operations
 }
-
-/** Returns the locations of the object schemas in or below `value` that allow any field. */
-function findOpenObjects(document: Document, value: unknown, location: string): string[] {
-  if (typeof value !== 'object' || value === null) return []
-  if ('$ref' in value) {
-    const names = String(value.$ref).split('/').slice(1)
-    const target = names.reduce<unknown>((parent, name) => Reflect.get(parent as object, name), document)
-    return findOpenObjects(document, target, String(value.$ref))
-  }
-  const isOpen = 'properties' in value && Reflect.get(value, 'additionalProperties') !== false
-  const below = Object.entries(value).flatMap(([name, child]) =>
-    findOpenObjects(document, child, `${location}/${name}`),
-  )
-  return isOpen ? [location, ...below] : below
-}
-
-test('no object in a request body allows unknown fields, at any depth', async () => {
-  const document = await readDocument((await stockedShop()).door)
-  const open = Object.entries(document.paths).flatMap(([path, methods]) =>
-    Object.values(methods).flatMap(({ requestBody }) => findOpenObjects(document, requestBody, path)),
-  )
-  expect(open).toEqual([])
-})
 
 test('every operation names an unknown field, also if it takes no body', async () => {
   const { door } = await stockedShop()

@@ -19,6 +19,14 @@ groups:
           summary: '{{ $labels.instance }} misses a member. Start the node that /cluster shows as dead.'
           runbook: docs/operating.md#a-dead-node
 
+      - alert: SoukLinkCut
+        expr: souk_link_cut == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not reach {{ $labels.peer }} directly. Check the network and the firewalls between them.'
+          runbook: docs/operating.md#a-cut-link
+
       - alert: SoukOrdersWait
         expr: souk_primary_known == 0
         for: 1m

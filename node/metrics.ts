@@ -58,6 +58,9 @@ export class MetricsService {
     const { term, primary, members, commitIndex, appliedIndex, halted, catalog } = view
     const aliveCount = members.filter(({ alive }) => alive).length
     const hasSibling = view.condition.troubles.some(({ kind }) => kind === 'second-shop')
+    const cutPeers = view.condition.troubles.flatMap(({ kind, nodes }) =>
+      kind === 'cut-link' && nodes.includes(view.node) ? nodes : [],
+    )
     const leaseSeconds = view.leaseRemainingMs / 1_000
     return [
       gauge('term', 'Raft term this node knows.', term),
@@ -71,6 +74,14 @@ export class MetricsService {
       gauge('members', 'Members of the cluster.', members.length),
       gauge('members_alive', 'Members that this node takes for alive.', aliveCount),
       gauge('second_shop', '1 while another shop with the same origin is running.', hasSibling ? 1 : 0),
+      {
+        type: 'gauge',
+        name: 'souk_link_cut',
+        help: '1 for each live member that this node does not reach directly, 0 for the other members.',
+        samples: members
+          .filter(({ node }) => node !== view.node)
+          .map(({ node }) => ({ labels: { peer: node }, value: cutPeers.includes(node) ? 1 : 0 })),
+      },
       gauge('outbox_orders', 'Orders without a decision in the own outbox.', this.#options.outbox()),
     ]
   }

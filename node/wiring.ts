@@ -18,6 +18,7 @@ import { PrimaryDuties } from './cluster/duties.ts'
 import { Admission } from './cluster/joining/admission.ts'
 import { Rendezvous } from './cluster/joining/rendezvous.ts'
 import type { Lives } from './cluster/lives/lives.ts'
+import { LinkMonitor } from './cluster/links.ts'
 import { createLogBacklog } from './cluster/log-backlog.ts'
 import { Members } from './cluster/members.ts'
 import { ConditionWatch } from './cluster/operators/condition-watch.ts'
@@ -107,10 +108,11 @@ function wireCluster(options: Options) {
   const replication = new Replication({ ...base, draining, members, presence })
   replication.register('log', createLogBacklog({ ...base, announcer, consensus, voting }))
   const services = { members, announcer, voting, presence, log, events, draining, readiness, consensus }
+  const links = new LinkMonitor({ ...base, ...services })
   const snapshots = new Snapshots({ ...base, ...services, shelf })
   const preferences = new PreferenceService({ ...base, ...services, replication })
   const siblings = new SiblingWatch({ ...base, members, presence })
-  const monitoring = { siblings, clusterEvents, history, eventWatch, replication }
+  const monitoring = { siblings, clusterEvents, history, eventWatch, links, replication }
   return { ...base, ...services, ...monitoring, snapshots, preferences, admission, rendezvous }
 }
 
@@ -196,7 +198,7 @@ export function wire(options: Options) {
 
   const { rendezvous, admission, presence, announcer, voting, history, eventWatch } = cluster
   const floor = [members, rendezvous, admission, presence, announcer, voting, consensus, duties, stateChecks]
-  const events = [liveCarts, history, eventWatch, condition, programs.webhooks]
+  const events = [cluster.links, liveCarts, history, eventWatch, condition, programs.webhooks]
   const copies = [catalogFeed, pictures.imageSync, pictures.pictureKeeping]
   const shop = [...copies, homes, mover, carts, orders, users, ...events, schedule]
   /** The parts that run by themselves, in the order in which they start. */

@@ -100,7 +100,8 @@ export class Gate {
 
   /**
    * The holder of this key, or null. Many may share the administrator token, so `name` says who has it this time. Fault
-   * `too-many-requests` for an address that has guessed too often, even if it is right now.
+   * `too-many-requests` for an address that has guessed too often, even if it is right now, and `behind` for a key that may
+   * have been revoked without this node's knowledge.
    */
   staffWith(context: Context, token: string, name: () => string | null): Staff | null {
     const address = this.#clients.addressOf(incomingOf(context))
@@ -108,6 +109,13 @@ export class Gate {
     if (this.#isAdminToken(token)) return { name: name() ?? unnamed, role: 'operator', ends: null }
     const key = this.#keys.find(token)
     if (key !== null) {
+      if (!this.#keys.isCurrent())
+        throw new Fault(
+          'behind',
+          'this node is out of touch with the primary, so it accepts no API keys; use another node, or the administrator token',
+          {},
+          { retryAfterSeconds: 1 },
+        )
       this.#keys.noteUse(key)
       return { name: key.name, role: key.role, ends: key.ends }
     }
@@ -127,7 +135,9 @@ export class Gate {
   keyCheck(context: Context): () => boolean {
     const token = bearerOf(context) ?? ''
     const role = this.#keys.find(token)?.role
-    return () => this.#isAdminToken(token) || (role !== undefined && this.#keys.find(token)?.role === role)
+    return () =>
+      this.#isAdminToken(token) ||
+      (role !== undefined && this.#keys.isCurrent() && this.#keys.find(token)?.role === role)
   }
 
   /** Neither expired nor logged off. */

@@ -83,6 +83,11 @@ export class Keys {
     return key === undefined || this.isOver(key) ? null : key
   }
 
+  /** Returns false if this node may have missed a revocation, because no primary has confirmed its list for 10 seconds. */
+  isCurrent(): boolean {
+    return this.#preferences.isCurrent()
+  }
+
   /** The day in UTC as `2026-12-24`; null: never. */
   lastUsed({ id }: Key): string | null {
     return this.#preferences.read(uses).value[id] ?? null

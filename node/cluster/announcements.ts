@@ -40,6 +40,8 @@ export type AnnouncerOptions = Environment & {
 export class Announcer {
   /** A newer announcement was taken. */
   readonly heard = new Signal<[message: GossipMessage<'lease'>]>()
+  /** This node announced itself as primary. */
+  readonly announced = new Signal<[message: GossipMessage<'lease'>]>()
   readonly #options: AnnouncerOptions
   #hint: LeaseHint | null = null
   #isDue = false
@@ -107,6 +109,7 @@ export class Announcer {
     const told = { ...message, logTimeMs: logTime.advance() }
     this.#take(told)
     transport.publish('lease', told)
+    this.announced.tell(told)
   }
 
   #receive(message: GossipMessage<'lease'>, from: MemberId): GossipVerdict {

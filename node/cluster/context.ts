@@ -50,7 +50,7 @@ export type Context<Stores> = Environment & {
   >
   readonly peers: Pick<Peers, 'answer' | 'ask' | 'hear'>
   readonly consensus: Pick<Consensus, 'applied'>
-  readonly announcer: Pick<Announcer, 'heard' | 'soon'>
+  readonly announcer: Pick<Announcer, 'announced' | 'heard' | 'soon'>
   readonly readiness: Pick<Readiness, 'add'>
   readonly replication: Pick<Replication, 'register'>
   readonly events: UserListeners

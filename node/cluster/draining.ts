@@ -15,6 +15,7 @@ const words: { readonly [Reason in Exclude<OwnTrouble, 'halted'>]: string } = {
   'disk-full': 'the disk is full',
   'storage-failed': 'its files are lost or damaged',
   behind: 'the catalog is behind',
+  'no-route': 'it has no route to the primary',
 }
 /** A full disk is tried again this often. */
 const retryDelayMs = 5_000

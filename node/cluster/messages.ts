@@ -149,6 +149,8 @@ export const clusterTopics = {
     /** Absent when there is nothing to report. */
     report: selfReportSchema.optional(),
     vitals: vitalsSchema.nullable().optional(),
+    /** Members to which its direct link has failed. Absent when there are none. */
+    unreachable: z.array(memberIdSchema).max(1_000).optional(),
     /** Sent on a clean stop: the member is leaving now. */
     stopping: z.boolean(),
   }),

@@ -50,6 +50,8 @@ export type PresenceInfo = PlacementVersions & {
   readonly backlogs?: Backlog[]
   readonly imageCursor?: string
   readonly siblings?: string[]
+  /** Members to which its direct link has failed. */
+  readonly unreachable?: MemberId[]
   readonly report: SelfReport
   /** Null when it has not said. */
   readonly vitals: Vitals | null
@@ -294,7 +296,10 @@ export class Presence {
     return this.#options.transport.connected().some((peer) => peer.id === id)
   }
 
-  /** The last connection closed: only a refused port proves that the process is gone. */
+  /**
+   * The last connection closed. A refused port counts as the end of the process. If a firewall refused instead, the member is back
+   * with its next heartbeat, and the other voters reject the pre-votes that this node sent meanwhile.
+   */
   #probe(id: MemberId): void {
     const member = this.#options.members.get(id)
     if (member === null) return
@@ -366,6 +371,7 @@ function infoOf(
     ...(message.backlogs === undefined ? {} : { backlogs: message.backlogs }),
     ...(message.imageCursor === undefined ? {} : { imageCursor: message.imageCursor }),
     ...(message.siblings === undefined ? {} : { siblings: message.siblings }),
+    ...(message.unreachable === undefined ? {} : { unreachable: message.unreachable }),
     report: message.report ?? quiet,
     vitals: message.vitals ?? null,
     heardAtMs,

@@ -1,6 +1,7 @@
 /** The answers of `/api/cluster` and `/readyz`: this node, and the others as it has heard of them. */
 import type { Environment } from '../kit/environment.ts'
 import type { Consensus } from '../log/driver.ts'
+import type { LinkMonitor } from './links.ts'
 import type { Voting } from './primary.ts'
 import type { Readiness } from './readiness.ts'
 import type { ClusterRows } from './members-table.ts'
@@ -78,6 +79,7 @@ type ClusterViewOptions = Environment & {
   shop: ClusterRows
   members: Members
   presence: Presence
+  links: Pick<LinkMonitor, 'cutLinks'>
   voting: Voting
   consensus: Consensus
   readiness: Readiness
@@ -179,6 +181,7 @@ export class ClusterReads {
       fault: consensus.fault,
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#stateOf(member)),
+      cutLinks: this.#options.links.cutLinks(),
     })
   }
 

@@ -8,11 +8,11 @@ import { memberIdOf, peerIdOf } from './identity.ts'
 import type { Libp2pNode } from './libp2p-node.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { PeerTable } from './peer-table.ts'
+import { lanes } from './port.ts'
 import type { Lane } from './port.ts'
 import { ping } from './repairs/thrifty-yamux.ts'
 import { StreamPipe } from './stream.ts'
 
-const lanes: readonly Lane[] = ['main', 'bulk']
 /** Queued frames have this long to leave before a connection is cut off. */
 const closeTimeoutMs = 500
 /** Longer than a busy machine keeps a peer waiting. */
@@ -70,7 +70,7 @@ export class Connections {
 
   /** One that is open, if there is any. */
   to(peer: MemberId): Connection | undefined {
-    const entry = this.#options.table.connections(peer).find(({ open }) => open)
+    const entry = this.#options.table.directConnections(peer).find(({ open }) => open)
     return entry && this.of(entry)
   }
 
@@ -192,7 +192,10 @@ export class Connections {
     })
     const link = table.addLink(entry, lane, pipe)
     if (link === null) return stream.abort(new Error('this connection has that lane already'))
-    stream.addEventListener('message', () => this.#heard.add(connection))
+    stream.addEventListener('message', () => {
+      this.#heard.add(connection)
+      entry.heard()
+    })
     pipe.readInto(link)
   }
 }

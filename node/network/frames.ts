@@ -1,7 +1,7 @@
 /** Frames on a stream between two nodes: a length (4 bytes, big-endian), and that many bytes of JSON. */
 import { Fault, faultCodes, isFault } from '../kit/faults.ts'
 import { z } from 'zod'
-import { compiled, text } from '../kit/id-schemas.ts'
+import { compiled, memberIdSchema, text } from '../kit/id-schemas.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import { helloSchema, proofSchema } from './hello.ts'
 import type { Hello, Proof } from './hello.ts'
@@ -22,6 +22,17 @@ export type PeerFault = z.infer<typeof peerFaultSchema>
 /** The handler of its kind parses the rest. */
 export type RawRequest = { readonly kind: string }
 
+const relayFrameSchema = z.object({
+  kind: z.literal('relay'),
+  from: memberIdSchema,
+  to: memberIdSchema,
+  circuit: text().max(200),
+  /** A frame, which only the addressee parses. Null closes the circuit. */
+  payload: z.unknown(),
+})
+/** The envelope in which a frame travels between two members through a third one. */
+export type RelayFrame = z.infer<typeof relayFrameSchema>
+
 export type Frame =
   /** First frame, both ways. */
   | { kind: 'proof'; proof: Proof }
@@ -38,6 +49,10 @@ export type Frame =
   /** The node that asked parses the value. */
   | { kind: 'answer'; id: number; value: unknown }
   | { kind: 'fault'; id: number; fault: PeerFault }
+  /** A liveness probe, and its response. */
+  | { kind: 'ping' }
+  | { kind: 'pong' }
+  | RelayFrame
 
 export type ParsedFrame =
   | { ok: true; frame: Frame }
@@ -113,7 +128,11 @@ function parseKind(raw: RawFrame): ParsedFrame {
     case 'hello':
       return content(kind, helloSchema.safeParse(raw.hello), (hello) => ({ kind, hello }))
     case 'welcome':
+    case 'ping':
+    case 'pong':
       return { ok: true, frame: { kind } }
+    case 'relay':
+      return content(kind, compiled(relayFrameSchema).safeParse(raw), (frame) => frame)
     case 'refused':
       return content(kind, peerFaultSchema.safeParse(raw.fault), (fault) => ({ kind, fault }))
     case 'raft':
@@ -145,6 +164,11 @@ export function parseFrame(text: string): ParsedFrame {
   } catch {
     return refused('not JSON', null)
   }
+  return parseFrameValue(raw)
+}
+
+/** Parses one frame that is already decoded from JSON. Never throws. */
+export function parseFrameValue(raw: unknown): ParsedFrame {
   if (typeof raw !== 'object' || raw === null || !('kind' in raw)) return refused('not a frame', null)
   return parseKind(raw)
 }

@@ -12,9 +12,11 @@ import type { ClusterId, MemberId } from '../kit/ids.ts'
  * The versions of the peer protocol that this program speaks. Two nodes work together if they have one in common, so each release
  * speaks the newest one of the release before, too.
  */
-export const peerProtocol = { oldest: 3, newest: 4 } as const
+export const peerProtocol = { oldest: 3, newest: 5 } as const
 /** From this version on, a peer takes gossip from the lane, too. */
 export const laneGossipProtocol = 4
+/** From this version on, a peer responds to `ping` frames and handles `relay` frames. */
+export const relayProtocol = 5
 /** Each hello carries the newest successions. Members of a cluster from before that many recoveries are not told. */
 export const successionsMax = 4
 

@@ -4,7 +4,7 @@ import type { MemberId } from '../kit/ids.ts'
 import type { z } from 'zod'
 import type { RaftMessage } from '../raft/types.ts'
 import { faultFromWire, faultToWire } from './frames.ts'
-import type { Frame, ParsedFrame, PeerFault, RawRequest } from './frames.ts'
+import type { Frame, ParsedFrame, PeerFault, RawRequest, RelayFrame } from './frames.ts'
 import type { Hello, Proof } from './hello.ts'
 import type { LogLimiter } from './limiter.ts'
 import type { Lane } from './port.ts'
@@ -44,6 +44,7 @@ export interface LinkHost {
   raft(link: Link, message: RaftMessage): void
   /** A message that the peer itself made. */
   gossip(link: Link, topic: string, message: unknown): void
+  relay(link: Link, frame: RelayFrame): void
   /** `isOfCluster`: as far as the newest hellos say. */
   request(from: MemberId, request: RawRequest, isOfCluster: boolean): Promise<unknown>
 }
@@ -136,14 +137,9 @@ export class Link {
     this.#pending.closeAll()
   }
 
-  /** False when the message was dropped because the peer is slow. */
-  sendRaft(message: RaftMessage): PipeResult {
-    return this.#pipe.send({ kind: 'raft', message })
-  }
-
-  sendGossip(frame: Frame & { readonly kind: 'gossip' }): void {
-    // A message that is lost is said again, or pulled.
-    this.#pipe.send(frame)
+  /** Sends a frame that may be lost: its sender repeats it, or has a timeout. */
+  send(frame: Extract<Frame, { kind: 'raft' | 'gossip' | 'ping' | 'relay' }>): PipeResult {
+    return this.#pipe.send(frame)
   }
 
   /** Sends everything that waits now, not at the end of this turn. */
@@ -196,6 +192,12 @@ export class Link {
         return this.#host.raft(this, frame.message)
       case 'gossip':
         return this.#host.gossip(this, frame.topic, frame.message)
+      case 'relay':
+        return this.#host.relay(this, frame)
+      case 'ping':
+        return void this.#pipe.send({ kind: 'pong' })
+      case 'pong':
+        return
       case 'request':
         return this.#serve(frame.id, frame.request)
       case 'answer':

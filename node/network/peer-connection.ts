@@ -5,9 +5,13 @@ import type { Hello } from './hello.ts'
 import type { Link } from './link.ts'
 import type { Lane, PeerInfo } from './port.ts'
 
-/** One connection to a peer, whoever dialled; there may be two. */
+/** One connection to a peer, whoever dialled, direct or relayed. There may be several. */
 export class PeerConnection {
   readonly peer: MemberId
+  /** The member that relays this connection; null for a direct one. */
+  readonly relay: MemberId | null
+  /** Ticks of the router since anything arrived. */
+  silentTicks = 0
   readonly links = new Map<Lane, Link>()
   /** The peer proved the secret. */
   isProved = false
@@ -26,11 +30,17 @@ export class PeerConnection {
   address: string | null = null
   readonly close: (reason: string) => void
 
-  constructor(peer: MemberId, close: (reason: string) => void) {
+  constructor(peer: MemberId, close: (reason: string) => void, relay: MemberId | null) {
     this.peer = peer
+    this.relay = relay
     this.close = close
     // Only dials wait for these, and nobody dialled the connections that peers open.
     for (const { promise } of [this.greeted, this.opened]) promise.catch(() => undefined)
+  }
+
+  /** Records that bytes arrived, even if they do not complete a frame. */
+  heard(): void {
+    this.silentTicks = 0
   }
 
   get ready(): boolean {

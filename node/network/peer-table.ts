@@ -6,8 +6,8 @@ import type { MemberId } from '../kit/ids.ts'
 import type { z } from 'zod'
 import type { RaftMessage } from '../raft/types.ts'
 import { reasonOf } from './frames.ts'
-import type { RawRequest } from './frames.ts'
-import { checkCluster, checkProof, makeProof } from './hello.ts'
+import type { RawRequest, RelayFrame } from './frames.ts'
+import { checkCluster, checkProof, makeProof, relayProtocol } from './hello.ts'
 import type { Hello, Proof, ProofSigner } from './hello.ts'
 import { judgeGossip } from './gossip/topics.ts'
 import type { GossipContext } from './gossip/topics.ts'
@@ -37,12 +37,14 @@ type PeerTableOptions = {
   logger: Logger
   /** The peer at the other end proved the secret. */
   onProved?: (connection: PeerConnection) => void
-  /** The hellos of a connection went through both ways (also before the peer is in a cluster). */
+  /** The hellos of a direct connection went through both ways (also before the peer is in a cluster). */
   onReady?: (connection: PeerConnection) => void
   /** The peer is of this cluster, and may be served. */
   onOpen?: (connection: PeerConnection) => void
-  /** No connection to the peer is left. */
+  /** No direct connection to the peer is left. */
   onGone: (peer: MemberId, refused: boolean) => void
+  /** A relay frame arrived on an open, direct connection. */
+  onRelay: (link: Link, frame: RelayFrame) => void
 }
 
 export class PeerTable implements LinkHost {
@@ -130,8 +132,8 @@ export class PeerTable implements LinkHost {
     return new Map(recent.map(([peer, { fault }]) => [peer, fault]))
   }
 
-  hasConnection(peer: MemberId): boolean {
-    return this.#connections.has(peer)
+  directConnections(peer: MemberId): readonly PeerConnection[] {
+    return this.connections(peer).filter(({ relay }) => relay === null)
   }
 
   /** The peer proved itself as one of this cluster. */
@@ -156,8 +158,12 @@ export class PeerTable implements LinkHost {
 
   // ---------------------------------------------------------------- connections come and go
 
-  addConnection(peer: MemberId, close: (reason: string) => void): PeerConnection {
-    const connection = new PeerConnection(peer, close)
+  addConnection(
+    peer: MemberId,
+    close: (reason: string) => void,
+    relay: MemberId | null = null,
+  ): PeerConnection {
+    const connection = new PeerConnection(peer, close, relay)
     this.#connections.set(peer, [...this.connections(peer), connection])
     this.#limitHellos(connection)
     return connection
@@ -197,7 +203,8 @@ export class PeerTable implements LinkHost {
     connection.opened.reject(reason)
     if (!left.some((other) => other.open) && this.#connected.delete(peer))
       this.#handlers?.peerDisconnected(peer)
-    if (left.length === 0) this.#options.onGone(peer, connection.refusal !== null)
+    if (connection.relay === null && this.directConnections(peer).length === 0)
+      this.#options.onGone(peer, connection.refusal !== null)
   }
 
   // ---------------------------------------------------------------- what links ask
@@ -247,7 +254,7 @@ export class PeerTable implements LinkHost {
     if (connection === undefined || !connection.ready) return
     const hello = connection.hello as Hello
     this.#refusals.delete(link.peer)
-    this.#options.onReady?.(connection)
+    if (connection.relay === null) this.#options.onReady?.(connection)
     connection.greeted.resolve({ id: link.peer, hello })
     if (connection.open || this.#removed.has(link.peer) || !this.sameCluster(hello)) return
     connection.open = true
@@ -288,6 +295,11 @@ export class PeerTable implements LinkHost {
     this.#whenOpen(link, () => judgeGossip(topic as GossipTopic, message, link.peer, this.gossipContext))
   }
 
+  relay(link: Link, frame: RelayFrame): void {
+    if (this.#connectionOf(link)?.relay === null)
+      this.#whenOpen(link, () => this.#options.onRelay(link, frame))
+  }
+
   /** A peer counts only once it has accepted our hello. Before that it may not know yet that it is an old copy. */
   #whenOpen(link: Link, deliver: () => void): void {
     const connection = this.#connectionOf(link)
@@ -326,8 +338,16 @@ export class PeerTable implements LinkHost {
     )
   }
 
+  /** Returns the lane on which relay frames can be sent to a neighbor, or null if there is none. */
+  relayLink(to: MemberId, lane: Lane): Link | null {
+    const link = this.directConnections(to)
+      .findLast(({ open }) => open)
+      ?.links.get(lane)
+    return link !== undefined && link.protocol >= relayProtocol ? link : null
+  }
+
   send(to: MemberId, message: RaftMessage): void {
-    const result = this.openLink(to, 'main')?.sendRaft(message)
+    const result = this.openLink(to, 'main')?.send({ kind: 'raft', message })
     if (result === 'too-large')
       this.logger.error({ peer: to, kind: message.kind }, 'a consensus message does not fit into a frame')
     if (result === 'full' && this.limiter.allows(`slow ${to}`))

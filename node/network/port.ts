@@ -16,10 +16,12 @@ import type {
 
 /** `main`: consensus and short requests. `bulk`: carts in batches, catalog pulls, snapshots; never delays `main`. */
 export type Lane = 'main' | 'bulk'
+/** The lanes of every connection. */
+export const lanes: readonly Lane[] = ['main', 'bulk']
 
 export type PeerInfo = { readonly id: MemberId; readonly hello: Hello }
 
-/** How a plain TCP connect to a member's port ended; only `refused` proves that nobody listens there. */
+/** How a plain TCP connect to a member's port ended; `refused`: nobody listens there, or a firewall rejects this node. */
 export type ProbeResult = 'refused' | 'open' | 'unknown'
 
 export interface TransportHandlers {
@@ -44,7 +46,16 @@ export interface TransportHandlers {
 /** Bytes of gossip since this node started: its own messages, forwarded ones, and control messages. */
 export type GossipTraffic = { readonly sentBytes: number; readonly receivedBytes: number }
 
+/** The state of direct links, which members exchange so that the transport can choose relays. */
+export interface Routing {
+  /** Returns the members to which the direct link has failed, whether they are dead, relayed or cut off. */
+  unreachable(): MemberId[]
+  /** Records which members `member` does not reach directly. */
+  setUnreachableFrom(member: MemberId, unreachable: readonly MemberId[]): void
+}
+
 export interface Transport {
+  readonly routing: Routing
   /** Starts listening and dialling. The handlers are called from then on, never before. */
   start(handlers: TransportHandlers): Promise<void>
   stop(): Promise<void>
@@ -59,6 +70,7 @@ export interface Transport {
    * with a Fault; its `data.self` is true when this node itself is there.
    */
   dial(p2p: string, timeoutMs: number): Promise<PeerInfo>
+  /** The peers with an open connection, direct or through a relay. */
   connected(): readonly PeerInfo[]
   /** Peers that were dialled and refused this node, or were refused by it, and have not been accepted since. */
   refusals(): ReadonlyMap<MemberId, Fault>

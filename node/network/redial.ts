@@ -22,7 +22,7 @@ type RedialOptions = {
   logger: Logger
   /** Resolves when a connection is there (its hello may still be under way), rejects when there is none. */
   dial: (peer: Peer) => Promise<void>
-  /** There is a connection to the peer, whether its hello is through or not. */
+  /** There is a direct connection to the peer, whether its hello is through or not. */
   hasConnection: (peer: MemberId) => boolean
 }
 

@@ -23,9 +23,12 @@ function queueBytesMax(kind: Frame['kind']): number {
     case 'gossip':
       return raftQueueBytesMax
     case 'request':
+    case 'relay':
       return requestQueueBytesMax
     case 'answer':
     case 'fault':
+    case 'ping':
+    case 'pong':
       return answerQueueBytesMax
     case 'proof':
     case 'hello':

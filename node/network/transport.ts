@@ -26,6 +26,7 @@ import type { PeerConnection } from './peer-connection.ts'
 import { probe } from './probe.ts'
 import { Redialer } from './redial.ts'
 import type { Peer } from './redial.ts'
+import { Router } from './relay/router.ts'
 import { notSent } from './requests.ts'
 import { publishOnLanes } from './gossip/lanes.ts'
 import { topicName } from './gossip/topics.ts'
@@ -55,6 +56,7 @@ export function createTransport(options: TransportOptions): Transport {
 }
 
 class Libp2pTransport implements Transport {
+  readonly routing: Router
   readonly #options: TransportOptions
   readonly #selfId: MemberId
   readonly #table: PeerTable
@@ -91,7 +93,9 @@ class Libp2pTransport implements Transport {
       onReady: (connection) => this.#redialer.opened(connection.peer),
       onOpen: (entry) => this.#gossipPeers.opened(this.#connections.of(entry)),
       onGone: (peer, refused) => this.#redialer.closed(peer, refused),
+      onRelay: (link, frame) => this.routing.receive(link, frame),
     })
+    this.routing = new Router(this.#selfId, this.#table)
     this.#connections = new Connections({
       table: this.#table,
       gossipPeers: this.#gossipPeers,
@@ -107,7 +111,7 @@ class Libp2pTransport implements Transport {
       dial: async (peer) => {
         await this.#connect(peer.p2p, peer.id, dialTimeoutMs)
       },
-      hasConnection: (peer) => this.#table.hasConnection(peer),
+      hasConnection: (peer) => this.#table.directConnections(peer).length > 0,
     })
   }
 
@@ -144,6 +148,7 @@ class Libp2pTransport implements Transport {
     }
     this.#joinGossip()
     this.#redialer.start()
+    this.routing.start()
     this.#watch()
   }
 
@@ -152,6 +157,7 @@ class Libp2pTransport implements Transport {
     this.#connections.stop()
     this.#handlers = null
     this.#redialer.stop()
+    this.routing.stop()
     this.#cancelWatch()
     await this.#gossip?.flushed()
     this.#table.stop()
@@ -160,6 +166,7 @@ class Libp2pTransport implements Transport {
 
   setPeers(peers: readonly Peer[]): void {
     this.#redialer.setPeers(peers)
+    this.routing.setMembers(peers.map(({ id }) => id).filter((id) => id !== this.#selfId))
   }
 
   setRemoved(removed: readonly MemberId[]): void {

@@ -15,6 +15,8 @@ import type { PreferenceRows } from './preferences-table.ts'
 const localWaitMs = 2_000
 /** Each needs somebody else who was faster. */
 const updateAttemptsMax = 8
+/** How long the own copy counts as current without a confirmation. Longer than an election or the search for a relay. */
+const confirmationLifeMs = 10_000
 
 type Page = PeerResponseOf<'preferences-since'>
 type PreferenceContext = Context<{ readonly shop: PreferenceRows }>
@@ -25,10 +27,16 @@ export class PreferenceService {
   readonly #read = new Map<string, Preferred<unknown>>()
   readonly #newest: Watermark
   readonly #feed: NoticeFeed<Page>
+  /** The newest revision according to the primary's last announcement, and the monotonic time of its arrival. */
+  #announced: { readonly index: LogIndex; readonly atMs: number }
+  /** The arrival of the last announcement that the own copy has caught up with; at first, the start of this node. */
+  #confirmedAtMs: number
 
   constructor(context: PreferenceContext) {
     this.#context = context
     const { stores, consensus, announcer, peers } = context
+    this.#confirmedAtMs = context.clock.monotonicMs()
+    this.#announced = { index: 0, atMs: this.#confirmedAtMs }
     this.#newest = new Watermark(context.clock, () => stores.shop.preferences.newestIndex())
     this.#feed = new NoticeFeed<Page>(context, {
       title: 'preferences of the merchant',
@@ -48,7 +56,12 @@ export class PreferenceService {
       this.#refresh()
       this.#feed.heardOf(0)
     })
-    announcer.heard.on(({ preferencesIndex = 0 }) => this.#feed.heardOf(preferencesIndex))
+    for (const signal of [announcer.heard, announcer.announced])
+      signal.on(({ preferencesIndex = 0 }) => {
+        this.#announced = { index: preferencesIndex, atMs: context.clock.monotonicMs() }
+        this.#confirm()
+        this.#feed.heardOf(preferencesIndex)
+      })
     peers.answer({ 'preferences-since': async (_from, { afterIndex }) => this.#ownPage(afterIndex) })
   }
 
@@ -102,6 +115,16 @@ export class PreferenceService {
     }
   }
 
+  /** Returns whether the own copy matched the primary's within the last 10 seconds. Also true for 10 seconds after a start. */
+  isCurrent(): boolean {
+    return this.#context.clock.monotonicMs() - this.#confirmedAtMs <= confirmationLifeMs
+  }
+
+  #confirm(): void {
+    const { index, atMs } = this.#announced
+    if (this.#context.stores.shop.preferences.newestIndex() >= index) this.#confirmedAtMs = atMs
+  }
+
   /** Calls the listener after each change at this node. */
   onChange(listener: () => void): void {
     this.#changed.on(listener)
@@ -111,6 +134,7 @@ export class PreferenceService {
     const { preferences } = this.#context.stores.shop
     for (const [name, { revision }] of this.#read)
       if ((preferences.get(name)?.revision ?? 0) !== revision) this.#read.delete(name)
+    this.#confirm()
     this.#newest.moved()
     this.#changed.tell()
   }

@@ -77,6 +77,7 @@ async function referToLostImage({ cluster }: Shop): Promise<void> {
 
 const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
   SoukMemberDead: ({ cluster }) => cluster.host('n3').kill(),
+  SoukLinkCut: ({ cluster }) => cluster.network.cutLink(cluster.host('n1').id, cluster.host('n2').id),
   SoukOrdersWait: killAllButFirst,
   SoukReplicationBehind: leaveAlone,
   SoukDataUnavailable: referToLostImage,

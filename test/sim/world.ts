@@ -6,6 +6,7 @@ import { AccountOwner } from './clients/account-owner.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { Watch } from './checkers/checkers.ts'
 import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
+import { checkCutLink } from './checkers/cut-link.ts'
 import { checkImages } from './checkers/image-checks.ts'
 import { ImageUploader } from './clients/image-uploader.ts'
 import { Client } from './clients/client.ts'
@@ -161,6 +162,7 @@ class World {
     checkOrderPrices(cluster)
     await this.#checkPrograms()
     await this.#lastOrder()
+    await checkCutLink(this.scene, cluster.random.pick(this.shop.skus))
     await this.#restoreTwice()
     // The healed cluster must stay healthy.
     await cluster.runFor(Math.max(0, worldMin.virtualMs - cluster.nowMs))

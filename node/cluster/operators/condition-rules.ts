@@ -17,6 +17,7 @@ const lesserKinds = [
   'silent',
   'disk-full',
   'halted',
+  'no-route',
   'stopped',
   'behind',
   'few-disks',
@@ -30,6 +31,7 @@ export type Trouble = {
     | 'few-voters'
     | 'unavailable'
     | 'replicating'
+    | 'cut-link'
   /** The nodes that it is about, or that must be started. */
   readonly nodes: readonly string[]
   readonly sentence: string
@@ -49,7 +51,7 @@ export type Condition = {
 /** Why a member is not there: its process said goodbye, is gone without a word, or nothing is heard of it. */
 export type Absence = 'stopped' | 'dead' | 'silent'
 /** Why a member gives its shoppers to others by itself. */
-export type OwnTrouble = 'starting' | 'stopping' | 'storage-failed' | 'disk-full' | 'halted' | 'behind'
+export type OwnTrouble = 'starting' | 'stopping' | 'storage-failed' | 'disk-full' | 'halted' | 'behind' | 'no-route'
 
 /** `node` is null for a voter that was replaced: nobody can start it any more. */
 export type Voter = { readonly node: string | null; readonly alive: boolean }
@@ -90,6 +92,8 @@ export type Outlook = {
   readonly members: readonly MemberState[]
   /** Describes nodes of other live shops with the same origin (timelines/siblings.ts). */
   readonly siblings: readonly string[]
+  /** Pairs of live members that do not reach each other directly. */
+  readonly cutLinks: readonly (readonly [string, string])[]
 }
 
 /** Copies travel every two seconds, and after the death of a node with many carts for some time. */
@@ -105,6 +109,7 @@ export function conditionOf(outlook: Outlook): Condition {
     wait,
     secondShop(outlook),
     ...lesserTroubles(outlook),
+    ...describeCutLinks(outlook),
     fewVoters(outlook),
     ...findReplicationTroubles(collectReports(outlook.members)),
   ].filter((trouble) => trouble !== null)
@@ -192,6 +197,10 @@ const words: { readonly [Kind in LesserKind]: (names: string, are: string) => re
     `${names} ${are === 'is' ? 'applies' : 'apply'} nothing more from the log`,
     `The log of ${names} says why.`,
   ],
+  'no-route': (names, are) => [
+    `${names} ${are === 'is' ? 'has' : 'have'} no route to the primary, and ${are} out of service`,
+    'Repair the links that are cut.',
+  ],
   behind: (names, are) => [
     `${are === 'is' ? 'The catalog' : 'The catalogs'} of ${names} ${are} behind`,
     `It catches up by itself. If it lasts, read the log of ${names}.`,
@@ -249,6 +258,16 @@ function secondShop({ siblings }: Outlook): Trouble | null {
     remedy:
       'Each takes its own orders. Export the orders of the wrong one, and stop it (docs/operating.md, “Two shops”).',
   }
+}
+
+function describeCutLinks({ cutLinks }: Outlook): Trouble[] {
+  return cutLinks.map((nodes) => ({
+    kind: 'cut-link',
+    nodes: nodes.toSorted(),
+    sentence: `The link between ${list(nodes, 'and')} is cut.`,
+    remedy:
+      'Check the network and the firewalls between them. Meanwhile, a member that reaches both relays their traffic.',
+  }))
 }
 
 /** A node that joined gets its vote when it has caught up. Until then the cluster survives fewer deaths than it should. */

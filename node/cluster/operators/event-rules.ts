@@ -70,6 +70,7 @@ const troubles: { readonly [trouble: string]: (node: string) => readonly [string
   ],
   halted: (node) => [`${node} applies nothing more from the log.`, `${node} applies the log again.`],
   behind: (node) => [`The catalog of ${node} is behind.`, `The catalog of ${node} has caught up.`],
+  'no-route': (node) => [`${node} has no route to the primary.`, `${node} is in service again.`],
 }
 
 export function reportChanges(node: string, before: SelfReport, after: SelfReport): Told[] {

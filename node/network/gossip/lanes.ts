@@ -26,6 +26,6 @@ export function publishOnLanes<T extends GossipTopic>(
   const frame = { kind: 'gossip', topic, message } as const
   const sizeBytes = encodeFrame(frame)?.length ?? Number.POSITIVE_INFINITY
   if (sizeBytes > laneGossipSizeBytesMax) return false
-  for (const link of links) link?.sendGossip(frame)
+  for (const link of links) link?.send(frame)
   return true
 }

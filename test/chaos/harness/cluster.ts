@@ -10,7 +10,7 @@ import type { Answer, Request } from '../workload/http.ts'
 import type { Abilities } from './abilities.ts'
 import { Host } from './host.ts'
 import { Namespaces, loopback } from './network.ts'
-import type { Network, Pair } from './network.ts'
+import type { CutMode, Network, Pair } from './network.ts'
 
 /** Everything that is waited for here comes within seconds, on a machine that is not too busy. */
 const waitTimeoutMs = 90_000
@@ -242,12 +242,12 @@ export class ChaosCluster {
 
   // ---------------------------------------------------------------- network
 
-  async cut(pairs: readonly Pair[]): Promise<void> {
+  async cut(pairs: readonly Pair[], mode: CutMode = 'drop'): Promise<void> {
     this.#cuts = pairs
     // Before the first packet is dropped, and after the last one was.
     const { recorder } = this
     if (pairs.length > 0) recorder.add({ type: 'cut', pairs, atMs: recorder.nowMs() })
-    await this.network.cut(pairs)
+    await this.network.cut(pairs, mode)
     if (pairs.length === 0) recorder.add({ type: 'cut', pairs, atMs: recorder.nowMs() })
   }
 

@@ -13,6 +13,8 @@ export type Spot = {
   /** The prefix for a command line that must run there. */
   readonly prefix: readonly string[]
 }
+/** What a firewall does with the packets of a cut: it drops them, or responds with a reset. */
+export type CutMode = 'drop' | 'reject'
 export type Pair = readonly [from: string, to: string]
 
 export interface Network {
@@ -21,7 +23,7 @@ export interface Network {
   /** Makes a place for node number `index`. */
   place(index: number): Promise<Spot>
   /** From now on exactly these packets are dropped; names are those of nodes. */
-  cut(pairs: readonly Pair[]): Promise<void>
+  cut(pairs: readonly Pair[], mode: CutMode): Promise<void>
   close(): Promise<void>
 }
 
@@ -106,12 +108,16 @@ export class Namespaces implements Network {
     }
   }
 
-  async cut(pairs: readonly Pair[]): Promise<void> {
+  async cut(pairs: readonly Pair[], mode: CutMode): Promise<void> {
+    const verdict = mode === 'drop' ? 'drop' : 'tcp flags & rst == 0 reject with tcp reset'
     await Promise.all(
       this.#indexes.map(async (index) => {
         const rules = pairs
           .filter(([, to]) => to === `n${index}`)
-          .map(([from]) => `add rule inet souk in ip saddr ${this.#addressOf(Number(from.slice(1)))} drop\n`)
+          .map(
+            ([from]) =>
+              `add rule inet souk in ip saddr ${this.#addressOf(Number(from.slice(1)))} ${verdict}\n`,
+          )
         const text = `flush chain inet souk in\n${rules.join('')}`
         await feed(text, 'ip', 'netns', 'exec', this.#nameOf(index), 'nft', '-f', '-')
       }),

@@ -1,6 +1,10 @@
 /** Which packets are dropped, between whom and in which direction. Clients reach every node all the time. */
+import type { ClusterView } from '../../../node/cluster/view.ts'
+import { until } from '../harness/cluster.ts'
+import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
 import type { Pair } from '../harness/network.ts'
+import { ask } from '../workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 
 const cutMs = [
@@ -71,6 +75,51 @@ async function unlink(scene: Scene): Promise<boolean> {
   return await cut(scene, 'partial partition', [host, other], pairs)
 }
 
+/** One link stays cut until the cluster has routed around it. The run fails if that does not happen. */
+async function cutOneLink(scene: Scene): Promise<boolean> {
+  const { cluster, random } = scene
+  const host = await scene.somebody()
+  const other = scene.anybody((one) => one !== host)
+  if (host === null || other === null || cluster.live.length < 3) return false
+  const pairs = random.chance(0.7) ? bothWays([host], [other]) : oneWay([host], [other])
+  const mode = random.pick(['drop', 'reject'] as const)
+  const work = async (): Promise<void> => {
+    await cluster.cut(pairs, mode)
+    await expectDetour(cluster, host, other)
+    await cluster.cut([])
+  }
+  return await scene.fault(
+    'one cut link',
+    [host, other],
+    work,
+    `${pairs.map((pair) => pair.join('>')).join(' ')} ${mode}`,
+  )
+}
+
+/** Waits until the status names the link, both ends write to the log, and a key that one end revokes is refused by the other. */
+async function expectDetour(cluster: ChaosCluster, host: Host, other: Host): Promise<void> {
+  await until(`${host.name} names the cut link`, async () => {
+    const { condition } = ((await ask(`${host.url}/api/cluster`, {})).json ?? {}) as Partial<ClusterView>
+    const isNamed = condition?.troubles.some(
+      ({ kind, nodes }) => kind === 'cut-link' && nodes.includes(other.name),
+    )
+    return isNamed === true ? null : String(condition?.sentence)
+  })
+  const path = '/api/admin/keys/cut-link'
+  const made = await cluster.administer(
+    path,
+    { method: 'PUT', json: { role: 'reader' } },
+    (one) => one === other,
+  )
+  await cluster.administer(path, { method: 'DELETE' }, (one) => one === host)
+  // Absent if the first response was lost.
+  const { key: token = 'unknown' } = made.json as { key?: string }
+  await until(`${other.name} refuses the revoked key`, async () => {
+    const { status } = await ask(`${other.url}/api/admin/products`, { token })
+    return status === 401 ? null : String(status)
+  })
+}
+
 /** One is the only bridge between two halves. */
 async function bridge(scene: Scene): Promise<boolean> {
   const middle = await scene.somebody()
@@ -87,4 +136,5 @@ export const networkFaults: readonly Fault[] = [
   { kind: 'one-way partition', weight: 1.5, needs: 'partitions', perform: deafen },
   { kind: 'partial partition', weight: 1.2, needs: 'partitions', perform: unlink },
   { kind: 'partial partition', weight: 0.6, needs: 'partitions', perform: bridge },
+  { kind: 'one cut link', weight: 1, needs: 'partitions', perform: cutOneLink },
 ]

@@ -56,6 +56,19 @@ test('a revoked key stops at once at the asked node, and soon at all, also in a 
   expect((await stream).text).toContain('event: progress')
 })
 
+test('a node that is cut off from the primary accepts no keys until it is back, but the administrator token', async () => {
+  const { doors, cluster } = await startShop({ nodes: 3 })
+  const [one, other] = doors as [Door, Door]
+  const token = await keyOf(one, 'clerk', 'catalog')
+  const status = async (): Promise<number> => (await ask(other, '/api/admin/products', { token })).status
+  await expect.poll(status, patience).toBe(200)
+  cluster.silence(other.host)
+  await expect.poll(status, patience).toBe(503)
+  expect((await ask(other, '/api/admin/products', { headers: asAdmin })).status).toBe(200)
+  cluster.heal()
+  await expect.poll(status, patience).toBe(200)
+})
+
 test('histories name the key, whatever its user says; the first use of a day is noted', async () => {
   const { door } = await stockedShop()
   const token = await keyOf(door, 'Ada%20L.', 'catalog')

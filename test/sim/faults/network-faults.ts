@@ -21,6 +21,7 @@ export function networkFaults(scene: Scene): Action[] {
     { name: 'cut one off', weight: 2, perform: () => cutOff(scene, scene.somebody()) },
     { name: 'cut one way', weight: 2, perform: () => cutBetween(scene, false) },
     { name: 'cut a pair', weight: 1.5, perform: () => cutBetween(scene, true) },
+    { name: 'one cut link', weight: 2, perform: () => cutLinkForAWhile(scene) },
     { name: 'flapping link', weight: 1, perform: () => flap(scene) },
     disturbs('lose messages', 1.5, { loss: 0.3, duplication: 0.1, requestLoss: 0.2, reorder: true }),
     disturbs('slow network', 1, { delayMinMs: 20, delayMaxMs: 300, reorder: true }),
@@ -60,7 +61,7 @@ function cutOff(scene: Scene, host: Host | null): boolean {
   return true
 }
 
-/** Two that don't hear each other, in one direction or both, while everybody else hears both: a partial partition. */
+/** Two that don't hear each other, in one direction or both, not even through a relay, while everybody else hears both. */
 function cutBetween(scene: Scene, bothWays: boolean): boolean {
   const [one, other] = pair(scene)
   const cuts = bothWays
@@ -75,6 +76,27 @@ function cutBetween(scene: Scene, bothWays: boolean): boolean {
     network.block(from, to)
     scene.later(cutMinMs, cutMaxMs, () => network.unblock(from, to))
   }
+  return true
+}
+
+/** Cuts the direct link between two nodes, in one direction or both, by dropping or rejecting packets. Relays still work. */
+export function cutLink(scene: Scene): { readonly ends: [Host, Host]; readonly restore: () => void } {
+  const { network } = scene.cluster
+  const [one, other] = scene.random.shuffle(pair(scene)) as [Host, Host]
+  const mode = scene.random.pick(['drop', 'drop', 'reject'] as const)
+  const isOneWay = scene.random.chance(0.3)
+  scene.note(`cuts the link ${one.name} ${isOneWay ? '>' : '<>'} ${other.name} (${mode})`)
+  network.cutLink(one.id, other.id, mode)
+  if (!isOneWay) network.cutLink(other.id, one.id, mode)
+  const restore = (): void => {
+    network.restoreLink(one.id, other.id)
+    network.restoreLink(other.id, one.id)
+  }
+  return { ends: [one, other], restore }
+}
+
+function cutLinkForAWhile(scene: Scene): boolean {
+  scene.later(cutMinMs, 2 * cutMaxMs, cutLink(scene).restore)
   return true
 }
 

@@ -76,6 +76,9 @@ export class SimKeyring implements ProofSigner {
   }
 }
 
+/** What a firewall does with the packets of a cut link: it drops them, or responds with a reset. */
+export type CutMode = 'drop' | 'reject'
+
 export class SimNetwork {
   readonly scheduler: Scheduler
   readonly random: SeededRandom
@@ -96,6 +99,8 @@ export class SimNetwork {
   readonly #wires = new Set<SimWire>()
   /** Directed cuts, `from>to`. */
   readonly #blocked = new Set<string>()
+  /** Directed cuts of the direct link only, `from>to`. */
+  readonly #cutLinks = new Map<string, CutMode>()
   /** Addresses whose machine is gone: nothing there answers, not even with a refusal. */
   readonly #dark = new Set<string>()
 
@@ -130,7 +135,18 @@ export class SimNetwork {
 
   // ---------------------------------------------------------------- faults
 
-  /** Cuts one direction. */
+  /** Cuts one direction of the direct link. Other members can still relay between the two. */
+  cutLink(from: MemberId, to: MemberId, mode: CutMode = 'drop'): void {
+    this.#cutLinks.set(`${from}>${to}`, mode)
+    if (mode === 'reject') for (const wire of this.wiresOf(from)) if (wire.joins(to)) wire.timeOut()
+    this.#closeIfStillSilent()
+  }
+
+  restoreLink(from: MemberId, to: MemberId): void {
+    this.#cutLinks.delete(`${from}>${to}`)
+  }
+
+  /** Cuts one direction, and drops relayed frames too, as if no member could relay. */
   block(from: MemberId, to: MemberId): void {
     this.#blocked.add(`${from}>${to}`)
     this.#closeIfStillSilent()
@@ -152,6 +168,7 @@ export class SimNetwork {
   }
 
   heal(): void {
+    this.#cutLinks.clear()
     this.#blocked.clear()
   }
 
@@ -178,12 +195,22 @@ export class SimNetwork {
   // ---------------------------------------------------------------- what wires and transports ask
 
   isBlocked(from: MemberId, to: MemberId): boolean {
+    return this.blocksRelaying(from, to) || (this.#cutLinks.size > 0 && this.#cutLinks.has(`${from}>${to}`))
+  }
+
+  blocksRelaying(from: MemberId, to: MemberId): boolean {
     return this.#blocked.size > 0 && this.#blocked.has(`${from}>${to}`)
+  }
+
+  isRejected(from: MemberId, to: MemberId): boolean {
+    return this.#cutLinks.get(`${from}>${to}`) === 'reject'
   }
 
   /** Nothing is cut, and messages take a moment. */
   get isCalm(): boolean {
-    return this.#blocked.size === 0 && this.settings.delayMaxMs <= calmNetwork.delayMaxMs
+    return (
+      this.#blocked.size + this.#cutLinks.size === 0 && this.settings.delayMaxMs <= calmNetwork.delayMaxMs
+    )
   }
 
   isPaused(id: MemberId): boolean {

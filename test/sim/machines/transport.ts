@@ -23,6 +23,7 @@ import { PeerTable } from '../../../node/network/peer-table.ts'
 import type { PeerConnection } from '../../../node/network/peer-connection.ts'
 import { Redialer } from '../../../node/network/redial.ts'
 import type { Peer } from '../../../node/network/redial.ts'
+import { Router } from '../../../node/network/relay/router.ts'
 import { publishOnLanes } from '../../../node/network/gossip/lanes.ts'
 import { gossipFromText, gossipSizeBytesMax, judgeGossip } from '../../../node/network/gossip/topics.ts'
 import type { RaftMessage } from '../../../node/raft/types.ts'
@@ -40,6 +41,7 @@ const forwardPeers = 2
 const seenMessagesMax = 20_000
 
 export class SimTransport implements Transport {
+  readonly routing: Router
   readonly id: MemberId
   readonly p2p: string
   readonly clock: SimClock
@@ -65,7 +67,9 @@ export class SimTransport implements Transport {
       logger,
       onReady: (connection) => this.#redialer.opened(connection.peer),
       onGone: (peer, refused) => this.#redialer.closed(peer, refused),
+      onRelay: (link, frame) => this.routing.receive(link, frame),
     })
+    this.routing = new Router(this.id, this.table)
     this.#redialer = new Redialer({
       selfId: this.id,
       clock,
@@ -74,7 +78,7 @@ export class SimTransport implements Transport {
       dial: async (peer) => {
         await this.#connect(peer.p2p, peer.id, dialTimeoutMs)
       },
-      hasConnection: (peer) => this.table.hasConnection(peer),
+      hasConnection: (peer) => this.table.directConnections(peer).length > 0,
     })
   }
 
@@ -82,16 +86,19 @@ export class SimTransport implements Transport {
     this.table.start(handlers)
     this.listening = true
     this.#redialer.start()
+    this.routing.start()
   }
 
   async stop(): Promise<void> {
     this.listening = false
     this.#redialer.stop()
+    this.routing.stop()
     this.table.stop()
   }
 
   setPeers(peers: readonly Peer[]): void {
     this.#redialer.setPeers(peers)
+    this.routing.setMembers(peers.map(({ id }) => id).filter((id) => id !== this.id))
   }
 
   setRemoved(removed: readonly MemberId[]): void {
@@ -139,8 +146,9 @@ export class SimTransport implements Transport {
   }
 
   async probe(p2p: string): Promise<ProbeResult> {
-    const target = this.#network.nodeAt(p2p)
-    const silent = this.#network.isDark(p2p) || this.#cutOff(p2p)
+    const isRejected = this.#isRejected(p2p)
+    const target = isRejected ? undefined : this.#network.nodeAt(p2p)
+    const silent = !isRejected && (this.#network.isDark(p2p) || this.#cutOff(p2p))
     await wait(this.clock, silent ? probeTimeoutMs : this.#network.delayMs() * 2)
     if (silent) return 'unknown'
     return target === undefined || !target.listening ? 'refused' : 'open'
@@ -159,11 +167,18 @@ export class SimTransport implements Transport {
     this.#sequence += 1
     const messageId = `${this.id} ${this.table.own?.life} ${this.#sequence}`
     this.#remember(messageId)
-    for (const peer of this.table.connected()) this.#gossipTo(peer.id, topic, text, messageId, this.id)
+    for (const peer of this.#neighbors()) this.#gossipTo(peer.id, topic, text, messageId, this.id)
   }
 
   gossipTraffic(): GossipTraffic {
     return { sentBytes: this.#gossipSentBytes, receivedBytes: this.#gossipReceivedBytes }
+  }
+
+  /** Gossipsub uses direct connections only. */
+  #neighbors(): PeerInfo[] {
+    return this.table
+      .connected()
+      .filter(({ id }) => this.table.directConnections(id).some(({ open }) => open))
   }
 
   #gossipTo(to: MemberId, topic: GossipTopic, text: string, messageId: string, author: MemberId): void {
@@ -183,7 +198,7 @@ export class SimTransport implements Transport {
     this.#remember(messageId)
     this.#network.note(from, this.id, topic, text.length)
     if (judgeGossip(topic, gossipFromText(text), author, this.table.gossipContext) !== 'accept') return
-    const others = this.table.connected().filter((peer) => peer.id !== from && peer.id !== author)
+    const others = this.#neighbors().filter((peer) => peer.id !== from && peer.id !== author)
     for (const peer of this.#network.random.shuffle(others).slice(0, forwardPeers))
       this.#gossipTo(peer.id, topic, text, messageId, author)
   }
@@ -196,6 +211,11 @@ export class SimTransport implements Transport {
   }
 
   // ---------------------------------------------------------------- connecting
+
+  #isRejected(p2p: string): boolean {
+    const target = this.#network.nodeAt(p2p)
+    return target !== undefined && this.#network.isRejected(this.id, target.id)
+  }
 
   #cutOff(p2p: string): boolean {
     const target = this.#network.nodeAt(p2p)?.id
@@ -211,6 +231,7 @@ export class SimTransport implements Transport {
     const connecting = new Promise<PeerConnection>((resolve, reject) => {
       const fail = (reason: string): void =>
         reject(new Fault('internal', `${p2p}: ${reason}`, { notSent: true, self: reason === itself }))
+      if (this.#isRejected(p2p)) return fail('connection refused')
       if (this.#cutOff(p2p) || network.isDark(p2p)) return
       network.scheduler.after(network.delayMs(), () => {
         const target = network.nodeAt(p2p)

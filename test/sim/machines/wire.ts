@@ -114,16 +114,19 @@ export class SimWire {
     if (from.closed) return 'full'
     const text = JSON.stringify(frame)
     if (text.length > frameSizeBytesMax) return 'too-large'
-    const sheddable = frame.kind === 'raft' || frame.kind === 'request' || frame.kind === 'answer'
+    if (frame.kind === 'relay' && this.#network.blocksRelaying(frame.from, frame.to)) return 'queued'
+    // A relayed frame meets the same faults as the frame that it carries.
+    const { kind } = frame.kind === 'relay' ? ((frame.payload as Frame | null) ?? frame) : frame
+    const sheddable = kind === 'raft' || kind === 'request' || kind === 'answer'
     if (sheddable && to.inFlightBytes > inFlightBytesMax) return 'full'
     const { settings, random } = this.#network
-    if (frame.kind === 'raft') {
+    if (kind === 'raft') {
       if (random.chance(settings.loss)) return 'queued'
-      if (random.chance(settings.duplication)) this.#carry(from, to, lane, frame.kind, text)
-    } else if (sheddable || frame.kind === 'fault') {
+      if (random.chance(settings.duplication)) this.#carry(from, to, lane, kind, text)
+    } else if (sheddable || kind === 'fault') {
       if (random.chance(settings.requestLoss)) return 'queued'
     }
-    this.#carry(from, to, lane, frame.kind, text)
+    this.#carry(from, to, lane, kind, text)
     return 'queued'
   }
 
@@ -138,6 +141,7 @@ export class SimWire {
         const link = to.connection?.links.get(lane)
         if (to.closed || link === undefined) return
         this.#network.note(from.transport.id, to.transport.id, kind, text.length)
+        to.connection?.heard()
         link.receive(parseFrame(text))
       },
       kind === 'proof' || kind === 'hello',

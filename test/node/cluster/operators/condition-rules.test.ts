@@ -13,6 +13,7 @@ const known = {
   fault: null,
   members: [],
   siblings: [],
+  cutLinks: [],
 }
 
 /** `n1 -n2 -?`: n2 is dead, and one that was replaced. */

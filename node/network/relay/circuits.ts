@@ -1,0 +1,139 @@
+/**
+ * Circuits: connections between two members that a third member relays. Both ends run the ordinary handshake over a circuit, so
+ * it is one more connection in the peer table. The relay keeps no state.
+ */
+import type { MemberId } from '../../kit/ids.ts'
+import { parseFrameValue } from '../frames.ts'
+import type { Frame, RelayFrame } from '../frames.ts'
+import type { Link, Pipe, PipeResult } from '../link.ts'
+import type { PeerConnection } from '../peer-connection.ts'
+import type { PeerTable } from '../peer-table.ts'
+import { lanes } from '../port.ts'
+import type { Lane } from '../port.ts'
+
+/** One end of a circuit. */
+export type Circuit = {
+  /** Unique in the cluster. It begins with the id of the member that opened the circuit. */
+  readonly id: string
+  readonly relay: MemberId
+  /** This node opened it. */
+  readonly isOutbound: boolean
+  readonly connection: PeerConnection
+}
+
+type CircuitsOptions = {
+  readonly selfId: MemberId
+  readonly table: PeerTable
+  /** Whether the peer is another member. Holding the cluster secret is not enough to relay or to be relayed. */
+  readonly isMember: (peer: MemberId) => boolean
+}
+
+/** Opens and accepts this node's circuits, and forwards the frames of other members' circuits. */
+export class Circuits {
+  readonly #options: CircuitsOptions
+  readonly #circuits = new Map<string, Circuit>()
+  #openedCount = 0
+
+  constructor(options: CircuitsOptions) {
+    this.#options = options
+  }
+
+  /** Returns the circuits that end at this node, including those that are still in the handshake. */
+  list(): Circuit[] {
+    return [...this.#circuits.values()]
+  }
+
+  /** Starts the handshake with `peer` through `relay`. The circuit closes if the relay does not reach the peer. */
+  open(peer: MemberId, relay: MemberId): void {
+    const { selfId, table } = this.#options
+    this.#openedCount += 1
+    this.#add(peer, { id: `${selfId} ${table.own?.life} ${this.#openedCount}`, relay, isOutbound: true })
+  }
+
+  /** Handles a relay frame that arrived on a direct connection. */
+  receive(link: Link, frame: RelayFrame): void {
+    const { selfId, isMember } = this.#options
+    const isAllowed = isMember(link.peer) && isMember(frame.from)
+    if (frame.to === selfId) {
+      if (!isAllowed || !this.#deliver(link, frame)) this.#reset(link, frame)
+    } else if (frame.from === link.peer) {
+      // Only frames that the neighbor itself wrote are forwarded. That authenticates the sender and limits a route to one relay.
+      if (!isAllowed || !isMember(frame.to) || !this.#forward(link.lane, frame)) this.#reset(link, frame)
+    }
+  }
+
+  /** Returns false if this node does not reach the addressee. */
+  #forward(lane: Lane, frame: RelayFrame): boolean {
+    const { table } = this.#options
+    const result = table.relayLink(frame.to, lane)?.send(frame)
+    if (result !== undefined && result !== 'queued' && table.limiter.allows(`relay ${frame.to}`))
+      table.logger.warn({ from: frame.from, to: frame.to, result }, 'a relayed frame was dropped')
+    return result !== undefined
+  }
+
+  /** Returns false if the frame belongs to no circuit. */
+  #deliver(link: Link, { from, circuit: id, payload }: RelayFrame): boolean {
+    const parsed = payload === null ? null : parseFrameValue(payload)
+    const isOpening = parsed?.ok === true && parsed.frame.kind === 'proof' && id.startsWith(`${from} `)
+    const circuit = this.#circuits.get(id) ?? (isOpening ? this.#accept(from, id, link.peer) : undefined)
+    if (circuit?.connection.peer !== from || circuit.relay !== link.peer) return false
+    if (parsed === null) this.#remove(id)
+    else {
+      circuit.connection.heard()
+      circuit.connection.links.get(link.lane)?.receive(parsed)
+    }
+    return true
+  }
+
+  /** Tells the sender that its circuit is closed. */
+  #reset(link: Link, { from, to, circuit, payload }: RelayFrame): void {
+    if (payload !== null) link.send({ kind: 'relay', from: to, to: from, circuit, payload: null })
+  }
+
+  /** A peer has one outbound circuit to this node at a time, so a new one replaces the old one. */
+  #accept(peer: MemberId, id: string, relay: MemberId): Circuit {
+    for (const { connection, isOutbound } of this.list())
+      if (connection.peer === peer && !isOutbound) connection.close('the peer opened another circuit')
+    return this.#add(peer, { id, relay, isOutbound: false })
+  }
+
+  #add(peer: MemberId, route: Omit<Circuit, 'connection'>): Circuit {
+    const { table } = this.#options
+    const connection = table.addConnection(peer, () => this.#close(route.id), route.relay)
+    const circuit = { ...route, connection }
+    this.#circuits.set(route.id, circuit)
+    for (const lane of lanes) table.addLink(connection, lane, this.#createPipe(circuit, lane))
+    return circuit
+  }
+
+  #createPipe(circuit: Circuit, lane: Lane): Pipe {
+    return {
+      send: (frame) => this.#send(circuit, lane, frame),
+      flush: () => this.#options.table.relayLink(circuit.relay, lane)?.flush(),
+      // The connection to the relay limits the size of frames.
+      trusted: () => undefined,
+      close: () => this.#close(circuit.id),
+    }
+  }
+
+  #send({ id, relay, connection }: Circuit, lane: Lane, payload: Frame | null): PipeResult {
+    const { selfId, table } = this.#options
+    const link = this.#circuits.has(id) ? table.relayLink(relay, lane) : null
+    return link?.send({ kind: 'relay', from: selfId, to: connection.peer, circuit: id, payload }) ?? 'full'
+  }
+
+  #close(id: string): void {
+    const circuit = this.#circuits.get(id)
+    if (circuit !== undefined) this.#send(circuit, 'main', null)
+    this.#remove(id)
+  }
+
+  #remove(id: string): void {
+    const { table } = this.#options
+    const circuit = this.#circuits.get(id)
+    if (circuit === undefined) return
+    this.#circuits.delete(id)
+    // Deferred, because the caller may be iterating over the table's connections.
+    table.clock.defer(() => table.removeConnection(circuit.connection))
+  }
+}

@@ -1,0 +1,44 @@
+/** Relays carry frames between members only, and nobody can send one in the name of another. */
+import { expect, test } from 'vitest'
+import type { MemberId } from '../../../node/kit/ids.ts'
+import { makeProof } from '../../../node/network/hello.ts'
+import { SimKeyring } from '../../sim/machines/network.ts'
+import { SimulatedWorld } from './simulated-world.ts'
+import { mesh } from './transport-world.ts'
+import type { TestNode } from './transport-world.ts'
+
+/** Sends the first frame of a circuit to the neighbor `via`, and returns whether `to` accepts the circuit. */
+async function isAccepted(
+  world: SimulatedWorld,
+  { sender, via, from, to }: { [role in 'sender' | 'via' | 'from' | 'to']: MemberId },
+): Promise<boolean> {
+  const payload = { kind: 'proof', proof: makeProof(new SimKeyring(['first']), from, to) }
+  const link = world.network.node(sender)?.table.relayLink(via, 'main')
+  expect(link?.send({ kind: 'relay', from, to, circuit: `${from} test`, payload })).toBe('queued')
+  const { table } = world.network.node(to)!
+  return await world.scheduler.runUntil(
+    () => table.connections(from).some(({ relay }) => relay !== null),
+    100,
+  )
+}
+
+test.each([
+  ['a member, through a member', 'a', 'b', 'a', true],
+  ['a member in the name of another', 'a', 'b', 'd', false],
+  ['a non-member, through a member', 'outsider', 'b', 'outsider', false],
+  ['a non-member that poses as a relay', 'outsider', 'c', 'a', false],
+] as const)('a circuit from %s', async (_name, sender, via, from, expected) => {
+  const world = new SimulatedWorld(1)
+  const [a, b, c, d] = (await mesh(world, 4)) as [TestNode, TestNode, TestNode, TestNode]
+  const outsider = await world.node()
+  outsider.transport.setPeers([b, c])
+  await world.until(
+    () => [b, c].every(({ transport }) => transport.connected().length === 4),
+    'it is connected',
+  )
+  await world.until(() => outsider.transport.connected().length === 2, 'it knows that')
+  const ids = { a: a.id, b: b.id, c: c.id, d: d.id, outsider: outsider.id }
+  expect(await isAccepted(world, { sender: ids[sender], via: ids[via], from: ids[from], to: c.id })).toBe(
+    expected,
+  )
+})

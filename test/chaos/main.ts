@@ -104,8 +104,5 @@ async function run(): Promise<number> {
   return hasPassed ? 0 : 1
 }
 
-// Without a handler, a signal would end this process before it has killed its nodes (run.ts).
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
-
 if (values.help) console.log(usage)
 else process.exitCode = values.check === undefined ? await run() : recheck(values.check)

@@ -9,6 +9,7 @@ import { recordEnd } from './final.ts'
 import { explainUnavailable, probeAbilities } from './harness/abilities.ts'
 import type { Abilities, AbilityName } from './harness/abilities.ts'
 import { ChaosCluster } from './harness/cluster.ts'
+import { removeLeftovers, removeOnExit, runPrefix } from './harness/leftovers.ts'
 import { Recorder } from './history.ts'
 import type { History } from './history.ts'
 import { Nemesis } from './nemesis/nemesis.ts'
@@ -186,7 +187,7 @@ async function performed(options: RunOptions, cluster: ChaosCluster): Promise<vo
   const { recorder } = cluster
   const unwatch = watchOwnStalls(cluster)
   const abandon = (): void => [...cluster.hosts, ...cluster.outsiders].forEach((host) => host.abandon())
-  process.once('exit', abandon)
+  process.prependOnceListener('exit', abandon)
   try {
     await new Run(options, cluster).perform()
   } catch (error) {
@@ -201,14 +202,18 @@ async function performed(options: RunOptions, cluster: ChaosCluster): Promise<vo
 
 /** Runs it and checks what happened. Throws only when the machine does not allow a run, or CI lacks a program. */
 export async function runChaos(options: RunOptions): Promise<RunResult> {
+  removeLeftovers()
+  // If the run throws, the cleanup stays registered.
+  const cancelCleanup = removeOnExit()
   const { seed, nodes, minutes, command, patience } = options
   const abilities: Abilities = await probeAbilities(options.abilities)
   const missing = explainUnavailable(abilities, options.abilities)
-  const directory = mkdtempSync(join(tmpdir(), 'souk-chaos-'))
+  const directory = mkdtempSync(join(tmpdir(), runPrefix))
   const recorder = new Recorder(join(directory, 'history.jsonl'))
   recorder.add({ type: 'run', seed, nodes, minutes, command, patience, atMs: recorder.nowMs() })
   const cluster = await ChaosCluster.prepare(directory, recorder, abilities)
   await performed(options, cluster)
+  cancelCleanup()
   const history = await recorder.close()
   const violations = checkHistory(history)
   const summary = summarize(history, abilities, violations)

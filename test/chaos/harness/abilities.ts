@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { findMissing, linux, program, type Requirement } from '../../harness/requirements.ts'
+import { bridgeName, runPrefix } from './leftovers.ts'
 
 const run = promisify(execFile)
 /** Each of these takes milliseconds; a machine that is swapping may take longer. */
@@ -47,14 +48,14 @@ async function tried(attempt: () => Promise<string>): Promise<Ability> {
 }
 
 async function tryNamespaces(): Promise<string> {
-  const name = `souk-try-${process.pid}`
+  const name = `${runPrefix}try`
   await command('ip', 'netns', 'add', name)
   try {
     await command(
       'ip',
       'link',
       'add',
-      `st${process.pid}`,
+      `${bridgeName}n0`,
       'type',
       'veth',
       'peer',
@@ -64,9 +65,8 @@ async function tryNamespaces(): Promise<string> {
       name,
     )
     await feed('add table inet souk\n', 'ip', 'netns', 'exec', name, 'nft', '-f', '-')
-    const bridge = `sb${process.pid}`
-    await command('ip', 'link', 'add', bridge, 'type', 'bridge')
-    await command('ip', 'link', 'del', bridge)
+    await command('ip', 'link', 'add', bridgeName, 'type', 'bridge')
+    await command('ip', 'link', 'del', bridgeName)
   } finally {
     await command('ip', 'netns', 'del', name)
   }
@@ -74,7 +74,7 @@ async function tryNamespaces(): Promise<string> {
 }
 
 async function trySmallDisk(): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), 'souk-disk-'))
+  const directory = mkdtempSync(join(tmpdir(), runPrefix))
   try {
     await command('mount', '-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', directory)
     await command('mount', '-o', 'remount,size=2m', directory)

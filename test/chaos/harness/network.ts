@@ -5,6 +5,7 @@
  */
 import { claimBasePort } from '../../worlds/ports.ts'
 import { command, feed } from './abilities.ts'
+import { bridgeName, removeOwnResources, runPrefix } from './leftovers.ts'
 
 export type Spot = {
   readonly host: string
@@ -49,21 +50,14 @@ const httpPort = 8_080
 const p2pPort = 9_080
 /** Addresses of nodes begin here; the bridge, where the clients are, is .1. */
 const firstHost = 10
-/** Names that this program gives begin so; what an earlier run left behind is known by its process id in them. */
-const marker = 'souk-chaos-'
 
 /** Each run has a network of its own: 10.64.0.0 to 10.127.255.0, by process id. */
 function subnetOf(pid: number): string {
   return `10.${64 + ((pid >> 8) & 63)}.${pid & 255}`
 }
 
-function bridgeOf(pid: number): string {
-  return `sk${pid}`
-}
-
 export class Namespaces implements Network {
   readonly #subnet = subnetOf(process.pid)
-  readonly #bridge = bridgeOf(process.pid)
   readonly #indexes: number[] = []
 
   get clients(): string {
@@ -71,16 +65,15 @@ export class Namespaces implements Network {
   }
 
   static async open(): Promise<Namespaces> {
-    await removeLeftovers()
     const network = new Namespaces()
-    await command('ip', 'link', 'add', network.#bridge, 'type', 'bridge')
-    await command('ip', 'addr', 'add', `${network.#subnet}.1/24`, 'dev', network.#bridge)
-    await command('ip', 'link', 'set', network.#bridge, 'up')
+    await command('ip', 'link', 'add', bridgeName, 'type', 'bridge')
+    await command('ip', 'addr', 'add', `${network.#subnet}.1/24`, 'dev', bridgeName)
+    await command('ip', 'link', 'set', bridgeName, 'up')
     return network
   }
 
   #nameOf(index: number): string {
-    return `${marker}${process.pid}-${index}`
+    return `${runPrefix}${index}`
   }
 
   #addressOf(index: number): string {
@@ -89,11 +82,11 @@ export class Namespaces implements Network {
 
   async place(index: number): Promise<Spot> {
     const name = this.#nameOf(index)
-    const link = `${this.#bridge}n${index}`
+    const link = `${bridgeName}n${index}`
     this.#indexes.push(index)
     await command('ip', 'netns', 'add', name)
     await command('ip', 'link', 'add', link, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', name)
-    await command('ip', 'link', 'set', link, 'master', this.#bridge, 'up')
+    await command('ip', 'link', 'set', link, 'master', bridgeName, 'up')
     const inside = ['netns', 'exec', name, 'ip']
     await command('ip', ...inside, 'addr', 'add', `${this.#addressOf(index)}/24`, 'dev', 'eth0')
     await command('ip', ...inside, 'link', 'set', 'eth0', 'up')
@@ -125,35 +118,6 @@ export class Namespaces implements Network {
   }
 
   async close(): Promise<void> {
-    await removeAll(process.pid)
-  }
-}
-
-async function removeAll(pid: number): Promise<void> {
-  for (const name of await namespaces())
-    if (name.startsWith(`${marker}${pid}-`)) await command('ip', 'netns', 'del', name)
-  const links = await command('ip', '-o', 'link', 'show')
-  if (links.includes(` ${bridgeOf(pid)}:`)) await command('ip', 'link', 'del', bridgeOf(pid))
-}
-
-async function namespaces(): Promise<string[]> {
-  const text = await command('ip', 'netns', 'list')
-  return text.split('\n').flatMap((line) => line.split(' ')[0] || [])
-}
-
-/** Removes the namespaces that killed runs left behind. */
-async function removeLeftovers(): Promise<void> {
-  const pids = (await namespaces()).flatMap((name) =>
-    name.startsWith(marker) ? [Number(name.slice(marker.length).split('-')[0])] : [],
-  )
-  for (const pid of new Set(pids)) if (!isRunning(pid)) await removeAll(pid)
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return true
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH'
+    removeOwnResources()
   }
 }

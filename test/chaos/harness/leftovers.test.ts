@@ -1,0 +1,54 @@
+/** However a run ends, no mount, namespace or bridge of it stays on the machine. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { needs } from '../../harness/requirements.ts'
+import { explainUnavailable, probeAbilities } from './abilities.ts'
+import type { AbilityName } from './abilities.ts'
+import { removeLeftovers } from './leftovers.ts'
+
+const isWanted = (name: AbilityName): boolean => name === 'partitions' || name === 'small disks'
+const missing = explainUnavailable(await probeAbilities(isWanted), isWanted)
+
+type Run = { end(how: NodeJS.Signals | 'a crash'): Promise<void>; resources(): boolean[] }
+
+async function startRun(): Promise<Run> {
+  const child = spawn(process.execPath, [fileURLToPath(new URL('leftovers-child.ts', import.meta.url))])
+  const exited = once(child, 'exit')
+  const directory = String(await once(child.stdout, 'data')).trim()
+  const end: Run['end'] = async (how) => {
+    if (how === 'a crash') child.stdin.end()
+    else child.kill(how)
+    await exited
+  }
+  onTestFinished(async () => {
+    await end('SIGKILL')
+    removeLeftovers()
+    rmSync(directory, { recursive: true, force: true })
+  })
+  const resources = (): boolean[] => [
+    readFileSync('/proc/mounts', 'utf8').includes(directory),
+    existsSync(`/var/run/netns/souk-chaos-${child.pid}-1`),
+    existsSync(`/sys/class/net/sk${child.pid}`),
+  ]
+  expect(resources()).toEqual([true, true, true])
+  return { end, resources }
+}
+
+describe('a run', needs(...missing), () => {
+  test.each(['SIGINT', 'SIGTERM', 'SIGHUP', 'a crash'] as const)('leaves nothing after %s', async (how) => {
+    const run = await startRun()
+    await run.end(how)
+    expect(run.resources()).toEqual([false, false, false])
+  })
+
+  test('cleans up after a run that was killed, and spares one that is alive', async () => {
+    const [killed, alive] = [await startRun(), await startRun()]
+    await killed.end('SIGKILL')
+    removeLeftovers()
+    expect(killed.resources()).toEqual([false, false, false])
+    expect(alive.resources()).toEqual([true, true, true])
+  })
+})

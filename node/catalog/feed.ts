@@ -34,8 +34,6 @@ const announcedDelayMs = 60
 const heardLifeMs = 10_000
 /** A catalog that lacks a version for longer is behind. Under steady changes every node lacks the newest for a moment. */
 const behindAfterMs = 2_000
-/** Products of a version that is broadcast. Larger ones are announced: most members have them from the log, the others pull. */
-const broadcastProductsMax = 20
 /** Digests heard for versions that the log has not brought yet, to be compared then. */
 const heardDigestsMax = 256
 
@@ -147,8 +145,9 @@ export class CatalogFeed {
       this.#compare(record.version, record.digest)
       if (this.#options.consensus.isPrimary()) {
         this.#options.counters.add('catalog_broadcasts_total')
-        if (record.changes.length <= broadcastProductsMax) this.#options.transport.publish('catalog', record)
-        else this.#options.announcer.soon()
+        this.#options.transport.publish('catalog', record)
+        // A member that has only just connected may not be subscribed yet. The announcement makes it pull.
+        this.#options.announcer.soon()
       }
     }
     if (changed) this.refresh()

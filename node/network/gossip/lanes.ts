@@ -1,4 +1,7 @@
-/** Small gossip takes the lanes that are open anyway. Gossipsub would sign, verify and repeat each message. */
+/**
+ * Heartbeats and other small control messages take the lanes that are open anyway, because gossipsub would sign, verify and repeat
+ * each one. Catalog versions always go by gossipsub.
+ */
 import type { MemberId } from '../../kit/ids.ts'
 import { encodeFrame } from '../frames.ts'
 import { laneGossipProtocol } from '../hello.ts'
@@ -9,8 +12,8 @@ import type { PeerTable } from '../peer-table.ts'
 const laneGossipSizeBytesMax = 4 * 1024
 
 /**
- * Sends the message to one peer, or to everybody. False, with nothing sent, when gossipsub has to: the message is large, a
- * member that is `missed` can only be reached through others, or a peer runs an earlier release.
+ * Sends the message to one peer, or to everybody. False, with nothing sent, when gossipsub has to: the message is a catalog
+ * version or large, a member that is `missed` can only be reached through others, or a peer runs an earlier release.
  */
 export function publishOnLanes<T extends GossipTopic>(
   table: PeerTable,
@@ -19,6 +22,7 @@ export function publishOnLanes<T extends GossipTopic>(
   message: GossipMessage<T>,
   to?: MemberId,
 ): boolean {
+  if (topic === 'catalog') return false
   const peers = to === undefined ? [...missed, ...table.connected().map(({ id }) => id)] : [to]
   if (!peers.every((peer) => table.isMemberOfCluster(peer))) return false
   const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))

@@ -8,8 +8,8 @@ import { reasonOf } from '../frames.ts'
 import type { LogLimiter } from '../limiter.ts'
 import type { Logger } from '../../kit/clock.ts'
 
-/** Gossipsub silently loses messages over 4 MiB; a quarter of that keeps queues short. */
-export const gossipSizeBytesMax = 1024 * 1024 - 16 * 1024
+/** The largest catalog version fits. Gossipsub silently loses messages of 4 MiB or more. */
+export const gossipSizeBytesMax = 3 * 1024 * 1024
 
 export function topicName(cluster: ClusterId, topic: GossipTopic): string {
   return `souk/${cluster}/${topic}`

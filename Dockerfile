@@ -12,9 +12,10 @@ ENV NODE_COMPILE_CACHE=/var/cache/souk
 RUN scripts/with-node node node/main.ts
 VOLUME /var/lib/souk
 EXPOSE 8080 9080
+# [::] is every interface, over IPv4 and IPv6, or whichever of the two the machine has.
 ENV NODE_ENV=production \
-    SOUK_HTTP=0.0.0.0:8080 \
-    SOUK_P2P=0.0.0.0:9080 \
+    SOUK_HTTP=[::]:8080 \
+    SOUK_P2P=[::]:9080 \
     SOUK_DATA=/var/lib/souk \
     SOUK_SECRET_FILE=/etc/souk/cluster-secret \
     SOUK_ADMIN_TOKEN_FILE=/etc/souk/admin-token

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
+import type { HttpServer } from '../http/server.ts'
 import { createHttp } from '../http/app.ts'
 import type { HttpDoor } from '../http/app.ts'
 import type { Brand } from '../http/brand/brand.ts'
@@ -22,6 +23,9 @@ import type { NodeFlags } from './process/flags.ts'
 import { Keyring } from './process/keyring.ts'
 import { lifeId } from './kit/ids.ts'
 import { isSignedBy, signAs } from './network/identity.ts'
+import { Names, formatAddress } from './network/address.ts'
+import type { Address } from './network/address.ts'
+import { findListenHosts } from './network/listen.ts'
 import { createIdentity, createTransport } from './network/transport.ts'
 import { createReplica } from './node.ts'
 import type { ReplicaNode } from './node.ts'
@@ -247,13 +251,9 @@ class Node {
     })
     process.on('uncaughtException', (error) => this.#unexpected(error, 'an unexpected error'))
     process.on('unhandledRejection', (error) => this.#unexpected(error, 'an unexpected rejection'))
-    const server = await this.#door.listen(
-      http.host,
-      http.port,
-      adminHttp === null ? 'everybody' : 'shoppers',
-    )
-    if (adminHttp !== null) await this.#door.listen(adminHttp.host, adminHttp.port, 'everybody')
-    if (shop !== null) server.share(shop)
+    const servers = await this.#listen(http, adminHttp === null ? 'everybody' : 'shoppers')
+    if (adminHttp !== null) await this.#listen(adminHttp, 'everybody')
+    if (shop !== null) servers[0]?.share(shop)
     await this.#replica.start()
     this.#storage.watch(this.#stores.monitor, picturesOf(this.#flags.dataDirectory), (fence) => {
       this.#door.fence(fence)
@@ -270,6 +270,14 @@ class Node {
   /** Work that was under way fails when the node is fenced, and that must not end the process. */
   #unexpected(error: unknown, what: string): void {
     if (!this.#storage.isFenced) this.fail(error, what)
+  }
+
+  async #listen({ host, port }: Address, audience: 'everybody' | 'shoppers'): Promise<HttpServer[]> {
+    const hosts = await findListenHosts(host, new Names(systemClock()))
+    const servers = await Promise.all(hosts.map((one) => this.#door.listen(one, port, audience)))
+    const bound = servers.map((server) => formatAddress(server.host, server.port))
+    this.#logger.info({ bound, audience }, 'accepting HTTP requests')
+    return servers
   }
 
   #readAgain(): void {

@@ -27,7 +27,7 @@ export function parseAddress(text: string): Address {
 /** With `peer`, a dial succeeds only when that peer answers. */
 export function toMultiaddr(p2p: string, peer: MemberId | null = null): Multiaddr {
   const { host, port } = parseAddress(p2p)
-  const family = isIPv4(host) ? 'ip4' : isIPv6(host) ? 'ip6' : 'dns4'
+  const family = isIPv4(host) ? 'ip4' : isIPv6(host) ? 'ip6' : 'dns'
   return multiaddr(`/${family}/${host}/tcp/${port}${peer === null ? '' : `/p2p/${peer}`}`)
 }
 
@@ -69,7 +69,7 @@ export class Names {
     this.#lookUp = lookUp
   }
 
-  /** The addresses of a host; none when nobody knows it. */
+  /** Returns the IP addresses of a host, IPv4 first; none if the name does not resolve. */
   find(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host])
     const known = this.#answers.get(host)
@@ -87,9 +87,11 @@ export class Names {
     else this.#running += 1
     try {
       const found = await this.#lookUp(host, { all: true })
-      // A machine that is known by IPv4 and IPv6 is one node, and may listen at one of them only.
-      const family = Math.min(...found.map((one) => one.family))
-      return [...new Set(found.filter((one) => one.family === family).map(({ address }) => address))]
+      const addresses = found
+        .toSorted((one, other) => one.family - other.family)
+        .map(({ address }) => address)
+      // A link-local address is of no use without its interface. macOS has one for `localhost`.
+      return [...new Set(addresses)].filter((address) => !address.startsWith('fe80:'))
     } catch {
       return []
     } finally {
@@ -101,16 +103,19 @@ export class Names {
   }
 }
 
-function joined(host: string, port: number): string {
+/** Returns `host:port`, with an IPv6 address in brackets. */
+export function formatAddress(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
 }
 
 /** All nodes behind an address (`Transport.resolve`). */
 export async function resolveAll(p2p: string, names: Names): Promise<readonly string[]> {
   const { host, port } = parseAddress(p2p)
-  const hosts = await names.find(host)
+  const found = await names.find(host)
+  // A machine with an IPv4 and an IPv6 address is one node, so only one family counts.
+  const hosts = found.filter((one) => isIP(one) === isIP(found[0] ?? ''))
   // A name that stands for one node is a better address than where that node is today.
-  return hosts.length === 1 ? [p2p] : hosts.map((one) => joined(one, port))
+  return hosts.length === 1 ? [p2p] : hosts.map((one) => formatAddress(one, port))
 }
 
 /** Where to dial, within the time of the signal. Throws when nobody knows the host. */
@@ -128,5 +133,5 @@ export async function dialled(
   })
   const hosts = await Promise.race([names.find(host), isOver])
   if (hosts.length === 0) throw new Error(`nobody knows a host ${host}`)
-  return hosts.map((one) => toMultiaddr(joined(one, port), peer))
+  return hosts.map((one) => toMultiaddr(formatAddress(one, port), peer))
 }

@@ -2,6 +2,7 @@
 import type { GossipSub } from '@chainsafe/libp2p-gossipsub'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
+import type { TCPSocketOptions } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import type { MemberId } from '../kit/ids.ts'
 import type { GossipPeers } from './gossip/peers.ts'
@@ -29,13 +30,16 @@ const upgradeTimeoutMs = 4_000
 /** Dialling a machine that is gone must not hold a place for long. */
 export const dialTimeoutMs = 3_000
 
+/** Makes `[::]` accept IPv4 too. The transport passes its options on to `server.listen`, although their type lacks this one. */
+const dualStack: TCPSocketOptions & { ipv6Only: boolean } = { ipv6Only: false }
+
 type Services = { pubsub: GossipSub }
 export type Libp2pNode = Libp2p<Services>
 
 type Libp2pNodeOptions = {
   privateKey: PrivateKey
-  /** `host:port` */
-  listen: string
+  /** IP addresses with ports. libp2p would bind only one address of a name, of either family. */
+  listen: readonly string[]
   announce: string | undefined
   /** Full names; null while this node belongs to no cluster. */
   topics: readonly string[] | null
@@ -53,10 +57,10 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
     start: false,
     privateKey,
     addresses: {
-      listen: [toMultiaddr(listen).toString()],
+      listen: listen.map((address) => toMultiaddr(address).toString()),
       ...(announce === undefined ? {} : { announce: [toMultiaddr(announce).toString()] }),
     },
-    transports: [tcp()],
+    transports: [tcp({ listenOpts: dualStack })],
     connectionEncrypters: [thriftyNoise()],
     streamMuxers: [thriftyYamux(inboundStreamsMax)],
     connectionManager: {

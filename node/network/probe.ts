@@ -11,25 +11,34 @@ const greeting = '\x13/multistream/1.0.0\n'
 /** A process that is being killed closes its connections a moment before its port. */
 const againDelayMs = 5
 
-type Attempt = 'refused' | 'unreachable' | 'greeted' | 'broken' | 'silent'
+/** This machine has no route for the address, typically because it lacks that IP version. */
+const noRouteCodes: ReadonlySet<unknown> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'])
+
+type Attempt = 'refused' | 'no-route' | 'unreachable' | 'greeted' | 'broken' | 'silent'
+
+/** Probes every address of the host, because the node may listen at only one. `refused`: all that this machine can route to refuse. */
+export async function probe(p2p: string, names: Names): Promise<ProbeResult> {
+  const untilMs = performance.now() + probeTimeoutMs
+  const { host: name, port } = parseAddress(p2p)
+  const isOver = new Promise<[]>((resolve) => setTimeout(resolve, probeTimeoutMs, []))
+  const hosts = await Promise.race([names.find(name), isOver])
+  const results = await Promise.all(hosts.map((host) => probeAddress({ host, port }, untilMs)))
+  return (['open', 'unknown', 'refused'] as const).find((result) => results.includes(result)) ?? 'unknown'
+}
 
 /**
  * A living node answers a greeting. A connection that is accepted and broken without an answer is a process in the
  * middle of dying, so the port is tried again.
  */
-export async function probe(p2p: string, names: Names): Promise<ProbeResult> {
-  const untilMs = performance.now() + probeTimeoutMs
-  const { host: name, port } = parseAddress(p2p)
-  const isOver = new Promise<[]>((resolve) => setTimeout(resolve, probeTimeoutMs, []))
-  const [host] = await Promise.race([names.find(name), isOver])
-  if (host === undefined) return 'unknown'
+async function probeAddress(address: Address, untilMs: number): Promise<ProbeResult | 'no-route'> {
   for (;;) {
     const leftMs = untilMs - performance.now()
     if (leftMs <= 0) return 'open'
-    const result = await attempt({ host, port }, leftMs)
+    const result = await attempt(address, leftMs)
     switch (result) {
       case 'refused':
-        return 'refused'
+      case 'no-route':
+        return result
       case 'unreachable':
         return 'unknown'
       case 'greeted':
@@ -64,6 +73,7 @@ function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // A reset comes from a port that had just accepted, even when it is seen before 'connect' is.
       if (accepted || error.code === 'ECONNRESET') done('broken')
+      else if (noRouteCodes.has(error.code)) done('no-route')
       else done(error.code === 'ECONNREFUSED' ? 'refused' : 'unreachable')
     })
     socket.on('close', () => done(accepted ? 'broken' : 'unreachable'))

@@ -14,13 +14,23 @@ import type {
 import type { GossipTraffic, Lane, PeerInfo, ProbeResult, Transport, TransportHandlers } from './port.ts'
 import { GossipPeers } from './gossip/peers.ts'
 import { Strangers } from './strangers.ts'
-import { Names, dialled, listenProblem, originOf, resolveAll } from './address.ts'
+import {
+  Names,
+  dialled,
+  formatAddress,
+  listenProblem,
+  originOf,
+  parseAddress,
+  resolveAll,
+} from './address.ts'
 import { Gossip, Rejections } from './gossip/gossip.ts'
 import { GossipTrafficCounter } from './gossip/traffic.ts'
 import { Connections } from './connections.ts'
 import { privateKeyOf } from './identity.ts'
 import { createLibp2pNode, dialTimeoutMs, strangersMax } from './libp2p-node.ts'
 import type { Libp2pNode } from './libp2p-node.ts'
+import { findListenHosts } from './listen.ts'
+import type { Lookup } from './address.ts'
 import { PeerTable } from './peer-table.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import { probe } from './probe.ts'
@@ -48,11 +58,19 @@ type TransportOptions = {
   logger: Logger
   clock: Clock
   random: Random
+  /** Resolves host names; by default the system does. */
+  lookUp?: Lookup
 }
 
 /** `setHello` must have been called before `start`. */
 export function createTransport(options: TransportOptions): Transport {
   return new Libp2pTransport(options)
+}
+
+/** A dial to several addresses fails with the errors of all. */
+function isSelfDial(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.some(isSelfDial)
+  return error instanceof Error && error.name === 'InvalidPeerIdError'
 }
 
 class Libp2pTransport implements Transport {
@@ -79,7 +97,7 @@ class Libp2pTransport implements Transport {
     this.#options = options
     this.#selfId = options.identity.memberId
     const { clock, logger, random, keyring } = options
-    this.#names = new Names(clock)
+    this.#names = new Names(clock, options.lookUp)
     this.#rejections = new Rejections(clock)
     this.#table = new PeerTable({
       selfId: this.#selfId,
@@ -116,13 +134,25 @@ class Libp2pTransport implements Transport {
   }
 
   async start(handlers: TransportHandlers): Promise<void> {
-    const { identity, listen, announce } = this.#options
+    const { identity, listen, announce, logger } = this.#options
+    const fail = (error: unknown): never => {
+      throw new Fault(
+        'internal',
+        `can't listen for peers at ${listen}: ${listenProblem(error)}`,
+        {},
+        { cause: error },
+      )
+    }
+    const { host, port } = parseAddress(listen)
+    const bound = (await findListenHosts(host, this.#names).catch(fail)).map((one) =>
+      formatAddress(one, port),
+    )
     this.#table.start(handlers)
     this.#handlers = handlers
     const cluster = this.#table.own?.clusterId ?? null
     const node = await createLibp2pNode({
       privateKey: privateKeyOf(identity),
-      listen,
+      listen: bound,
       announce,
       topics:
         cluster === null
@@ -139,13 +169,9 @@ class Libp2pTransport implements Transport {
     try {
       await node.start()
     } catch (error) {
-      throw new Fault(
-        'internal',
-        `can't listen for peers at ${listen}: ${listenProblem(error)}`,
-        {},
-        { cause: error },
-      )
+      fail(error)
     }
+    logger.info({ bound }, 'accepting peers')
     this.#joinGossip()
     this.#redialer.start()
     this.routing.start()
@@ -251,7 +277,7 @@ class Libp2pTransport implements Transport {
       throw new Fault(
         'internal',
         `can't connect to ${p2p}: ${String(error)}`,
-        { notSent: true, self: (error as Error | null)?.name === 'InvalidPeerIdError' },
+        { notSent: true, self: isSelfDial(error) },
         { cause: error },
       )
     }

@@ -39,8 +39,8 @@ test('names that nobody answers for hold up neither each other nor a name that i
   // The threads that are left are for passwords and files.
   expect(asked).toEqual(['gone1', 'gone2'])
   waiting[0]?.()
-  expect(await found).toEqual(['10.0.0.1'])
+  expect(await found).toEqual(['10.0.0.1', 'fd00::1'])
   // Whoever waited that long need not wait again.
-  expect(await names.find('one')).toEqual(['10.0.0.1'])
+  expect(await names.find('one')).toEqual(['10.0.0.1', 'fd00::1'])
   expect(asked).toEqual(['gone1', 'gone2', 'one'])
 })

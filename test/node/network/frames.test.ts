@@ -116,7 +116,7 @@ describe('addresses and identities', () => {
   test.each([
     ['127.0.0.1:9080', '/ip4/127.0.0.1/tcp/9080'],
     ['[::1]:9080', '/ip6/::1/tcp/9080'],
-    ['shop-1.example:1', '/dns4/shop-1.example/tcp/1'],
+    ['shop-1.example:1', '/dns/shop-1.example/tcp/1'],
   ])('%s is %s', (text, expected) => {
     expect(toMultiaddr(text).toString()).toBe(expected)
   })

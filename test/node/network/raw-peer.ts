@@ -64,7 +64,7 @@ export class RawPeer {
     const keyring = new Keyring(secret)
     const node = await createLibp2pNode({
       privateKey: privateKeyOf(identity),
-      listen,
+      listen: [listen],
       announce: undefined,
       topics: [topicName(clusterA, 'lease')],
       rejections: new Rejections(systemClock()),

@@ -3,6 +3,7 @@ import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { parseNodeName } from '../../../node/kit/ids.ts'
 import { Keyring } from '../../../node/process/keyring.ts'
+import type { Lookup } from '../../../node/network/address.ts'
 import { createIdentity, createTransport } from '../../../node/network/transport.ts'
 import { systemClock, systemRandom } from '../../../node/process/system.ts'
 import type { Clock } from '../../../node/kit/clock.ts'
@@ -16,9 +17,9 @@ const pollMs = 5
 type RealNode = TestNode & { readonly privateKey: Uint8Array }
 
 /** A port that is free now. */
-export async function freePort(): Promise<number> {
+export async function freePort(host = '127.0.0.1'): Promise<number> {
   const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  await new Promise<void>((resolve) => server.listen(0, host, resolve))
   const { port } = server.address() as AddressInfo
   await new Promise((resolve) => server.close(resolve))
   return port
@@ -34,12 +35,14 @@ export class RealWorld implements TransportWorld {
   readonly #keyrings = new Map<string, Keyring>()
   readonly #nodes: RealNode[] = []
 
-  async node(options: NodeRequest & { secret?: string; clock?: Clock } = {}): Promise<RealNode> {
+  async node(
+    options: NodeRequest & { secret?: string; clock?: Clock; listen?: string; lookUp?: Lookup } = {},
+  ): Promise<RealNode> {
     const like = options.like as RealNode | undefined
     const identity =
       like === undefined ? createIdentity() : { memberId: like.id, privateKey: like.privateKey }
     const name = like?.name ?? parseNodeName(`n${this.#nodes.length + 1}`)
-    const p2p = like?.p2p ?? `127.0.0.1:${await freePort()}`
+    const p2p = options.listen ?? like?.p2p ?? `127.0.0.1:${await freePort()}`
     const log: LogLine[] = []
     const keyring = new Keyring(options.secret ?? this.#secret)
     this.#keyrings.set(identity.memberId, keyring)
@@ -50,6 +53,7 @@ export class RealWorld implements TransportWorld {
       logger: collectingLogger(log),
       clock: options.clock ?? systemClock(),
       random: systemRandom(),
+      ...(options.lookUp === undefined ? {} : { lookUp: options.lookUp }),
     })
     const handlers = new RecordingHandlers()
     const clusterId = options.cluster === undefined ? clusterA : options.cluster

@@ -20,7 +20,7 @@ groups:
           runbook: docs/operating.md#a-dead-node
 
       - alert: SoukLinkCut
-        expr: souk_link_cut == 1
+        expr: souk_link_cut > 0
         for: 1m
         labels: { severity: warning }
         annotations:

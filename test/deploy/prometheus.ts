@@ -52,8 +52,8 @@ function valueOf(term: string, { before, now }: Readings): number {
   const [selector] = selectorsOf(term)
   const at = (series: readonly Series[]): number => {
     const found = selector === undefined ? [] : select(series, selector)
-    const isByKind = found.length > 0 && found.every(({ labels }) => 'kind' in labels)
-    if (found.length !== 1 && !isByKind) throw new Error(`${term} is ${found.length} series`)
+    const isLabeled = found.length > 0 && found.every(({ labels }) => 'kind' in labels || 'peer' in labels)
+    if (found.length !== 1 && !isLabeled) throw new Error(`${term} is ${found.length} series`)
     return findHighest(found)
   }
   return term.startsWith('increase(') ? at(now) - at(before) : at(now)

@@ -82,6 +82,7 @@ const projects: readonly Project[] = [
     name: 'end-to-end',
     globs: [
       'browser/!(console|purchase).test.ts',
+      'chaos/harness/leftovers.test.ts',
       'examples/**',
       'processes/{signals,disk-failure,launcher/{compiled,launcher,orphans}}.test.ts',
     ],
@@ -92,7 +93,7 @@ const projects: readonly Project[] = [
   },
   {
     name: 'clusters',
-    globs: ['{processes,browser}/**', 'node/network/{probe,strangers,transport}.test.ts'],
+    globs: ['{processes,browser}/**', 'node/network/{dual-stack,probe,strangers,transport}.test.ts'],
     isQuick: false,
     ...withDeadlines,
   },

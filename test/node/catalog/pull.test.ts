@@ -20,12 +20,17 @@ test('a newcomer catches up with more small versions than one answer may have', 
   await cluster.waitFor('the newcomer has them all', has)
 })
 
-test('a version of many products is announced, and members that don’t hold the log fetch it at once', async () => {
+test('a version is also announced, so a member that missed the broadcast fetches it at once', async () => {
   const cluster = await startCluster({ nodes: 2, hasOwnVoters: true })
   await cluster.votersSettle()
   const pulls = (): number => cluster.host('n1').running.replica.parts.counters.value('catalog_pulls_total')
   const pullsBefore = pulls()
   const products = Array.from({ length: 100 }, (_, number) => replace(`thing-${number}`))
+  const transport = cluster.network.node((cluster.primary as Host).id)!
+  const publish = transport.publish.bind(transport)
+  transport.publish = (topic, message, to) => {
+    if (topic !== 'catalog') publish(topic, message, to)
+  }
   const startMs = cluster.nowMs
   await cluster.changeCatalog(...products)
   expect(cluster.nowMs - startMs).toBeLessThan(400)

@@ -51,7 +51,14 @@ export type Condition = {
 /** Why a member is not there: its process said goodbye, is gone without a word, or nothing is heard of it. */
 export type Absence = 'stopped' | 'dead' | 'silent'
 /** Why a member gives its shoppers to others by itself. */
-export type OwnTrouble = 'starting' | 'stopping' | 'storage-failed' | 'disk-full' | 'halted' | 'behind' | 'no-route'
+export type OwnTrouble =
+  | 'starting'
+  | 'stopping'
+  | 'storage-failed'
+  | 'disk-full'
+  | 'halted'
+  | 'behind'
+  | 'no-route'
 
 /** `node` is null for a voter that was replaced: nobody can start it any more. */
 export type Voter = { readonly node: string | null; readonly alive: boolean }

@@ -9,6 +9,7 @@ import { ask } from '../workload/http.ts'
 import type { Answer, Request } from '../workload/http.ts'
 import type { Abilities } from './abilities.ts'
 import { Host } from './host.ts'
+import type { HostOptions } from './host.ts'
 import { Namespaces, loopback } from './network.ts'
 import type { CutMode, Network, Pair } from './network.ts'
 
@@ -90,7 +91,7 @@ export class ChaosCluster {
 
   // ---------------------------------------------------------------- nodes
 
-  async #newHost(recorder = this.recorder, list = this.hosts): Promise<Host> {
+  async #newHost(recorder: HostOptions['recorder'] = this.recorder, list = this.hosts): Promise<Host> {
     const index = this.#nextIndex
     this.#nextIndex += 1
     if (index > namesMax) throw new Error('too many nodes for one run')
@@ -110,9 +111,9 @@ export class ChaosCluster {
     return host
   }
 
-  /** A machine on the same network that is no member, and is not started yet. It reports to `recorder`. */
-  async addOutsider(recorder: Recorder): Promise<Host> {
-    return await this.#newHost(recorder, this.outsiders)
+  /** A machine on the same network that is no member, and is not started yet. It stays out of the history, whose checkers know only members. */
+  async addOutsider(): Promise<Host> {
+    return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders)
   }
 
   /** A whole cluster: all are members, as many vote as should, and there is a primary. */

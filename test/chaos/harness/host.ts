@@ -44,7 +44,7 @@ export type HostOptions = {
   readonly directory: string
   readonly secretFile: string
   readonly adminTokenFile: string
-  readonly recorder: Recorder
+  readonly recorder: Pick<Recorder, 'add' | 'nowMs'>
   readonly hasSmallDisk: boolean
   readonly hasOwnClock: boolean
 }

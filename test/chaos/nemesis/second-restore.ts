@@ -10,7 +10,6 @@ import { until } from '../harness/cluster.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import { entry } from '../harness/host.ts'
 import type { Host } from '../harness/host.ts'
-import { Recorder } from '../history.ts'
 import { ask } from '../workload/http.ts'
 
 type EventDocument = {
@@ -68,9 +67,7 @@ export async function restoreTwice(cluster: ChaosCluster): Promise<void> {
   const file = join(directory, 'shop.backup')
   const headers = { authorization: `Bearer ${adminToken}` }
   await writeFile(file, await (await fetch(`${original.url}/api/admin/backup`, { headers })).bytes())
-  // The checkers would take these nodes for members.
-  const ownRecorder = new Recorder(join(directory, 'restores.jsonl'))
-  const restored = [await cluster.addOutsider(ownRecorder), await cluster.addOutsider(ownRecorder)]
+  const restored = [await cluster.addOutsider(), await cluster.addOutsider()]
   try {
     await Promise.all(restored.map((host) => restoreAndStart(host, file)))
     const hosts = [original, ...restored]
@@ -79,6 +76,5 @@ export async function restoreTwice(cluster: ChaosCluster): Promise<void> {
     recorder.add({ type: 'final', of: 'timelines', record, atMs: recorder.nowMs() })
   } finally {
     await Promise.all(restored.map((host) => host.abandoned()))
-    await ownRecorder.close()
   }
 }

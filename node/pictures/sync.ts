@@ -103,7 +103,7 @@ export class ImageSync {
     })
     catalogFeed.changed.on(wake)
     presence.heard.on((_message, from) => {
-      if (this.#hasNews(from)) this.#rounds.soon()
+      if (this.#hasNews(from) || (this.#isReportedBehind && !this.#isBehind())) this.#rounds.soon()
     })
     every(clock, retryIntervalMs, wake)
     every(clock, retryAbsentIntervalMs, () => this.#retryAbsent())
@@ -133,7 +133,7 @@ export class ImageSync {
       this.#scanned !== this.#context.catalogFeed.state().version ||
       this.#wanted.size > 0 ||
       (this.#absent.size > 0 && this.#reviewed === null) ||
-      this.#livePeers().some((id) => this.#hasNews(id))
+      this.#livePeers().some((id) => this.#context.presence.get(id) === null || this.#hasNews(id))
     )
   }
 

@@ -71,6 +71,23 @@ test('a move to three new machines keeps all images, also those that no product 
   }
 })
 
+test('a new member does not count as complete before it has heard which images the others have', async () => {
+  const cluster = await stockedCluster(3)
+  await upload(cluster, cluster.host('n1'), 5)
+  await waitUntilCopied(cluster, 5)
+  const added = cluster.addHost()
+  const { peers } = added.start().replica.parts
+  const judge = peers.judge.bind(peers)
+  const deafUntilMs = cluster.nowMs + 2_000
+  peers.judge = (topic, message, from) =>
+    topic === 'presence' && cluster.nowMs < deafUntilMs ? 'ignore' : judge(topic, message, from)
+  await cluster.waitFor(
+    'it is settled',
+    () => added.api.cluster.ready().ready && added.api.cluster.view().settled,
+  )
+  expect(added.pictures.files.size).toBe(5)
+})
+
 test('a removal is refused with the progress until the other members have the images', async () => {
   const cluster = await stockedCluster(3)
   const [first, second] = cluster.hosts as Three

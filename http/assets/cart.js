@@ -1,5 +1,5 @@
 /* The cart in the header, adding without leaving the page, and what was typed at the checkout. All pages work without this. */
-/* global tellLost, tellProblem -- shop.js stands above this in the same file */
+/* global htmx, beginWrite, endWrite, isChanged, tell, tellLost, tellProblem -- shop.js and choices.js stand above this in the same file */
 {
   const partHeaders = { 'HX-Request': 'true', Accept: 'text/html' }
 
@@ -29,32 +29,41 @@
   added.addEventListener('click', ({ target }) => target.closest('.close') && closeAdded())
   document.addEventListener('keydown', ({ key }) => key === 'Escape' && closeAdded())
 
-  let isAdding = false
+  addEventListener('pagehide', closeAdded)
 
-  /** One key is one addition, however often the worker sends it. */
-  const add = async (form) => {
-    const body = new URLSearchParams(new FormData(form))
+  /** Resolves with whether the shopper may leave the page. One key is one addition, however often the worker sends it. */
+  const add = async (action, body) => {
     body.set('key', `${body.get('key')}.${performance.now()}`)
-    const answer = await fetch(form.action, { method: 'POST', body, headers: partHeaders })
-    if (!answer.ok) return tellProblem(await answer.text())
-    const part = new DOMParser().parseFromString(await answer.text(), 'text/html').querySelector('.added')
+    const answer = await fetch(action, { method: 'POST', body, headers: partHeaders })
+    const text = await answer.text()
+    const part = new DOMParser().parseFromString(text, 'text/html').querySelector('.added')
+    if (!answer.ok) tellProblem(text)
     // No variant has all the options that were chosen. The product's page says what there is.
-    if (part === null) return void (location.href = answer.url)
-    added.replaceChildren(part)
+    else if (part === null) location.href = answer.url
+    else added.replaceChildren(part)
     showNumber()
+    return part?.querySelector('.wrong') === null
   }
+
+  /** Additions run one after the other, because the first may create the guest. */
+  let additions = Promise.resolve()
+  const waitingChoices = new Set()
 
   document.addEventListener('submit', (event) => {
     const { target: form } = event
     if (form.getAttribute('action') !== '/cart/items') return
     event.preventDefault()
-    if (isAdding) return
-    isAdding = true
-    add(form)
-      .catch(tellLost)
-      .finally(() => {
-        isAdding = false
-      })
+    const body = new URLSearchParams(new FormData(form))
+    // A shopper who presses again before anything has happened wants the item once.
+    const choice = String([...body].filter(([name]) => name !== 'key'))
+    if (waitingChoices.has(choice)) return
+    waitingChoices.add(choice)
+    beginWrite()
+    additions = additions.then(async () => {
+      const isDone = await add(form.action, body).catch(tellLost)
+      waitingChoices.delete(choice)
+      endWrite(isDone)
+    })
   })
 
   // The second click of a double click adds nothing.
@@ -71,9 +80,35 @@
 
   /** The newest change. Answers to earlier ones would take back what was typed since. */
   let newest = null
+  /** The last change that got the cart as its response. */
+  let answered = null
+  const changes = new Set()
 
   document.addEventListener('htmx:config:request', ({ detail: { ctx } }) => {
-    if (ctx.sourceElement.matches('form.change')) newest = ctx
+    if (!ctx.sourceElement.matches('form.change')) return
+    newest = ctx
+    changes.add(ctx)
+    beginWrite()
+  })
+
+  const endChange = async (ctx) => {
+    const response = new DOMParser().parseFromString(ctx.text ?? '', 'text/html')
+    const hasCart = response.getElementById('cart') !== null
+    const refusal = response.querySelector('#cart [role=alert]')
+    if (hasCart) answered = ctx
+    if (ctx !== newest && refusal !== null) tell(refusal.textContent)
+    // The newest change failed, so the response to an earlier one has the cart as it is.
+    if (ctx === newest && !hasCart && answered !== null) await htmx.swap((newest = answered))
+    endWrite(hasCart && refusal === null)
+  }
+
+  document.addEventListener('htmx:finally:request', ({ detail: { ctx } }) => {
+    if (changes.delete(ctx)) void endChange(ctx)
+  })
+
+  // Another page may have changed the cart since the browser cached this one.
+  addEventListener('pageshow', ({ persisted }) => {
+    if (persisted && location.pathname === '/cart') location.reload()
   })
 
   document.addEventListener('click', (event) => {
@@ -137,7 +172,8 @@
   if (checkout !== null) {
     for (const [name, value] of Object.entries(readKept())) {
       const control = checkout.elements[name]
-      if (control === undefined) continue
+      // What was typed while this script was loading is newer.
+      if (control === undefined || (control instanceof Element && isChanged(control))) continue
       if (control.type === 'checkbox') control.checked = value
       else control.value = value
     }

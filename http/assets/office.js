@@ -31,6 +31,8 @@ for (const list of document.querySelectorAll('form.picking')) {
     tell()
   })
   tell()
+  // After Back, the browser ticks the boxes again later than this script runs.
+  addEventListener('pageshow', tell)
 }
 
 // ---------------------------------------------------------------- keys and buttons

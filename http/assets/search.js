@@ -38,6 +38,7 @@
       this.#input.addEventListener('input', () => this.#typed())
       this.#input.addEventListener('focus', () => this.#show(this.#options().length > 0))
       this.#input.addEventListener('keydown', (event) => this.#pressed(event))
+      addEventListener('pagehide', () => this.#clear())
       // A click on an option must not close the list before it counts.
       this.#box.addEventListener('mousedown', (event) => event.preventDefault())
       form.addEventListener('focusout', ({ relatedTarget }) => {
@@ -66,13 +67,25 @@
       else this.#input.setAttribute('aria-activedescendant', `suggestion-${chosen}`)
     }
 
-    #typed() {
-      // An answer to what was typed before would come too late.
+    /** An answer to what was typed before would come too late. */
+    #cancel() {
       this.#asked.abort()
       this.#asked = new AbortController()
       clearTimeout(this.#timer)
+    }
+
+    #clear() {
+      this.#cancel()
+      this.#list.replaceChildren()
+      this.#show(false)
+    }
+
+    #typed() {
+      this.#cancel()
+      // Enter now searches for the new text.
+      this.#choose(-1)
       const typed = this.#input.value.trim()
-      if (typed.length < lengthMin) this.#show(false)
+      if (typed.length < lengthMin) this.#clear()
       else if (this.#kept.has(typed)) this.#fill(this.#kept.get(typed))
       else this.#timer = setTimeout(() => void this.#ask(typed, this.#asked.signal), pauseMs)
     }
@@ -81,13 +94,13 @@
       try {
         const answer = await fetch(`/suggestions?q=${encodeURIComponent(typed)}`, { signal })
         // The form works without suggestions.
-        if (!answer.ok) return this.#show(false)
+        if (!answer.ok) return this.#clear()
         const text = await answer.text()
         this.#kept.set(typed, text)
         if (this.#kept.size > keptMax) this.#kept.delete(this.#kept.keys().next().value)
         if (!signal.aborted) this.#fill(text)
       } catch {
-        if (!signal.aborted) this.#show(false)
+        if (!signal.aborted) this.#clear()
       }
     }
 
@@ -95,12 +108,14 @@
       const answer = new DOMParser().parseFromString(text, 'text/html')
       this.#said.textContent = answer.querySelector('.note')?.textContent.trim() ?? ''
       this.#list.replaceChildren(...answer.querySelectorAll('[role=listbox]'))
+      this.#choose(-1)
       this.#show(document.activeElement === this.#input)
     }
 
     #pressed(event) {
       const { length } = this.#options()
       const isArrow = event.key === 'ArrowDown' || event.key === 'ArrowUp'
+      if (event.key === 'Escape') this.#cancel()
       if (event.key === 'Escape' && !this.#box.hidden) this.#show(false)
       else if (isArrow && length > 0) {
         this.#show(true)

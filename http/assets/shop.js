@@ -42,13 +42,22 @@ addEventListener('pageshow', ({ persisted }) => {
   for (const key of keys) key.value = `${key.value.split('.', 1)[0]}.${Date.now()}`
 })
 
-// The page stays as it was (see the htmx configuration in layout.ts).
+// After a failure the page and its URL stay as they were.
+document.addEventListener('htmx:before:swap', (event) => {
+  if (event.detail.ctx.response.status >= 400) event.preventDefault()
+})
 document.addEventListener('htmx:error', ({ detail }) => {
   if (detail.ctx !== undefined) tellLost()
 })
 document.addEventListener('htmx:response:error', ({ detail }) => tellProblem(detail.ctx.text ?? ''))
-document.addEventListener('htmx:after:request', ({ detail }) => {
-  if (detail.ctx.response.status < 400) document.getElementById('lost')?.remove()
+
+// A success removes only a notice that was there when the visitor acted. A newer one is about another change.
+const noticesBefore = new WeakMap()
+document.addEventListener('htmx:config:request', ({ detail: { ctx } }) => {
+  noticesBefore.set(ctx, document.getElementById('lost'))
+})
+document.addEventListener('htmx:after:request', ({ detail: { ctx } }) => {
+  if (ctx.response.status < 400) noticesBefore.get(ctx)?.remove()
 })
 
 // A broken picture gives way to the drawing of its product. Errors of pictures don't bubble, so they are caught on their way down.

@@ -44,6 +44,7 @@ function changing(content: Html): Html {
     class="change"
     method="post"
     action="/cart/change"
+    autocomplete="off"
     hx-post="/cart/change"
     hx-trigger="change, submit"
     hx-sync="#cart:queue all"

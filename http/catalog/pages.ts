@@ -51,7 +51,9 @@ function sortForm(words: Words, { sort, ...rest }: Filter): Html {
     action="/"
     method="get"
     hx-get="/"
+    autocomplete="off"
     hx-trigger="change"
+    hx-sync="#results:replace"
     ${swaps}
     hx-push-url="true"
   >
@@ -87,7 +89,7 @@ function pages(
     role="button"
     class="next"
     href="/${queryText(more)}${isLong ? '' : `#product-${items.length}`}"
-    ${isLong ? '' : html`hx-get="/${queryText(more)}" ${swaps} hx-replace-url="true"`}
+    ${isLong ? '' : html`hx-get="/${queryText(more)}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
     >${words.say(isLong ? 'catalog.next' : 'catalog.more')}</a
   >`
   return html`<nav class="pages">

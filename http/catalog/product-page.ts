@@ -62,11 +62,12 @@ function buyForm(words: Words, product: Product, chosen: Chosen, quantity = '1')
   const path = pathOf(product.handle)
   const { price } = chosen.variant
   return html`<p class="price" aria-live="polite">${words.money(price.amount, price.currency)}</p>
-    <form class="add" method="post" action="/cart/items">
+    <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
         class="options"
         hx-get="${path}"
         hx-trigger="change"
+        hx-sync="this:replace"
         hx-include="closest form"
         hx-target="#product"
         hx-select="#product"
@@ -82,6 +83,7 @@ function buyForm(words: Words, product: Product, chosen: Chosen, quantity = '1')
           value="${quantity}"
           min="1"
           max="999"
+          hx-morph-skip
           required
           aria-label="${words.say('product.quantity')}"
         />

@@ -41,7 +41,7 @@ const sources: { readonly [name: string]: readonly string[] } = {
   ),
   'cluster.css': styles('cluster'),
   'htmx.js': [import.meta.resolve('htmx.org/dist/htmx.min.js')],
-  'shop.js': [own('shop.js'), own('cart.js'), own('search.js')],
+  'shop.js': [own('shop.js'), own('choices.js'), own('cart.js'), own('search.js')],
   'office.js': [own('office.js')],
   'pictures.js': [own('pictures.js')],
   'worker.js': [own('worker.js')],

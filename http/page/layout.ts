@@ -26,8 +26,14 @@ export type View = {
   readonly styles?: readonly string[]
 }
 
-/** The security policy allows no inline styles. shop.js shows problems, so they replace no part of the page. */
-const htmxConfig = JSON.stringify({ includeIndicatorCSS: false, noSwap: [204, 304, '4xx', '5xx'] })
+const htmxConfig = JSON.stringify({
+  // The security policy allows no inline styles.
+  includeIndicatorCSS: false,
+  // Otherwise Back replaces the whole body, without what scripts have added to it.
+  history: 'reload',
+  // A menu that the visitor has opened stays open. The first name is htmx's own default.
+  morphIgnore: ['data-htmx-powered', 'open'],
+})
 
 function head(shop: Shop, view: View, frame: Frame): Html {
   const { assets } = shop

@@ -4,6 +4,7 @@ import type { Browser, Page } from 'playwright-core'
 import { chromium as launcher } from 'playwright-core'
 import { findProgram, installCommand } from '../harness/requirements.ts'
 import type { Requirement } from '../harness/requirements.ts'
+import { startSlowNetwork } from './slow-network.ts'
 
 const executablePath =
   process.env['SOUK_CHROMIUM'] ??
@@ -18,9 +19,17 @@ export const chromium: Requirement = {
   remedy: installCommand('chromium-headless-shell', 'google-chrome'),
 }
 
-/** Starts the browser, headless. The caller closes it. */
+/** Longer than a test needs for its next step, so that steps overlap with requests as they do on a phone. */
+const latencyMs = Number(process.env['SOUK_LATENCY_MS'] ?? 40)
+
+/** Starts the browser, headless and behind a network that delays every response. The caller closes it. */
 export async function launchBrowser(): Promise<Browser> {
-  return await launcher.launch({ executablePath })
+  const network = await startSlowNetwork(latencyMs)
+  const browser = await launcher.launch({
+    executablePath,
+    proxy: { server: network.url, bypass: '<-loopback>' },
+  })
+  return browser.on('disconnected', () => network.close())
 }
 
 /** Longer than an election on a busy machine, and than the pages themselves ask again. */

@@ -1,0 +1,236 @@
+/** The last choice wins, whenever the responses arrive. Each test holds requests back, so none depends on timing. */
+import type { Page, Route } from 'playwright-core'
+import { describe, expect, test } from 'vitest'
+import { needs } from '../harness/requirements.ts'
+import { asAdmin, ask } from '../worlds/shop.ts'
+import { chromium } from './browser.ts'
+import { enterOffice, visitedShop } from './visited-shop.ts'
+
+const stepTimeoutMs = 20_000
+
+const variants = [
+  ['White', 'S', 1_000],
+  ['White', 'M', 2_000],
+  ['White', 'L', 3_000],
+  ['White', 'XL', 4_000],
+  ['Blue', 'M', 5_000],
+].map(([Color, Size, amount]) => ({
+  sku: `${Color}-${Size}`,
+  options: { Color, Size },
+  price: { amount, currency: 'USD' },
+}))
+const options = [
+  { name: 'Color', values: ['White', 'Blue'] },
+  { name: 'Size', values: ['S', 'M', 'L', 'XL'] },
+]
+const single = (title: string, amount: number): object => ({
+  title,
+  variants: [{ sku: title, price: { amount, currency: 'USD' } }],
+})
+const products = {
+  tee: { title: 'Tee', options, variants },
+  cap: single('Cap', 2_000),
+  mug: single('Mug', 500),
+}
+
+/** Holds matching requests until the returned function is called. Then `respond` decides about each one, by its position. */
+async function hold(
+  page: Page,
+  url: RegExp,
+  respond = (route: Route, _position: number): Promise<void> => route.continue(),
+): Promise<() => void> {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  let count = 0
+  await page.route(url, async (route) => {
+    const position = count++
+    await promise
+    // The page may have aborted the request.
+    await respond(route, position).catch(() => {})
+  })
+  return resolve
+}
+
+const failAt =
+  (failing: number) =>
+  (route: Route, position: number): Promise<void> =>
+    position === failing ? route.fulfill({ status: 429, body: '' }) : route.continue()
+
+/** Waits until the values (of controls) and texts (of other elements) that the selector finds are the expected ones. */
+async function expectShown(page: Page, selector: string, expected: readonly string[]): Promise<void> {
+  const script = `[...document.querySelectorAll(${JSON.stringify(selector)})].map((one) => one.value ?? one.textContent)`
+  // It fails while the page navigates.
+  const read = (): Promise<unknown> => page.evaluate(script).catch(String)
+  await expect.poll(read, { timeout: stepTimeoutMs }).toEqual(expected)
+}
+
+const choice = '.price, .option :checked'
+const list = 'select[name=sort], .card-title'
+const cart = '.cart [type=number], #total'
+
+async function choose(page: Page, ...names: readonly string[]): Promise<void> {
+  for (const name of names) await page.getByRole('radio', { name, exact: true }).check()
+}
+
+const shop = visitedShop(async (door) => {
+  for (const [handle, json] of Object.entries(products))
+    await ask(door, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
+})
+
+/** Requests of a service worker can't be held. */
+async function open(path: string): Promise<Page> {
+  const { page } = await shop.visit({ serviceWorkers: 'block' })
+  await page.goto(path)
+  return page
+}
+
+async function openCart(): Promise<Page> {
+  const page = await open('/products/cap')
+  await page.click('#add')
+  await page.waitForSelector('.added')
+  await page.request.post('/api/cart/items', { data: { sku: 'Mug', quantity: 1 } })
+  await page.goto('/cart')
+  return page
+}
+
+describe('options', needs(chromium), () => {
+  test('the last of three choices gets its price, and a quantity typed meanwhile stays', async () => {
+    const page = await open('/products/tee')
+    await page.fill('[name=quantity]', '2')
+    const release = await hold(page, /products\/tee\?/)
+    await choose(page, 'M', 'L', 'XL')
+    await page.fill('[name=quantity]', '3')
+    await page.locator('[name=quantity]').blur()
+    await page.waitForFunction(`getComputedStyle(document.querySelector('.price')).opacity === '0'`)
+    release()
+    await expectShown(page, `${choice}, [name=quantity]`, ['$40.00', 'White', 'XL', '3'])
+    expect(page.url()).toMatch(/sku=White-XL$/)
+    await page.click('#add')
+    await page.waitForSelector('.added:has-text("$120.00")')
+  })
+
+  test('a size that the server replaces, or that fails to load, is not left selected', async () => {
+    const page = await open('/products/tee')
+    await choose(page, 'M', 'L')
+    await expectShown(page, choice, ['$30.00', 'White', 'L'])
+    await choose(page, 'Blue')
+    await expectShown(page, choice, ['$50.00', 'Blue', 'M'])
+    await page.route(/products\/tee\?/, (route) => route.abort())
+    await page.getByRole('radio', { name: 'White' }).click()
+    await page.waitForSelector('#lost')
+    await expectShown(page, choice, ['$50.00', 'Blue', 'M'])
+  })
+
+  test('a choice that is made before the scripts have loaded gets its price', async () => {
+    const { page } = await shop.visit({ serviceWorkers: 'block' })
+    const release = await hold(page, /\.js$/)
+    await page.goto('/products/tee', { waitUntil: 'commit' })
+    await choose(page, 'L')
+    release()
+    await expectShown(page, choice, ['$30.00', 'White', 'L'])
+  })
+
+  test('two quick additions both arrive before the cart opens', async () => {
+    const page = await open('/products/tee')
+    const release = await hold(page, /cart\/items/)
+    await page.press('#add', 'Enter')
+    await choose(page, 'XL')
+    await page.press('#add', 'Enter')
+    await page.click('header a[href="/cart"]')
+    release()
+    await expectShown(page, cart, ['1', '1', '$50.00'])
+  })
+})
+
+describe('the cart', needs(chromium), () => {
+  test('the checkout waits for every change', async () => {
+    const page = await openCart()
+    const release = await hold(page, /cart\/change/)
+    for (let count = 0; count < 3; count += 1) await page.click('#step1-Cap')
+    await page.fill('#quantity-Mug', '2')
+    await page.click('#checkout')
+    release()
+    await page.waitForSelector('.checkout')
+    await expectShown(page, '#total', ['$90.00'])
+  })
+
+  test.each([
+    [0, ['1', '2', '$30.00']],
+    [1, ['2', '1', '$45.00']],
+  ])('if change %i of two fails, the page says so and shows the cart as it is', async (failing, shown) => {
+    const page = await openCart()
+    const release = await hold(page, /cart\/change/, failAt(failing))
+    await page.click('#step1-Cap')
+    await page.click('#step1-Mug')
+    await page.click('#checkout')
+    release()
+    await expectShown(page, cart, shown)
+    expect(await page.locator('#lost').count()).toBe(1)
+  })
+})
+
+describe('lists', needs(chromium), () => {
+  test('the last sort order wins over earlier ones and over “Show more”, and an open menu stays open', async () => {
+    const page = await open('/?limit=2')
+    const release = await hold(page, /\/\?/)
+    await page.click('.pages .next')
+    for (const sort of ['newest', 'price', '-price']) await page.selectOption('[name=sort]', sort)
+    await page.click('.pages .next')
+    await page.click('.facet summary')
+    release()
+    await expectShown(page, list, ['-price', 'Cap', 'Tee', 'Mug'])
+    expect(page.url()).toMatch(/\?sort=-price$/)
+    expect(await page.locator('.facet[open]').count()).toBe(1)
+  })
+
+  test('a sort order that is refused changes neither the menu nor the URL', async () => {
+    const page = await open('/')
+    await page.route(/sort=price/, (route) => route.fulfill({ status: 429, body: '' }))
+    await page.selectOption('[name=sort]', 'price')
+    await expectShown(page, list, ['title', 'Cap', 'Mug', 'Tee'])
+    expect(page.url()).toBe(`${shop.url}/`)
+  })
+
+  test('after Back and Forward, a list has its order, its suggestions and the cart count', async () => {
+    const page = await openCart()
+    await page.goto('/')
+    await page.selectOption('[name=sort]', 'price')
+    await expectShown(page, list, ['price', 'Mug', 'Tee', 'Cap'])
+    const steps = [
+      ['back', ['2', 'title', 'Cap', 'Mug', 'Tee']],
+      ['forward', ['2', 'price', 'Mug', 'Tee', 'Cap']],
+    ] as const
+    for (const [direction, shown] of steps) {
+      await Promise.all([
+        page.waitForEvent('load'),
+        page.evaluate(`setTimeout(() => history.${direction}())`),
+      ])
+      await expectShown(page, `#cart-number, ${list}`, shown)
+      await page.getByRole('combobox', { name: 'Search' }).fill('mug')
+      await page.waitForSelector('.suggestions [href="/products/mug"]')
+    }
+  })
+
+  test('Enter searches for what was typed last, and does not open a suggestion for the text before', async () => {
+    const page = await open('/')
+    const box = page.getByRole('combobox', { name: 'Search' })
+    await box.fill('mug')
+    await page.waitForSelector('.suggestions [role=option]')
+    await box.press('ArrowDown')
+    await hold(page, /suggestions/)
+    await box.fill('cap')
+    await box.press('Enter')
+    await expectShown(page, '.card-title', ['Cap'])
+    expect(page.url()).toMatch(/\?q=cap$/)
+  })
+
+  test('after Back, the filters of the admin are those of its list', async () => {
+    const page = await open('/')
+    await enterOffice(page)
+    await page.goto('/admin/products')
+    await page.fill('.filters [name=q]', 'mug')
+    await page.press('.filters [name=q]', 'Enter')
+    await page.waitForURL(/q=mug/)
+    await page.goBack()
+    await expectShown(page, '.filters [name=q]', [''])
+  })
+})

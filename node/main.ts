@@ -255,9 +255,14 @@ class Node {
     if (adminHttp !== null) await this.#listen(adminHttp, 'everybody')
     if (shop !== null) servers[0]?.share(shop)
     await this.#replica.start()
-    this.#storage.watch(this.#stores.monitor, picturesOf(this.#flags.dataDirectory), (fence) => {
-      this.#door.fence(fence)
-      this.#replica.fence()
+    this.#storage.watch({
+      stores: this.#stores,
+      imageDirectory: picturesOf(this.#flags.dataDirectory),
+      fence: (fence) => {
+        this.#door.fence(fence)
+        this.#replica.fence()
+      },
+      replaceShop: (reason) => this.#replica.parts.scrubber.replaceDamagedFile(reason),
     })
     this.#logger.info({ http: settings.nodeUrl, p2p: settings.p2p }, 'listening')
     if (publicUrl === null)

@@ -38,7 +38,7 @@ export class ReplicaNode {
   readonly #peers: Peers
   readonly #lives: Lives
   readonly #successions: Successions
-  /** For tests and the simulator's checkers. */
+  /** For the process, tests and the simulator's checkers. */
   readonly parts: Parts
   /** The part of the node that `http/` may use. */
   readonly api: Replica

@@ -57,6 +57,7 @@ import { Applier } from './state/applier.ts'
 import { tryOut } from './state/apply.ts'
 import { StateChecks } from './state/checks.ts'
 import { commandChecks } from './state/commands.ts'
+import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotShelf } from './state/snapshots/shelf.ts'
 import { Snapshots } from './state/snapshots/transfer.ts'
 import { WebhookService } from './webhooks/webhooks.ts'
@@ -125,7 +126,7 @@ function wireCatalog(cluster: ReturnType<typeof wireCluster>) {
     currency: () => members.currency() ?? initialCurrency(settings.currency),
     tryOut: (command) => tryOut(stores.shop, command),
   })
-  return { catalogFeed, catalog }
+  return { catalogFeed, catalog, scrubber: new Scrubber({ ...cluster, catalogAudit: catalogFeed.audit }) }
 }
 
 /** The shoppers' data, at their homes and from any other node. */
@@ -178,7 +179,7 @@ export function wire(options: Options) {
   const duties = new PrimaryDuties(cluster)
   const stateChecks = new StateChecks(cluster)
 
-  const { catalogFeed, catalog } = wireCatalog(cluster)
+  const { catalogFeed, catalog, scrubber } = wireCatalog(cluster)
   const imports = new ImportFinder(cluster)
 
   const pictures = wirePictures({ ...cluster, catalogFeed })
@@ -202,7 +203,7 @@ export function wire(options: Options) {
   const copies = [catalogFeed, pictures.imageSync, pictures.pictureKeeping]
   const shop = [...copies, homes, mover, carts, orders, users, ...events, schedule]
   /** The parts that run by themselves, in the order in which they start. */
-  const lasting = [...floor, ...shop, cluster.siblings, beacons]
+  const lasting = [...floor, ...shop, cluster.siblings, beacons, scrubber]
   return {
     ...cluster,
     ...shoppers,
@@ -210,6 +211,7 @@ export function wire(options: Options) {
     ...programs,
     catalogFeed,
     catalog,
+    scrubber,
     imports,
     reads,
     control,

@@ -66,6 +66,8 @@ export class CatalogAudit {
   #retryDelayMs = retryDelayMinMs
   #problem: string | null = null
   #hasAlarm = false
+  /** The scrubber found damage that the digest does not cover. */
+  #isDamaged = false
 
   constructor(options: CatalogAuditOptions) {
     this.#options = options
@@ -97,8 +99,16 @@ export class CatalogAudit {
     }
   }
 
+  /** Has a copy replace the rows of this non-voter, whatever their digest is. */
+  damaged(reason: string): void {
+    this.#isDamaged = true
+    this.#problem ??= reason
+    this.#later(0)
+  }
+
   /** The repair counts from here, however long the copy took. It is audited too. */
   #replaced(): void {
+    this.#isDamaged = false
     if (this.#problem === null) return
     this.#repairedAtMs = this.#options.clock.monotonicMs()
     this.#options.counters.add('catalog_repairs_total')
@@ -155,7 +165,7 @@ export class CatalogAudit {
   async #judge(rows: Digest, wasSuspected: boolean): Promise<void> {
     const { state, voting, logger, counters } = this.#options
     const { version, digest } = state()
-    const isIntact = rows === digest
+    const isIntact = rows === digest && !this.#isDamaged
     this.#isSound = isIntact
     // The log compares what voters claim (state/checks.ts).
     if (isIntact && (voting.followsLog() || (!wasSuspected && this.#problem === null))) return this.#isWell()
@@ -180,6 +190,7 @@ export class CatalogAudit {
   }
 
   #isWell(): void {
+    if (this.#isDamaged) return this.#retry()
     if (this.#problem !== null) this.#options.logger.info({}, 'the catalog is sound again')
     this.#problem = null
     this.#retryDelayMs = retryDelayMinMs

@@ -3,7 +3,8 @@
  *
  * - A file was deleted or replaced: the node is fenced and stays up, because its descriptors may hold the last copy.
  * - `log.db` or `local.db` is damaged: the node is fenced, and an operator replaces it.
- * - `shop.db` is damaged: the process restarts itself, which rebuilds the file.
+ * - A statement meets damage in `shop.db`: the process restarts itself, which rebuilds the file.
+ * - The background check finds damage in `shop.db`: a snapshot replaces the file.
  * - An I/O error: the process exits.
  */
 import { basename } from 'node:path'
@@ -12,11 +13,18 @@ import { DamagedDatabase, Fault, LostFile } from '../kit/faults.ts'
 import type { StoreFailure } from '../kit/faults.ts'
 import { every, pause } from '../kit/waits.ts'
 import { OpenFile } from '../sqlite/files.ts'
+import { findDamage } from '../sqlite/integrity.ts'
 import type { OpenedStores } from '../state/databases.ts'
+import { storeNames } from '../state/places.ts'
 import { DamagedShop } from '../state/storage-monitor.ts'
 import type { StorageMonitor } from '../state/storage-monitor.ts'
 
 const verifyIntervalMs = 1_000
+/** Requests come first after a start. */
+const firstCheckDelayMs = 5_000
+/** The rest between two integrity checks is at least this long, and at least `restFactor` times as long as the last check. */
+const checkIntervalMs = 60_000
+const restFactor = 50
 /** Also the wait before the first attempt, so that an `rm -r` that is under way does not meet new files. */
 const rescueIntervalMs = 250
 /** A failed attempt may have filled the disk. */
@@ -29,8 +37,16 @@ const remedies = {
   damaged: 'Replace the node (docs/operating.md, “A lost disk”).',
 }
 
-type Fence = (fence: { readonly fault: Fault; readonly isSafeToKill: () => boolean }) => void
-type Watched = { readonly monitor: StorageMonitor; readonly images: OpenFile; readonly fence: Fence }
+/** A running node, as its guard sees it. */
+export type GuardedNode = {
+  readonly stores: OpenedStores
+  readonly imageDirectory: string
+  /** Stops the node synchronously. */
+  readonly fence: (fence: { readonly fault: Fault; readonly isSafeToKill: () => boolean }) => void
+  /** Has a snapshot replace `shop.db`. Returns false if no other voter could provide one. */
+  readonly replaceShop: (reason: string) => boolean
+}
+type Watched = GuardedNode & { readonly monitor: StorageMonitor; readonly images: OpenFile }
 
 /** Watches the files of a running node, and responds to their failure. */
 export class StorageGuard {
@@ -70,10 +86,11 @@ export class StorageGuard {
     )
   }
 
-  /** Verifies the files once a second. `fence` must stop the node synchronously. */
-  watch(monitor: StorageMonitor, imageDirectory: string, fence: Fence): void {
-    this.#watched = { monitor, images: new OpenFile(imageDirectory), fence }
+  /** Verifies once a second that the files are in place, and checks their integrity in the background. */
+  watch(node: GuardedNode): void {
+    this.#watched = { ...node, monitor: node.stores.monitor, images: new OpenFile(node.imageDirectory) }
     every(this.#clock, verifyIntervalMs, () => this.#verify())
+    void this.#keepChecking(node)
   }
 
   /** Returns whether a clean stop may go on. If not, this guard ends the process after it has rescued the databases. */
@@ -110,6 +127,37 @@ export class StorageGuard {
     monitor.verify()
     const loss = images.findLoss()
     if (loss !== null) monitor.fail(loss)
+  }
+
+  async #keepChecking(node: GuardedNode): Promise<void> {
+    const { connections, shop } = node.stores
+    for (let restMs = firstCheckDelayMs; ;) {
+      await pause(this.#clock, restMs)
+      // The thread opens the files by their paths.
+      this.#verify()
+      if (this.#isFenced || this.#isStopping) return
+      const beganMs = this.#clock.monotonicMs()
+      const files = storeNames.map((name) => connections[name].file)
+      const found = await shop.whileReading(findDamage(files)).catch((error: unknown) => {
+        this.#logger.error({ reason: String(error) }, 'the integrity of the databases could not be checked')
+        return []
+      })
+      if (this.#isFenced || this.#isStopping) return
+      for (const damage of found) this.#foundDamage(node, damage)
+      restMs = Math.max(checkIntervalMs, restFactor * (this.#clock.monotonicMs() - beganMs))
+    }
+  }
+
+  /** No statement has run into this damage yet, so a node whose data no other member has can go on. */
+  #foundDamage({ stores, replaceShop }: GuardedNode, damage: DamagedDatabase): void {
+    if (this.#isFenced) return
+    const isShop = damage.file === stores.connections.shop.file
+    if (isShop && replaceShop(`shop.db: ${damage.reason}`)) return
+    if (!isShop && stores.shop.members.all().length > 1) return stores.monitor.fail(damage)
+    this.#logger.error(
+      { reason: damage.message },
+      'a database is damaged, and no other member can replace it; start one, or take a backup and restore it',
+    )
   }
 
   /** Replaces the process by a new one with the same id, so the repair needs no supervisor. */

@@ -37,8 +37,10 @@ function setFormat(database: Database.Database, { version, readableSince }: Form
 
 /** The wait for a lock. Only a tool in which an operator reads the file holds one for longer than a moment. */
 const busyTimeoutMs = 5_000
-/** Checking reads every page; above this size a restart would take seconds, and SQLite still checks what it reads. */
+/** Checking reads every page; above this size a restart would take seconds, so integrity.ts does it later. */
 const checkedSizeBytesMax = 64 * 1024 * 1024
+/** Covers the tables that a start reads whole. */
+const parsedRowsMax = 200
 /** The WAL file is cut back to this after a checkpoint, so that one burst does not keep the disk. */
 const journalSizeBytesMax = 64 * 1024 * 1024
 /** Page cache per database. */
@@ -54,6 +56,16 @@ function pragma(database: Database.Database, text: string): unknown {
 /** How much of an existing file is checked: all of it, all of it if it is small, or nothing because it was just checked. */
 export type Check = 'whole' | 'small' | 'none'
 
+/** A start parses the rows of the small tables, and would crash on one that is no longer JSON. */
+function hasMalformedJson(database: Database.Database, table: string): boolean {
+  const column = table === 'meta' ? 'value' : 'json'
+  const columns = database.pragma(`table_info("${table}")`) as { name: string }[]
+  if (!columns.some(({ name }) => name === column)) return false
+  const rows = `SELECT ${column} AS text FROM "${table}" LIMIT ${parsedRowsMax}`
+  const sql = `SELECT 1 FROM (${rows}) WHERE typeof(text) = 'text' AND NOT json_valid(text)`
+  return database.prepare(sql).get() !== undefined
+}
+
 /** The name of the first table that is not well formed, or null. */
 function damagedTable(database: Database.Database, check: 'whole' | 'small'): string | null {
   const tables = database
@@ -66,6 +78,7 @@ function damagedTable(database: Database.Database, check: 'whole' | 'small'): st
     if (check === 'small' && size > checkedSizeBytesMax)
       database.prepare(`SELECT 1 FROM ${name} LIMIT 1`).get()
     else if (pragma(database, `quick_check(${name})`) !== 'ok') return table
+    if (hasMalformedJson(database, table)) return table
   }
   return null
 }

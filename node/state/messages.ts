@@ -16,6 +16,23 @@ export const stateRequests = {
     /** Null: that check is not applied here yet, or forgotten, or these rows are known to be wrong. */
     answer: z.object({ digest: digestSchema.nullable() }),
   },
+  /** Asks a voter for the digest of the range of rows that begins after the primary key `after` (scrubber/ranges.ts). */
+  'scrub-range': {
+    asked: z.object({
+      /** The number of migrations of `shop.db`. Rows of different formats can't be compared. */
+      format: index,
+      /** Whether the position is a log index or a catalog version. */
+      scope: z.enum(['log', 'catalog']),
+      table: text().max(100),
+      after: z
+        .array(z.union([z.string().max(2_000), z.number()]))
+        .max(8)
+        .nullable(),
+    }),
+    answer: z.object({ sample: z.object({ position: index, digest: digestSchema }).nullable() }),
+  },
+  /** Asks the primary whether a scrubber pass that began within `withinMs` found its rows intact. */
+  'scrub-verify': { asked: z.object({ withinMs: index }), answer: z.object({ isVerified: z.boolean() }) },
   /** Opens a catalog-and-members snapshot at the sender, to be read in chunks. */
   'snapshot-open': {
     asked: z.object({}),

@@ -3,6 +3,7 @@ import { ProductFacetCounts } from '../catalog/search/facets.ts'
 import { ProductLists } from '../catalog/search/lists.ts'
 import { ProductRanking } from '../catalog/search/ranking.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import { RowRanges } from './scrubber/ranges.ts'
 import { ShopTables } from './shop-tables.ts'
 import { stateOf } from './snapshots/copy.ts'
 import type { CopyKind, ShopState, SnapshotKind } from './snapshots/copy.ts'
@@ -21,6 +22,7 @@ export class ShopDatabase extends ShopTables {
   readonly lists: ProductLists
   readonly facets: ProductFacetCounts
   readonly ranking: ProductRanking
+  readonly ranges: RowRanges
   readonly #directory: string | null
   readonly #threads = new SnapshotThreads()
   #temporaryFiles = 0
@@ -29,6 +31,7 @@ export class ShopDatabase extends ShopTables {
   constructor(connection: Connection, directory: string | null) {
     super(connection)
     this.#directory = directory
+    this.ranges = new RowRanges(connection)
     const columns = new ProductColumns(connection, this.products)
     this.ranking = new ProductRanking(connection, columns)
     this.lists = new ProductLists(columns, this.ranking)
@@ -51,6 +54,11 @@ export class ShopDatabase extends ShopTables {
     return this.#directory === null
       ? new MemorySink(options)
       : new FileSink(options, this.#temporaryFile(incomingFilePrefix), this.#threads)
+  }
+
+  /** Keeps snapshots from replacing the file until `reading`, which has opened it by its path, settles. */
+  async whileReading<T>(reading: Promise<T>): Promise<T> {
+    return await this.#threads.whileReading(reading)
   }
 
   sizeBytes(): number {

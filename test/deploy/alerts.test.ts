@@ -63,7 +63,7 @@ async function leaveAlone(shop: Shop): Promise<string> {
 function rot(host: Host): void {
   const [text] = host.stores.shop.products.texts()
   const product = JSON.parse(text as string) as Product
-  host.stores.shop.transaction((tables) => tables.products.put({ ...product, title: `${product.title}?` }))
+  host.stores.shop.transaction((tables) => tables.products.put({ ...product, vendor: `${product.vendor}?` }))
   host.parts.catalogFeed.audit.suspect()
 }
 

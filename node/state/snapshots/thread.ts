@@ -47,13 +47,17 @@ export class SnapshotThreads {
 
   /** Rejects with what the job threw, or Fault `overloaded`, or Fault `internal` when the store is closed meanwhile. */
   make(job: MakeJob): Promise<MadeCopy> {
-    const made = this.#run(job) as Promise<MadeCopy>
-    const ended = made.then(
+    return this.whileReading(this.#run(job) as Promise<MadeCopy>)
+  }
+
+  /** Makes `whenNobodyReads` wait until `reading` settles. */
+  whileReading<T>(reading: Promise<T>): Promise<T> {
+    const ended = reading.then(
       () => undefined,
       () => undefined,
     )
     this.#reading.add(ended)
-    return made.finally(() => this.#reading.delete(ended))
+    return reading.finally(() => this.#reading.delete(ended))
   }
 
   /** Resolves in a turn in which no copy is being made. */

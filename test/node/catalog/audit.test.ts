@@ -30,7 +30,7 @@ function rot(host: Host): void {
   const { shop } = host.stores
   const [text] = shop.products.texts()
   const product = JSON.parse(text as string) as Product
-  shop.transaction((tables) => tables.products.put({ ...product, title: `${product.title}?` }))
+  shop.transaction((tables) => tables.products.put({ ...product, vendor: `${product.vendor}?` }))
 }
 
 const rowsAreRight = (host: Host): boolean => {

@@ -1,0 +1,85 @@
+/** Damage in files that a start does not check whole: how it is found, and what the next start does. */
+import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { DamagedDatabase } from '../../../node/kit/faults.ts'
+import type { StoreFailure } from '../../../node/kit/faults.ts'
+import { findDamage } from '../../../node/sqlite/integrity.ts'
+import { openStores } from '../../../node/state/databases.ts'
+import { storeNames } from '../../../node/state/places.ts'
+import { DamagedShop } from '../../../node/state/storage-monitor.ts'
+import { options, setCluster, temporaryDirectory } from '../../worlds/store-world.ts'
+
+const pageSizeBytes = 4_096
+
+test.for(storeNames)('a zeroed page in a large %s.db is met once, not at every start', async (name) => {
+  const directory = temporaryDirectory()
+  const path = join(directory, `${name}.db`)
+  const first = openStores(directory, options())
+  setCluster(first)
+  first.connections[name].database.exec(`CREATE TABLE notes (text TEXT); CREATE INDEX by_text ON notes (text);
+    INSERT INTO notes VALUES ('a note')`)
+  const [page = 0] = first.connections[name].numbers(
+    "SELECT rootpage FROM sqlite_schema WHERE name = 'by_text'",
+  )
+  first.close()
+  const descriptor = openSync(path, 'r+')
+  writeSync(descriptor, Buffer.alloc(pageSizeBytes), 0, pageSizeBytes, (page - 1) * pageSizeBytes)
+  // The file grows past the size that a start checks, by pages that no table uses.
+  const pages = 17_000
+  writeSync(descriptor, Buffer.alloc(1), 0, 1, pages * pageSizeBytes - 1)
+  writeSync(descriptor, Buffer.from(pages.toString(16).padStart(8, '0'), 'hex'), 0, 4, 28)
+  closeSync(descriptor)
+
+  const failures: StoreFailure[] = []
+  const second = openStores(directory, options({ onFailure: (failure) => failures.push(failure) }))
+  expect(second.shopWasRebuilt).toBe(false)
+  expect(() => second.connections[name].run("INSERT INTO notes VALUES ('another')")).toThrow(DamagedDatabase)
+  expect(failures.map((failure) => failure instanceof DamagedShop)).toEqual([name === 'shop'])
+  second.close()
+
+  const start = (): string => {
+    const third = openStores(directory, options())
+    third.close()
+    return third.shopWasRebuilt ? 'rebuilt' : 'used'
+  }
+  expect(await Promise.try(start).catch(String)).toMatch(
+    name === 'shop' ? /^rebuilt$/ : /SQLITE_CORRUPT.*wipe/,
+  )
+})
+
+test('the background check finds an index that no longer matches its table', async () => {
+  const directory = temporaryDirectory()
+  const files = storeNames.map((name) => join(directory, `${name}.db`))
+  const path = join(directory, 'shop.db')
+  const first = openStores(directory, options())
+  first.connections.shop.run(
+    "INSERT INTO accounts (id, email_key, json) VALUES ('a1', 'ada@example.test', '{}')",
+  )
+  expect(await findDamage(files)).toEqual([])
+  first.close()
+  const bytes = readFileSync(path)
+  bytes.write('e', bytes.lastIndexOf('ada@example.test'))
+  writeFileSync(path, bytes)
+
+  const second = openStores(directory, options())
+  onTestFinished(() => second.close())
+  expect(second.shopWasRebuilt).toBe(false)
+  expect((await findDamage(files)).map(({ message }) => message)).toEqual([
+    expect.stringContaining('shop.db: damaged: table accounts'),
+  ])
+})
+
+test.for([
+  `UPDATE meta SET value = '#' || value WHERE key = 'cluster_id'`,
+  `INSERT INTO members VALUES ('m', 1, '{"id"z"m"}')`,
+])('a row that a start would fail to parse has shop.db rebuilt: %s', (sql) => {
+  const directory = temporaryDirectory()
+  const first = openStores(directory, options())
+  setCluster(first)
+  first.connections.shop.run(sql)
+  first.close()
+  const second = openStores(directory, options())
+  onTestFinished(() => second.close())
+  expect(second.shopWasRebuilt).toBe(true)
+})

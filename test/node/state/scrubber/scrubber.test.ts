@@ -1,0 +1,152 @@
+/** The scrubber in simulated clusters: who finds damaged rows, who is blamed, and where the repair comes from. */
+import { expect, test } from 'vitest'
+import type { Sku } from '../../../../node/kit/ids.ts'
+import { scrubIntervalMs } from '../../../../node/state/scrubber/scrubber.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { stockedCluster } from '../../../worlds/simulated-cluster.ts'
+import type { Choice, SimulatedCluster } from '../../../worlds/simulated-cluster.ts'
+import { merge, variant } from '../../../worlds/store-world.ts'
+import { Customer } from '../../orders/customer.ts'
+
+type Shop = { cluster: SimulatedCluster; customer: Customer; primary: Host; others: [Host, Host, ...Host[]] }
+
+async function openShop(nodes = 3, choice: Choice = {}): Promise<Shop> {
+  const cluster = await stockedCluster(nodes, choice)
+  cluster.mayLog = /shop\.db is damaged/
+  const customer = new Customer(cluster, nodes)
+  await customer.add()
+  await customer.place('first', { note: 'Ring twice' })
+  const account = { id: cluster.account(), email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
+  const primary = cluster.primary as Host
+  const { log } = primary.parts
+  await cluster.run(log.run(log.freshCommandId(), { kind: 'account.create', account }))
+  await cluster.runFor(1_000)
+  return {
+    cluster,
+    customer,
+    primary,
+    others: cluster.hosts.filter((host) => host !== primary) as Shop['others'],
+  }
+}
+
+/** Changes rows as a failing disk does: no trigger runs. */
+function damage(host: Host, sql: string): void {
+  const { database } = host.stores.connections.shop
+  const triggers = database
+    .prepare<[], { name: string; sql: string }>("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'")
+    .all()
+  for (const { name } of triggers) database.exec(`DROP TRIGGER ${name}`)
+  expect(database.prepare(sql).run().changes).toBeGreaterThan(0)
+  for (const trigger of triggers) database.exec(trigger.sql)
+}
+
+function readRows(host: Host, table: string): unknown[] {
+  const filter = table === 'meta' ? "WHERE key = 'order_number'" : ''
+  return host.stores.connections.shop.all(`SELECT * FROM ${table} ${filter}`)
+}
+
+const isHalted = (host: Host): boolean => host.api.cluster.view().halted !== null
+const countBlames = (host: Host): number => host.parts.counters.value('state_divergences_total')
+const countPasses = (host: Host): number => host.parts.counters.value('scrub_passes_total')
+
+const wrongTotal = `UPDATE orders SET json = replace(json, '"total":1000', '"total":3000')`
+const wrongHash = `UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`
+
+test.for([
+  ['orders', wrongTotal],
+  ['accounts', wrongHash],
+  ['order_contacts', "UPDATE order_contacts SET note = 'Ring twicd'"],
+  ['sold', 'DELETE FROM sold'],
+  ['order_hours', 'UPDATE order_hours SET total = total + 64'],
+  ['erased_accounts', "INSERT INTO erased_accounts VALUES ('a0', 1)"],
+  ['meta', "UPDATE meta SET value = '0' WHERE key = 'order_number'"],
+] as const)('a voter with damage in %s stops serving, and is repaired', async ([table, sql]) => {
+  const { cluster, primary, others } = await openShop()
+  const [victim, other] = others
+  const intact = readRows(victim, table)
+  damage(victim, sql)
+  expect(readRows(victim, table)).not.toEqual(intact)
+  await cluster.waitFor('it halts', () => isHalted(victim))
+  expect(victim.api.cluster.ready().reason).toContain("differ from the majority's")
+  await cluster.waitFor('it is repaired', () => !isHalted(victim))
+  expect(readRows(victim, table)).toEqual(intact)
+  expect([victim, primary, other].map(countBlames)).toEqual([1, 0, 0])
+})
+
+test('a later pass finds damage at the primary while orders are placed', async () => {
+  const { cluster, customer, primary, others } = await openShop()
+  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+  const [order] = primary.stores.shop.orders.page({ limit: 1 }).items
+  if (order === undefined) throw new Error('no order was placed')
+  await cluster.runFor(scrubIntervalMs - 2_000)
+  damage(primary, wrongTotal)
+  for (let count = 0; countBlames(primary) === 0 && count < 100; count += 1) {
+    await customer.add('SHADE')
+    await customer.place(`more-${count}`)
+    await cluster.runFor(100)
+  }
+  expect(isHalted(primary)).toBe(true)
+  expect(await cluster.run(primary.api.orders.get(order.id))).toMatchObject({ order: { total: 1_000 } })
+  await cluster.waitFor('it is repaired', () => !isHalted(primary))
+  expect(primary.stores.shop.orders.get(order.id)?.total).toBe(1_000)
+  expect(others.map(countBlames)).toEqual([0, 0])
+})
+
+test('a damaged primary does not pass its damage on to a voter that is being repaired', async () => {
+  const { cluster, primary, others } = await openShop()
+  const [victim, healthy] = others
+  const readBoth = (host: Host): unknown[] => [readRows(host, 'orders'), readRows(host, 'accounts')]
+  const intact = readBoth(healthy)
+  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+  damage(primary, wrongTotal)
+  damage(victim, wrongHash)
+  // The victim's next pass comes long before the primary's.
+  victim.kill()
+  victim.start()
+  await cluster.waitFor('the victim halts', () => isHalted(victim))
+  await cluster.waitFor('both are repaired', () => !cluster.hosts.some(isHalted))
+  expect(cluster.hosts.map(readBoth)).toEqual([intact, intact, intact])
+  expect([victim, primary, healthy].map(countBlames)).toEqual([1, 1, 0])
+})
+
+test('without a majority nobody is blamed, and an operator is told', async () => {
+  const { cluster, primary, others } = await openShop()
+  cluster.mayLog = /no majority agrees/
+  others[1].kill()
+  damage(others[0], wrongTotal)
+  await cluster.waitFor('both have finished a pass', () => cluster.up.every((host) => countPasses(host) > 0))
+  expect(cluster.violations).toHaveLength(2)
+  expect([primary, others[0]].map(isHalted)).toEqual([false, false])
+})
+
+test('a non-voter with a wrong price takes a copy of the catalog', async () => {
+  const { cluster } = await openShop(4, { eligible: 3 })
+  const victim = cluster.host('n4')
+  const intact = readRows(victim, 'variants')
+  damage(victim, "UPDATE variants SET price = 3000 WHERE sku = 'LAMP'")
+  await cluster.waitFor('it is not ready', () => !victim.api.cluster.ready().ready)
+  await cluster.waitFor('it is ready again', () => victim.api.cluster.ready().ready)
+  expect(readRows(victim, 'variants')).toEqual(intact)
+  expect(victim.stores.shop.products.sku('LAMP' as Sku)?.price).toBe(1_000)
+})
+
+test('rows that keep changing back and forth get nobody blamed', async () => {
+  const { cluster, primary } = await openShop(4, { eligible: 3 })
+  for (let count = 0; cluster.hosts.some((host) => countPasses(host) === 0); count += 1) {
+    const change = merge('lamp', { variants: [variant('LAMP', 1_000 + (count % 2))] })
+    await cluster.run(primary.api.catalog.change([change], 'test'))
+    await cluster.runFor(40)
+  }
+  expect(cluster.hosts.map(countBlames)).toEqual([0, 0, 0, 0])
+})
+
+test('damage that SQLite found is repaired by a snapshot, but the last healthy voter never halts', async () => {
+  const { cluster, primary, others } = await openShop()
+  expect(others[0].parts.scrubber.replaceDamagedFile('for the test')).toBe(true)
+  expect(isHalted(others[0])).toBe(true)
+  await cluster.waitFor('it is repaired', () => !isHalted(others[0]))
+  for (const other of others) other.kill()
+  await cluster.waitFor('they are missed', () => others.every(({ id }) => !primary.parts.presence.alive(id)))
+  expect(primary.parts.scrubber.replaceDamagedFile('for the test')).toBe(false)
+  expect(isHalted(primary)).toBe(false)
+})

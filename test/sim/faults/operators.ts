@@ -51,7 +51,7 @@ export class Operators {
       { name: 'change eligibility', weight: 0.7, perform: () => this.#changeEligibility() },
       { name: 'a machine joins', weight: 0.7, perform: () => this.#join() },
       { name: 'a member is removed', weight: 0.8, perform: () => this.#remove() },
-      { name: 'a move with images', weight: 0.5, perform: () => this.#move() },
+      { name: 'a move with images', weight: 1, perform: () => this.#move() },
       { name: 'a disk is wiped', weight: 1.2, perform: () => this.#wipe() },
       { name: 'a restored copy', weight: 1.2, perform: () => this.#copy() },
     ]
@@ -116,7 +116,7 @@ export class Operators {
     const { cluster, random } = this.#scene
     const old = cluster.inService
     if (!this.#join()) return false
-    slowDownImages(cluster.hosts.at(-1) as Host, random.between(50, 900))
+    slowDownImages(cluster.hosts.at(-1) as Host, random.between(200, 2_000))
     this.#scene.later(1_000, 5_000, () => {
       if (this.#remove(old) && random.chance(0.6)) this.#scene.later(2_000, 6_000, () => void this.#move())
     })
@@ -301,7 +301,7 @@ export class Operators {
             resolve('done')
           },
           (error: unknown) => {
-            if (!isFault(error)) return resolve('again')
+            if (!isFault(error) || 'awaitedBy' in error.data) return resolve('again')
             // An earlier attempt may have done it; a node that is behind may not know the member yet.
             const isListed = this.#members().some(({ id }) => id === host.id)
             if (error.code === 'not-found') return resolve(isListed ? 'again' : 'done')

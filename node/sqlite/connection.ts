@@ -5,6 +5,7 @@ import Database from 'better-sqlite3'
 import { DamagedDatabase, Fault, InvariantError, StoreFailure, assert } from '../kit/faults.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { DatabaseFiles } from './files.ts'
+import { Wiper } from './wiper.ts'
 
 const synchronize = promisify(fdatasync)
 
@@ -72,6 +73,7 @@ export class Connection {
   #files: DatabaseFiles | null = null
   /** Why writes are refused; null while they are allowed. */
   #refusal: StoreFailure | null = null
+  readonly #wiper: Wiper
   #transactions = 0
   readonly #resetListeners: (() => void)[] = []
   #failed: (failure: StoreFailure) => void = () => undefined
@@ -80,6 +82,7 @@ export class Connection {
     this.file = file
     this.#database = database
     this.#checkpoints = new Checkpoints(file)
+    this.#wiper = new Wiper(file, this.#checkpoints)
     this.#transaction = database.transaction((work: () => unknown) => work())
   }
 
@@ -209,6 +212,24 @@ export class Connection {
     this.#checkpoints.begin()
   }
 
+  /**
+   * Removes from the file and its write-ahead log all bytes of rows that were deleted before the call. It works in short steps,
+   * and awaits `pause` before each. It waits while another connection reads.
+   */
+  async wipe(pause: () => Promise<void>): Promise<void> {
+    if (this.#database.memory) return
+    for (let page: number | null = 1; page !== null;) {
+      await pause()
+      const first: number = page
+      page = this.#guard(() => {
+        // The wiper opens the file by its path.
+        this.#verifyDurable()
+        return this.#wiper.step(this.#database, first)
+      })
+    }
+    await this.#wiper.flushed()
+  }
+
   /** Waits, within this turn, until no thread has the file open. */
   endCheckpoint(): void {
     this.#checkpoints.wait()
@@ -247,6 +268,7 @@ export class Connection {
     this.#guard(() => this.#database.close())
     this.#files?.close()
     this.#files = null
+    this.#wiper.close()
   }
 
   #closeLog(): void {

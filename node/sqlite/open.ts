@@ -120,9 +120,9 @@ function migrate(database: Database.Database, schema: Schema): void {
 
 /** Sets synchronous=FULL at every open, because a WAL database that is opened again runs at NORMAL. */
 function configure(database: Database.Database, file: string): void {
-  // secure_delete: erased contacts and accounts are overwritten in the pages that are written anyway.
+  // With secure_delete = FAST a freed page keeps its bytes, and may take them into the unused end of another row.
   database.exec(`PRAGMA busy_timeout = ${busyTimeoutMs}; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
-    PRAGMA cache_size = -${cacheSizeKibibytes}; PRAGMA secure_delete = FAST`)
+    PRAGMA cache_size = -${cacheSizeKibibytes}; PRAGMA secure_delete = ON`)
   if (database.memory) return
   if (pragma(database, 'journal_mode = WAL') !== 'wal')
     throw new StoreFailure(file, "can't be switched to WAL")

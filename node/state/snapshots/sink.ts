@@ -8,6 +8,7 @@ import { Fault, StoreFailure, assert, isFault } from '../../kit/faults.ts'
 import { translateError } from '../../sqlite/connection.ts'
 import type { Connection } from '../../sqlite/connection.ts'
 import { openMemory, reopenFile, syncDirectory } from '../../sqlite/open.ts'
+import { truncateWriteAheadLog } from '../../sqlite/wiper.ts'
 import { adopt, keepNewerMembers, refuseOlder } from './copy.ts'
 import type { ShopState, SnapshotKind } from './copy.ts'
 import { notTaken, readerOf, unpack } from './format.ts'
@@ -173,13 +174,8 @@ export class FileSink implements SnapshotSink {
   /** Moves all committed rows into the old file. Refuses when another program reads it. */
   #emptyLog(): void {
     const { connection } = this.#options
-    const { database } = connection
     connection.endCheckpoint()
-    const timeoutMs = database.pragma('busy_timeout', { simple: true }) as number
-    database.pragma('busy_timeout = 0')
-    const [result] = database.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
-    database.pragma(`busy_timeout = ${timeoutMs}`)
-    if (result?.busy !== 0)
+    if (!truncateWriteAheadLog(connection.database))
       throw new Fault('overloaded', 'another program reads the database', {}, { retryAfterSeconds: 1 })
   }
 

@@ -14,6 +14,7 @@ import type { ClusterControlService } from './cluster/control.ts'
 import type { NodeAddress } from './cluster/member.ts'
 import type { ClusterEvents } from './cluster/operators/events.ts'
 import type { History } from './cluster/operators/history.ts'
+import type { ErasureService } from './erasure/erasures.ts'
 import type { ShopFeed } from './feed/feed.ts'
 import type { Homes } from './homes/homes.ts'
 import type { LogTime } from './kit/clock.ts'
@@ -46,6 +47,7 @@ export type Replica = {
     Pick<OrderService, 'get' | 'list' | 'listLocal' | 'cancel' | 'change' | 'summary'> & {
       readonly computeId: typeof orderIdOf
     }
+  readonly erasures: Pick<ErasureService, 'preview' | 'erase'>
   readonly feed: Pick<ShopFeed, 'read' | 'follow'>
   readonly webhooks: Omit<WebhookService, 'start' | 'counts'>
   readonly imports: ImportFinder
@@ -102,6 +104,7 @@ export function createApi(
       change: (id, change, command) => orders.change(id, change, command),
       summary: (from) => orders.summary(from),
     },
+    erasures: parts.erasures,
     feed: parts.feed,
     webhooks: parts.webhooks,
     imports: parts.imports,

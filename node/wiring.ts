@@ -33,6 +33,7 @@ import { Replication } from './cluster/replication.ts'
 import { SiblingWatch } from './cluster/timelines/siblings.ts'
 import { UserListeners } from './cluster/user-events.ts'
 import { ClusterReads } from './cluster/view.ts'
+import { ErasureService } from './erasure/erasures.ts'
 import { ShopFeed } from './feed/feed.ts'
 import { HomeClient } from './homes/home-client.ts'
 import { HomeService } from './homes/home-service.ts'
@@ -57,6 +58,7 @@ import { Applier } from './state/applier.ts'
 import { tryOut } from './state/apply.ts'
 import { StateChecks } from './state/checks.ts'
 import { commandChecks } from './state/commands.ts'
+import { Purger } from './state/purge.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotShelf } from './state/snapshots/shelf.ts'
 import { Snapshots } from './state/snapshots/transfer.ts'
@@ -143,7 +145,7 @@ function wireShoppers(cluster: ReturnType<typeof wireCluster>, catalog: Catalog)
   const orders = new OrderService(cluster, carts, homes)
   const ordersAnywhere = new OrdersAnywhere(cluster, homeClient, homeService, orders)
   const served = { carts, cartsAnywhere, liveCarts, users, addresses, orders, ordersAnywhere }
-  return { homes, mover, homeClient, ...served }
+  return { homes, mover, homeClient, erasures: new ErasureService(cluster), ...served }
 }
 
 /** The feed and the webhooks, for other programs. */
@@ -203,7 +205,15 @@ export function wire(options: Options) {
   const copies = [catalogFeed, pictures.imageSync, pictures.pictureKeeping]
   const shop = [...copies, homes, mover, carts, orders, users, ...events, schedule]
   /** The parts that run by themselves, in the order in which they start. */
-  const lasting = [...floor, ...shop, cluster.siblings, beacons, scrubber]
+  const lasting = [
+    ...floor,
+    ...shop,
+    cluster.siblings,
+    beacons,
+    scrubber,
+    shoppers.erasures,
+    new Purger(cluster),
+  ]
   return {
     ...cluster,
     ...shoppers,

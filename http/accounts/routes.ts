@@ -221,7 +221,8 @@ export const accountRoutes: readonly Endpoint[] = [
     },
   }),
   shopper.delete('/api/account', {
-    summary: 'Erase the account with its personal data; its orders stay, without contact, note and shipment',
+    summary:
+      'Erase the account with its personal data; its orders stay, and lose contact, note and shipment once they are closed',
     body: deleteAccountBody,
     answers: { 204: 'Erased' },
     problems: accountProblems,

@@ -141,6 +141,10 @@ export const orderDocument = z
     reason: z.enum(refusalReasonSchema.options).optional(),
     contact: z.object({ ...addressShape, email: z.string().optional() }).optional(),
     note: z.string().optional(),
+    erasure: z.literal('pending').optional().openapi({
+      description:
+        'The person was erased: contact, note and shipment go when the order is closed. Not for shoppers',
+    }),
     shipment: z
       .object({
         carrier: z.string().optional(),

@@ -61,7 +61,7 @@ export function orderDocumentOf(order: OrderRecord, currency: Currency): object 
 }
 
 /** For shoppers, who don't learn who of the staff did what, nor why. */
-export function ownOrderDocumentOf(order: OrderRecord, currency: Currency): object {
+export function ownOrderDocumentOf({ erasure: _erasure, ...order }: OrderRecord, currency: Currency): object {
   return orderDocumentOf(
     {
       ...order,

@@ -5,6 +5,8 @@ import type { Endpoint } from '../endpoint.ts'
 import type { Page } from '../page/pages.ts'
 import { bulkPages } from './products/bulk-page.ts'
 import { bulkRoutes } from './products/bulk.ts'
+import { erasurePages } from './erasures/page.ts'
+import { erasureRoutes } from './erasures/routes.ts'
 import { entryPages } from './guard.ts'
 import { historyPages, historyRoutes } from './products/history.ts'
 import { keyPages } from './keys/page.ts'
@@ -37,6 +39,7 @@ export const officeRoutes: readonly Endpoint[] = [
   ...pictureUploadRoutes,
   ...adminOrderRoutes,
   ...accountExportRoutes,
+  ...erasureRoutes,
   ...webhookRoutes,
   ...keyRoutes,
 ]
@@ -58,6 +61,7 @@ export const officePages: readonly Page[] = [
   ...shipPages,
   ...printPages,
   ...orderPages,
+  ...erasurePages,
   ...webhookPages,
   ...memberPages,
   ...keyPages,

@@ -16,6 +16,7 @@ const places = [
   ['/admin/shop', 'Your shop', /^\/admin\/(shop|synonyms|pages)/],
 ] as const
 const machines = [
+  ['/admin/erasures', 'Erasure', /^\/admin\/erasures/],
   ['/admin/keys', 'Keys', /^\/admin\/keys/],
   ['/admin/webhooks', 'Webhooks', /^\/admin\/webhooks/],
   ['/cluster', 'Servers', /^\/(admin\/)?cluster/],

@@ -6,11 +6,13 @@ import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
 import type { AccountRecord, RevokedToken } from './account.ts'
 import type { BelongingsTable } from './belongings-table.ts'
+import type { ErasureTable } from './erasures-table.ts'
 
 /** The tables of `shop.db` that this room and those above it use. */
 export type AccountRows = CatalogRows & {
   readonly accounts: AccountTable
   readonly belongings: BelongingsTable
+  readonly erasures: ErasureTable
   readonly orders: { eraseContacts(user: UserId): void }
 }
 
@@ -108,8 +110,11 @@ export class AccountTable {
     return Math.max(this.erasedIndex(), this.#loggedOffIndex(), this.#revokedIndex())
   }
 
+  /** Log index of the newest entry that erased personal data. */
   erasedIndex(): LogIndex {
-    const sql = 'SELECT max(erased_index) AS newest FROM erased_accounts'
+    const sql = `SELECT max(
+      ifnull((SELECT max(erased_index) FROM erased_accounts), 0), ifnull((SELECT max("index") FROM erasures), 0)
+    ) AS newest`
     return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
   }
 

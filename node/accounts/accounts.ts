@@ -2,13 +2,12 @@ import type { CartService } from '../carts/carts.ts'
 import type { Homes, Assignment } from '../homes/homes.ts'
 import { text, userIdSchema } from '../kit/id-schemas.ts'
 import { z } from 'zod'
-import { Signal } from '../kit/signal.ts'
 import { AccountNews } from './news.ts'
 import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
 import type { AccountRecord, AccountSummary, Admitted, UserInfo } from './account.ts'
 import { lowestLevel } from '../log/commands.ts'
 import type { CommandBodyOf } from '../log/commands.ts'
-import { belongingsLevel } from './commands.ts'
+import { belongingsLevel, erasureLevel } from './commands.ts'
 import type { AccountContext } from './context.ts'
 import { isExpiredGuest } from '../carts/guest-rules.ts'
 import { instantText } from '../log/outcome.ts'
@@ -68,18 +67,15 @@ export class UserService {
   readonly #revocations: Revocations
   readonly #news: AccountNews
   readonly #mergeTimers = new Map<string, CancelTimer>()
-  /** This node has nothing any more of an erased account, or of a guest who had it. */
-  readonly erased = new Signal<[user: UserId]>()
+  readonly erased: AccountNews['erased']
 
   constructor(context: AccountContext, homes: Pick<Homes, 'assign' | 'serverSet'>, carts: UserCarts) {
     this.#context = context
     this.#homes = homes
     this.#carts = carts
     this.#revocations = new Revocations(context)
-    this.#news = new AccountNews(context, async (user) => {
-      await carts.erase(user)
-      this.erased.tell(user)
-    })
+    this.#news = new AccountNews(context, (user) => carts.erase(user))
+    this.erased = this.#news.erased
     const { accounts } = context.stores.shop
     const byEmail = z.object({ email: text().max(emailLengthMax) })
     context.log.answer('account-by-email', byEmail, ({ email }) => accounts.byEmail(email))
@@ -281,10 +277,11 @@ export class UserService {
     return await this.#admit({ ...account, sessionsSince }, guest)
   }
 
-  /** Erases the account with all its personal data, also in its orders, at every node. Faults as `changePassword`. */
+  /** Erases the account with all its personal data, at every node. Open orders keep theirs until they are closed. Faults as `changePassword`. */
   async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
     const previousHash = await this.#checkedHash(user, password)
-    await this.#endSessions({ kind: 'account.delete', user, previousHash })
+    const kind = lowestLevel(this.#context.members.list()) < erasureLevel ? 'account.delete' : 'account.erase'
+    await this.#endSessions({ kind, user, previousHash })
   }
 
   /** Ends every session of the account, through the log. Faults: `no-primary`, `outcome-unknown`. */
@@ -294,7 +291,7 @@ export class UserService {
 
   /** This node refuses the old sessions before it answers. The others hear of it by the news of accounts. */
   async #endSessions(
-    body: CommandBodyOf<'account.password' | 'account.delete' | 'account.log-off'>,
+    body: CommandBodyOf<'account.password' | 'account.delete' | 'account.erase' | 'account.log-off'>,
   ): Promise<LogIndex> {
     const { log, stores, logger } = this.#context
     const value = await log.run(log.freshCommandId(), body, { waitLocal: true })

@@ -42,6 +42,12 @@ export class BelongingsTable {
     return this.#connection.all<{ guest: UserId }>(sql, account, limit).map(({ guest }) => guest)
   }
 
+  /** Returns the linked guest with the next higher id, the first one for null, or null after the last. */
+  guestAfter(account: UserId, after: UserId | null): UserId | null {
+    const sql = 'SELECT guest FROM adopted_guests WHERE account = ? AND guest > ? ORDER BY guest LIMIT 1'
+    return this.#connection.one<{ guest: UserId }>(sql, account, after ?? '')?.guest ?? null
+  }
+
   /** The account to which a guest's orders belong; otherwise the user. */
   ownerOf(user: UserId): UserId {
     const sql = 'SELECT account FROM adopted_guests WHERE guest = ?'

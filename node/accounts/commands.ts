@@ -17,6 +17,8 @@ import {
 
 /** Of addresses and adopted guests. */
 export const belongingsLevel = 7
+/** The feature level of the commands of `node/erasure/`. */
+export const erasureLevel = 9
 
 const bodies = {
   'account.create': z.object({ account: accountRecordSchema }),

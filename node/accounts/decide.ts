@@ -44,7 +44,11 @@ export function applyAccountCreate(tables: AccountRows, account: AccountRecord):
 /** `previousHash`: the hash that the node checked the password against. Another change may have been applied since. */
 type Checked = { readonly user: UserId; readonly previousHash: string }
 
-function checked(tables: AccountRows, { user, previousHash }: Checked): AccountRecord | ApplyOutcome {
+/** Returns the account, or the refusal if it is gone or has another password by now. */
+export function checkAccount(
+  tables: AccountRows,
+  { user, previousHash }: Checked,
+): AccountRecord | ApplyOutcome {
   const account = tables.accounts.get(user)
   if (account === null) return refused('not-found', 'no such account')
   if (account.passwordHash !== previousHash)
@@ -71,7 +75,7 @@ export function applyAccountPassword(
   change: Checked & { readonly passwordHash: string },
   index: LogIndex,
 ): ApplyOutcome {
-  const account = checked(tables, change)
+  const account = checkAccount(tables, change)
   if ('result' in account) return account
   return endSessions(tables, account, { ...account, passwordHash: change.passwordHash }, index)
 }
@@ -93,19 +97,20 @@ export function applyPasswordForgotten(tables: AccountRows, user: UserId): Apply
   return done(null)
 }
 
-/** Erases the account and the contact and note of all its orders; the orders stay. Value: `{user, sessionsSince}`. */
+/** For clusters with a member of 0.5: erases the account and the personal data of all its orders, also of open ones. Value: `{user, sessionsSince}`. */
 export function applyAccountDelete(tables: AccountRows, change: Checked, index: LogIndex): ApplyOutcome {
-  const account = checked(tables, change)
+  const account = checkAccount(tables, change)
   if ('result' in account) return account
-  eraseAccount(tables, account, index)
+  deleteAccount(tables, account, index)
+  tables.orders.eraseContacts(account.id)
   return done({ user: account.id, sessionsSince: index }, { sessionsEnded: true })
 }
 
-export function eraseAccount(tables: AccountRows, account: AccountRecord, index: LogIndex): void {
+/** Deletes the account and its addresses. Its orders stay as they are. */
+export function deleteAccount(tables: AccountRows, account: AccountRecord, index: LogIndex): void {
   for (const { id } of tables.belongings.addresses(account.id)) applyAddressDelete(tables, account.id, id)
   tables.accounts.delete(account.id, index)
   noteDigest(tables, account, null)
-  tables.orders.eraseContacts(account.id)
 }
 
 /** Decides nothing: the log only brings these log-offs to every member. Value: null. */

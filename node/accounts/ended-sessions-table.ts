@@ -81,6 +81,15 @@ export class EndedSessionTable {
     return this.#write(sql, timeMs, limit)
   }
 
+  /** Log index of the newest erasure that this node has heard of. */
+  erasedIndex(): LogIndex {
+    return this.#meta.get('erased_index', 0)
+  }
+
+  setErasedIndex(index: LogIndex): void {
+    this.#meta.set('erased_index', index)
+  }
+
   /** Log index through which the news of accounts was taken in. */
   watermark(): LogIndex {
     return this.#meta.get('accounts_watermark', 0)

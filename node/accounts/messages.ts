@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { userIdSchema } from '../kit/id-schemas.ts'
+import { orderIdSchema, userIdSchema } from '../kit/id-schemas.ts'
 import type { RequestTypes, TopicTypes } from '../network/messages.ts'
 import { revokedTokenSchema, revokedTokensMax } from './account.ts'
 
@@ -13,6 +13,8 @@ export const accountRequests = {
       /** Sessions of these accounts that began before `index` are over. */
       loggedOff: z.array(z.object({ index, user: userIdSchema })),
       erased: z.array(z.object({ index, user: userIdSchema })),
+      /** Entries that erased personal data, with the orders that staff named. Their guests are in `erased`. */
+      erasures: z.array(z.object({ index, orders: z.array(orderIdSchema) })).optional(),
       revoked: z.array(z.object({ index, tokens: z.array(revokedTokenSchema) })),
       throughIndex: index,
     }),

@@ -1,6 +1,7 @@
 import type { PeerResponseOf } from '../network/messages.ts'
 import type { AccountContext } from './context.ts'
-import type { LogIndex, UserId } from '../kit/ids.ts'
+import type { LogIndex, OrderId, UserId } from '../kit/ids.ts'
+import { Signal } from '../kit/signal.ts'
 import { NoticeFeed, pageEnd } from '../log/notices.ts'
 
 /** Accounts of each kind in one answer. */
@@ -9,6 +10,8 @@ const accountsPerPageMax = 1_000
 const guestsPerAccountMax = 50
 /** Entries with up to a hundred sessions each in one answer: 350 kB. */
 const revokedPerPageMax = 50
+/** Entries with up to 200 guests and orders each in one response: 400 kB. */
+const erasuresPerPageMax = 20
 /** A node that starts waits this long for the news. After that it serves shoppers without them. */
 const newsWaitMs = 10_000
 
@@ -19,6 +22,8 @@ export class AccountNews {
   readonly #context: AccountContext
   readonly #erase: (user: UserId) => Promise<void>
   readonly #feed: NoticeFeed<Page>
+  /** This node has nothing any more of an erased user, or has heard that an order is erased. */
+  readonly erased = new Signal<[id: UserId | OrderId]>()
 
   /** `erase` deletes for ever all that this node holds of an account. */
   constructor(context: AccountContext, erase: (user: UserId) => Promise<void>) {
@@ -35,8 +40,11 @@ export class AccountNews {
     context.replication.register('revocations', this.#feed)
     const { consensus, announcer, members, readiness, clock } = context
     consensus.applied.on((batch) => {
-      if (!batch.some(({ outcome }) => outcome?.sessionsEnded === true)) return
-      this.#feed.heardOf(context.stores.shop.accounts.newestIndex())
+      const { accounts } = context.stores.shop
+      // A change of an order may complete an erasure.
+      const hasErased = accounts.erasedIndex() >= (batch[0]?.index ?? Infinity)
+      if (!hasErased && !batch.some(({ outcome }) => outcome?.sessionsEnded === true)) return
+      this.#feed.heardOf(accounts.newestIndex())
       announcer.soon()
     })
     announcer.heard.on(({ accountsIndex }) => this.#feed.heardOf(accountsIndex))
@@ -54,7 +62,7 @@ export class AccountNews {
     this.#feed.heardOf(this.#context.stores.shop.accounts.newestIndex())
   }
 
-  async #take({ loggedOff, revoked, erased, throughIndex }: Page): Promise<void> {
+  async #take({ loggedOff, revoked, erased, erasures = [], throughIndex }: Page): Promise<void> {
     const { local } = this.#context.stores
     // First, because erasing may have to wait for a cart, and a stolen session must end now.
     if (loggedOff.length > 0 || revoked.length > 0)
@@ -62,7 +70,11 @@ export class AccountNews {
         for (const { user, index } of loggedOff) local.endedSessions.endBefore(user, index)
         for (const { tokens } of revoked) local.endedSessions.revoke(tokens, { isInLog: true })
       })
-    await Promise.all(erased.map(({ user }) => this.#erase(user)))
+    const users = [...new Set(erased.map(({ user }) => user))]
+    await Promise.all(users.map((user) => this.#erase(user)))
+    for (const id of [...users, ...erasures.flatMap(({ orders }) => orders)]) this.erased.tell(id)
+    const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
+    if (erasedIndex > local.endedSessions.erasedIndex()) local.endedSessions.setErasedIndex(erasedIndex)
     local.endedSessions.setWatermark(throughIndex)
   }
 
@@ -72,7 +84,9 @@ export class AccountNews {
     const loggedOff = shop.accounts.loggedOffSince(afterIndex, accountsPerPageMax)
     const erased = shop.accounts.erasedSince(afterIndex, accountsPerPageMax)
     const revoked = shop.accounts.revokedSince(afterIndex, revokedPerPageMax)
+    const erasures = shop.erasures.since(afterIndex, erasuresPerPageMax)
     const throughIndex = pageEnd(newest, [
+      { rows: erasures, limit: erasuresPerPageMax },
       { rows: loggedOff, limit: accountsPerPageMax },
       { rows: erased, limit: accountsPerPageMax },
       { rows: revoked, limit: revokedPerPageMax },
@@ -80,6 +94,13 @@ export class AccountNews {
     const guests = erased.flatMap(({ index, user: account }) =>
       shop.belongings.guestsOf(account, guestsPerAccountMax).map((user) => ({ index, user })),
     )
-    return { loggedOff, erased: [...erased, ...guests], revoked: revoked as Page['revoked'], throughIndex }
+    const named = erasures.flatMap(({ index, guests: users }) => users.map((user) => ({ index, user })))
+    return {
+      loggedOff,
+      erased: [...erased, ...guests, ...named],
+      erasures: erasures.map(({ index, orders }) => ({ index, orders })),
+      revoked: revoked as Page['revoked'],
+      throughIndex,
+    }
   }
 }

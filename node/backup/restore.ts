@@ -1,10 +1,10 @@
 /** Begins a new cluster with what is in a back-up. */
 import { CartDocument } from '../../crdt/cart.ts'
-import { eraseAccount } from '../accounts/decide.ts'
 import type { CartRow } from '../carts/carts-table.ts'
 import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
+import { eraseRestored } from '../erasure/decide.ts'
 import type { Random } from '../kit/clock.ts'
-import type { ClusterId, UserId } from '../kit/ids.ts'
+import type { ClusterId, OrderId, UserId } from '../kit/ids.ts'
 import type { Identity } from '../log/store.ts'
 import { nameOfFile } from '../pictures/file.ts'
 import type { PictureName } from '../pictures/picture.ts'
@@ -21,8 +21,8 @@ export type RestorePorts = {
   /** Wall clock. */
   readonly nowMs: number
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
-  /** Accounts that were erased after the back-up, and their guests. */
-  readonly erased: readonly UserId[]
+  /** Accounts, guests and orders that were erased after the back-up. */
+  readonly erased: readonly (UserId | OrderId)[]
   /** Returns when the picture is on the disk of the new node. */
   readonly keepPicture: (name: PictureName, file: Uint8Array) => void
 }
@@ -92,19 +92,16 @@ function goOn(stores: RestoringStores, summary: Summary, { random, nowMs, erased
   const { shop, local } = stores
   const id = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
   const beginning = skipAhead('logIndex', summary.index, id)
+  const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
+  const users = erased.filter((one): one is UserId => !one.startsWith('o'))
   shop.transaction((tables) => {
     // It would need ten days to make up for one.
     tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
-    for (const user of erased) {
-      const account = tables.accounts.get(user)
-      if (account !== null) eraseAccount(tables, account, beginning)
-      // A guest may have made the account after the back-up.
-      else tables.orders.eraseContacts(user)
-    }
+    eraseRestored(tables, { users, orders }, beginning)
   })
   local.transaction(() => {
-    for (const user of erased) local.eraseUser(user)
+    for (const user of users) local.eraseUser(user)
   })
   stores.begin(id, beginning)
 }

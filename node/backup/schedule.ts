@@ -1,7 +1,7 @@
 /** `--backup-every`: one member at a time takes back-ups by itself. schedule-rules.ts says who. */
 import type { Context } from '../cluster/context.ts'
 import { isFault } from '../kit/faults.ts'
-import type { UserId } from '../kit/ids.ts'
+import type { OrderId, UserId } from '../kit/ids.ts'
 import type { Signal } from '../kit/signal.ts'
 import { every } from '../kit/waits.ts'
 import type { Backups } from './backups.ts'
@@ -21,8 +21,8 @@ export interface BackupPlace extends BeaconStore {
   /** Resolves with the size once the file is whole. Leaves nothing behind when it fails. */
   write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number>
   delete(atMs: number): Promise<void>
-  /** Remembers an account that was erased, for whoever restores an older back-up. */
-  noteErased(user: UserId): Promise<void>
+  /** Remembers a user or an order that was erased, for whoever restores an older back-up. */
+  noteErased(id: UserId | OrderId): Promise<void>
 }
 
 export type ScheduleSettings = {
@@ -35,8 +35,8 @@ type ScheduleContext = Context<unknown> & {
   readonly backups: Pick<Backups, 'take'>
   /** Null: this node takes none by itself. */
   readonly schedule: ScheduleSettings | null
-  /** An account, or a guest who had it, was erased at this node. */
-  readonly erased: Signal<[user: UserId]>
+  /** A user or an order was erased. */
+  readonly erased: Signal<[id: UserId | OrderId]>
 }
 
 export class BackupSchedule {
@@ -52,10 +52,10 @@ export class BackupSchedule {
     const { schedule, presence, erased } = context
     if (schedule === null) return
     presence.says(() => ({ backups: this.#own() }))
-    erased.on((user) => {
+    erased.on((id) => {
       const why =
-        'an erased account could not be noted beside the back-ups; it would come back with an older one'
-      schedule.place.noteErased(user).catch((error: unknown) => this.#complain(error, why))
+        'an erasure could not be noted beside the back-ups; the data would come back with an older one'
+      schedule.place.noteErased(id).catch((error: unknown) => this.#complain(error, why))
     })
   }
 

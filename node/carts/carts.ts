@@ -15,6 +15,7 @@ import { Guests } from './guests.ts'
 import { ServedCarts } from './opening.ts'
 import { MergedNotices } from './merged-notices.ts'
 import { CartCopies } from './delivery/copies.ts'
+import { CartRedactor } from './redaction.ts'
 import { settleCart } from './settle.ts'
 import { CartShelf } from './shelf.ts'
 import type { Change, UpdateResult } from './shelf.ts'
@@ -46,6 +47,7 @@ export class CartService {
   readonly #served: ServedCarts
   readonly #delivery: CartDelivery
   readonly #guests: Guests
+  readonly #redactor: CartRedactor
   /** A cart changed at its home. Listeners call `view` only when somebody watches the cart. */
   readonly changed = new Signal<[user: UserId, view: () => CartView]>()
   /** An intent has been without a decision for a while, or was found when this node became home. */
@@ -64,8 +66,12 @@ export class CartService {
       merged: (user, additions) => this.#mergedFromPeer(user, additions),
       delivered: (user) => this.#delivery.look(user, 'answer'),
     })
+    this.#redactor = new CartRedactor(context, this.#shelf, (user) => this.#changedHere(user))
     this.#delivery = new CartDelivery(context, homes, this.#shelf, this.#copies, {
-      lookedAfter: (cart) => this.#guests.lookedAfter(cart),
+      lookedAfter: (cart) => {
+        this.#guests.lookedAfter(cart)
+        this.#redactor.check(cart)
+      },
       reportUndecided: (user) => this.#reportUndecided(user),
     })
     const takeover = new Takeover(context, homes, (...pull) => this.#copies.pullFrom(...pull))
@@ -105,6 +111,7 @@ export class CartService {
   start(): void {
     this.#delivery.start()
     this.#guests.start()
+    this.#redactor.start()
     const complete = (): Promise<void> => this.#served.completeSome()
     everyTurn(this.#context, completeIntervalMs, complete, 'incomplete carts could not be completed')
   }

@@ -1,7 +1,7 @@
 import { CartDocument, editedHash, isIntact, newLineage, writerId } from '../../crdt/cart.ts'
 import type { UserId } from '../kit/ids.ts'
 import type { CartContent, CartHead, CartRow } from './carts-table.ts'
-import { StoredCart } from './stored-cart.ts'
+import { StoredCart, hasPersonalData } from './stored-cart.ts'
 import type { CartSources } from './stored-cart.ts'
 import type { CartContext } from './context.ts'
 import { Fault } from '../kit/faults.ts'
@@ -196,7 +196,7 @@ export class CartShelf {
       const value = work(cart)
       // A rebase is a new content that must reach all members. Without an edit it would repeat whenever somebody looks.
       const isEdited = cart.document.contentHash() !== before
-      if (options.mayRebase === true && isEdited && cart.document.needsRebase()) this.#rebase(cart)
+      if (options.mayRebase === true && isEdited && cart.document.needsRebase()) this.rebase(cart)
       const after = cart.document.contentHash()
       const isSameLineage = cart.document.lineage === lineage
       // Taken in any case, so that the next change does not tell this one again.
@@ -217,7 +217,8 @@ export class CartShelf {
     }
   }
 
-  #rebase(cart: StoredCart): void {
+  /** Compacts the document, which drops decided intents. Call it only within `update`. */
+  rebase(cart: StoredCart): void {
     const { logTime, random } = this.#context
     cart.document = cart.document.rebase({
       clientId: this.#clientId(),
@@ -230,7 +231,9 @@ export class CartShelf {
   async #store(cart: StoredCart, { before, after, delta }: Change, options: UpdateOptions): Promise<void> {
     const { carts } = this.#context.stores.local
     const { user, document } = cart
-    const isUnfinished = document.forwardedTo !== null || document.undecidedIntents().length > 0
+    const isUnfinished =
+      document.forwardedTo !== null ||
+      document.intents().some((intent) => document.outcomeOf(intent.id) === null || hasPersonalData(intent))
     const whole = (): CartRow => {
       const delivered = { ...cart.delivered }
       return { user, state: document.encode(), hash: after, delivered, isUnfinished }
@@ -338,7 +341,7 @@ export class CartShelf {
     }
   }
 
-  /** Deletes the cart and the session of an erased account, and the personal data of its orders. */
+  /** Deletes the cart and the session of an erased user. */
   async erase(user: UserId): Promise<void> {
     await this.#queue.run(user, () => this.#remove(user, () => this.#context.stores.local.eraseUser(user)))
   }

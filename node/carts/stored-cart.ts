@@ -1,10 +1,15 @@
-import type { CartDocument } from '../../crdt/cart.ts'
+import type { CartDocument, OrderIntent } from '../../crdt/cart.ts'
 import type { UserId } from '../kit/ids.ts'
 import type { LruMap } from '../kit/lru.ts'
 import type { CartHead } from './carts-table.ts'
 
 /** A member that is at most so many changes behind can take a rebased document as it is. */
 const earlierMax = 8
+
+/** Whether an intent has a contact or a note. */
+export function hasPersonalData({ contact, note }: OrderIntent): boolean {
+  return contact !== undefined || note !== undefined
+}
 
 /** The same for all carts of a node. */
 export type CartSources = {

@@ -368,7 +368,7 @@ export class Consensus {
     const apply = (): Applied[] => this.#applier.applyNext(this.#raft.commitIndex)
     const batch = this.#fullDisk.applying(apply, () => this.#turns.soon()) ?? []
     this.#weighLeading()
-    if (batch.length === 0) return
+    if (batch.length === 0) return this.#compact()
     counters.took('apply_duration_seconds', clock.monotonicMs() - beganMs)
     this.applied.tell(batch)
     this.#compact()

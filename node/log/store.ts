@@ -368,6 +368,11 @@ export class LogStore implements LogReader {
     return this.#measuredBytes + this.#addedBytes
   }
 
+  /** Removes the bytes of deleted rows from the files, as `Connection.wipe`. */
+  async wipe(pause: () => Promise<void>): Promise<void> {
+    await this.#connection.wipe(pause)
+  }
+
   close(): void {
     this.#connection.close()
   }

@@ -1,5 +1,5 @@
 /** Decides each order once, for ever: every voter runs this with one result. A refusal is a decision too. */
-import { personalOf, withoutPersonal } from './order.ts'
+import { isClosed, personalOf, withoutPersonal } from './order.ts'
 import { withoutAbsent } from '../kit/id-schemas.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { RunningDigest } from '../kit/digest.ts'
@@ -87,6 +87,32 @@ function insert(tables: OrderRows, order: OrderRecord, index: LogIndex, tags: re
   return done({ ...withoutPersonal(order), tags }, { decided: order })
 }
 
+/** Adds the intent's personal data to a new order. That of an erased account stays only while the order is open. */
+function withPersonal(
+  tables: OrderRows,
+  order: OrderRecord,
+  intent: OrderIntent,
+  index: LogIndex,
+): OrderRecord {
+  const personal = personalOf(intent)
+  if (!isErased(tables, intent.user)) return { ...order, ...personal }
+  const isKept = tables.erasures.keepsOpenOrders(tables.belongings.ownerOf(intent.user))
+  if (!isKept || Object.keys(personal).length === 0) return order
+  // This very entry holds the data, so the log has to be compacted past it.
+  tables.erasures.append({ index, guests: [], orders: [] })
+  return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
+}
+
+/** Stores a changed order, and completes a pending erasure if the change closes it. */
+function update(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): ApplyOutcome {
+  tables.orders.update(after, index)
+  countInDigest(tables, before, after)
+  if (after.erasure === undefined || !isClosed(after)) return answer(after, after)
+  tables.orders.erasePersonalData(after.id)
+  tables.erasures.append({ index, guests: [], orders: [] })
+  return answer(after, withoutPersonal(after))
+}
+
 function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): string {
   const info = tables.products.sku(line.sku)
   return info === null ? (line.title ?? line.sku) : fullTitle(info)
@@ -114,7 +140,6 @@ function baseRecord(
     })),
     catalogVersion: tables.versions.current().version,
     createdAt: instantText(intent.createdAtMs),
-    ...(isErased(tables, intent.user) ? {} : personalOf(intent)),
   }
 }
 
@@ -172,7 +197,10 @@ export function applyOrderPlace(
   index: LogIndex,
 ): ApplyOutcome {
   const refusal = refusalOf(tables, intent)
-  if (refusal !== null) return insert(tables, toRefusedOrder(tables, intent, refusal, atMs), index, [])
+  if (refusal !== null) {
+    const order = toRefusedOrder(tables, intent, refusal, atMs)
+    return insert(tables, withPersonal(tables, order, intent, index), index, [])
+  }
   const at = instantText(atMs)
   const base = baseRecord(tables, intent)
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
@@ -186,7 +214,7 @@ export function applyOrderPlace(
   }
   const tags = [...new Set(intent.tags)]
   for (const tag of tags) tables.orders.insertSold(tag, index)
-  return insert(tables, order, index, tags)
+  return insert(tables, withPersonal(tables, order, intent, index), index, tags)
 }
 
 /** A shopper cancels before the log saw the order: recorded, so that a later `order.place` of the id finds it. */
@@ -243,9 +271,7 @@ export function applyOrderStatus(
     })
   const entry = { status: change.status, at: instantText(atMs), by: change.by }
   const after: OrderRecord = { ...before, status: change.status, history: [...before.history, entry] }
-  tables.orders.update(after, index)
-  countInDigest(tables, before, after)
-  return answer(after, after)
+  return update(tables, before, after, index)
 }
 
 /**
@@ -266,10 +292,8 @@ export function applyOrderShip(
   const history = seen === 'shipped' ? before.history : [...before.history, entry]
   const sent = withShipment(tables, before, { to: 'shipped', shipment })
   const after: OrderRecord = { ...sent, status: 'shipped', history }
-  tables.orders.update(after, index)
   tables.orders.setShipment(after)
-  countInDigest(tables, before, after)
-  return answer(after, after)
+  return update(tables, before, after, index)
 }
 
 /** Anything that happens after an order was placed. A repeated change gets the first answer. */
@@ -303,10 +327,8 @@ export function applyOrderChange(
   } as const
   const grown = [...history, entry]
   const after = { ...withShipment(tables, before, change), ...standingAfter(grown), history: grown }
-  tables.orders.update(after, index)
   if (to === 'shipped') tables.orders.setShipment(after)
-  countInDigest(tables, before, after)
-  return answer(after, after)
+  return update(tables, before, after, index)
 }
 
 /** Only `shipped` changes it. */

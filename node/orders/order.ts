@@ -133,6 +133,8 @@ export const orderRecordSchema = z.object({
   contact: contactSchema.optional(),
   note: text().optional(),
   shipment: shipmentSchema.optional(),
+  /** The person was erased. The order loses its personal data when it is closed. */
+  erasure: z.literal('pending').optional(),
 })
 export type OrderRecord = z.infer<typeof orderRecordSchema>
 
@@ -156,6 +158,17 @@ export function isUnpaid({
   total,
 }: Pick<OrderRecord, 'status' | 'payment' | 'total'>): boolean {
   return payment === undefined && total > 0 && (status === 'placed' || status === 'shipped')
+}
+
+/** Whether the shop owes neither goods nor money for the order, and so needs its contact no more. */
+export function isClosed({
+  status,
+  payment,
+}: {
+  status: OrderStatus
+  payment?: OrderPayment | null | undefined
+}): boolean {
+  return status !== 'placed' && status !== 'paid' && payment !== 'refund-due'
 }
 
 export type OrderRequest = {
@@ -222,10 +235,8 @@ export type SoldNotice = {
 }
 
 /** The personal data of an order. It lies beside the order, never in results or digests, and goes with the account. */
-const personalFields = ['contact', 'note', 'shipment'] as const
+const personalFields = ['contact', 'note', 'shipment', 'erasure'] as const
 export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>
-/** The same, as paths for SQLite. */
-export const personalPaths = personalFields.map((field) => `$.${field}`)
 
 export function personalOf(data: PersonalData): PersonalData {
   const personal: { [field: string]: unknown } = {}

@@ -8,7 +8,14 @@ import type { Digest, LogIndex, OrderId, Tag, UserId } from '../kit/ids.ts'
 import type { Connection, Value } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
 import { decodeCursor, encodeCursor } from '../sqlite/cursor.ts'
-import type { OpenOrders, OrderPageQuery, OrderRecord, OrderSummary, SoldNotice } from './order.ts'
+import type {
+  OpenOrders,
+  OrderPageQuery,
+  OrderPayment,
+  OrderRecord,
+  OrderSummary,
+  SoldNotice,
+} from './order.ts'
 
 /** The tables of `shop.db` that this room and those above it use. */
 export type OrderRows = AccountRows & { readonly orders: OrderTable }
@@ -18,8 +25,22 @@ type OrderRow = {
   contact: string | null
   note: string | null
   shipment: string | null
+  is_erasure_pending: number | null
   decided_index: number
 }
+
+/** Where an order stands, without its lines. `index`: of the log entry that decided it. */
+export type OrderStanding = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> & {
+  readonly index: LogIndex
+  readonly payment: OrderPayment | null
+}
+/** An order that has personal data. `owner`: its user, or the account that this guest is linked to. */
+type ContactRow = { index: LogIndex; id: OrderId; owner: UserId; email: string | null }
+
+const selectStanding = `SELECT decided_index AS "index", id, user, status, json ->> '$.number' AS number,
+  json ->> '$.payment' AS payment FROM orders`
+const ofOrder = 'decided_index = (SELECT decided_index FROM orders WHERE id = ?)'
+
 /** Orders that one page of a search reads, in some 20 ms. */
 const ordersSearchedMax = 5_000
 /** Of one page. A character has up to three bytes, so a message has room for it. An order of 500 lines has some 100,000. */
@@ -40,14 +61,15 @@ const openOrders: { readonly [which in OpenOrders]: string } = {
 
 type NoticeRow = { json: string; changed_index: number; tags: string }
 
-const selectOrder = `SELECT o.json, o.decided_index, c.contact, c.note, c.shipment FROM orders o
-  LEFT JOIN order_contacts c USING (decided_index)`
+const selectOrder = `SELECT o.json, o.decided_index, c.contact, c.note, c.shipment, c.is_erasure_pending
+  FROM orders o LEFT JOIN order_contacts c USING (decided_index)`
 
 function toOrder(row: OrderRow): OrderRecord {
   const order = JSON.parse(row.json) as OrderRecord
   if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
   if (row.note !== null) order.note = row.note
   if (row.shipment !== null) order.shipment = JSON.parse(row.shipment) as NonNullable<OrderRecord['shipment']>
+  if (row.is_erasure_pending !== null) order.erasure = 'pending'
   return order
 }
 
@@ -184,10 +206,11 @@ export class OrderTable {
     )
     if (Object.keys(personalOf(order)).length === 0) return
     this.#connection.run(
-      'INSERT INTO order_contacts (decided_index, contact, note) VALUES (?, ?, ?)',
+      'INSERT INTO order_contacts (decided_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',
       index,
       order.contact === undefined ? null : JSON.stringify(order.contact),
       order.note ?? null,
+      order.erasure === undefined ? null : 1,
     )
   }
 
@@ -207,6 +230,36 @@ export class OrderTable {
     const sql = `DELETE FROM order_contacts WHERE decided_index IN
       (SELECT decided_index FROM orders WHERE user IN ${usersOf})`
     this.#connection.run(sql, user, user)
+  }
+
+  erasePersonalData(id: OrderId): void {
+    this.#connection.run(`DELETE FROM order_contacts WHERE ${ofOrder}`, id)
+  }
+
+  /** Marks an open order, so that it loses its personal data when it is closed. */
+  markErasurePending(id: OrderId): void {
+    this.#connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
+  }
+
+  standing(id: OrderId): OrderStanding | null {
+    return this.#connection.one<OrderStanding>(`${selectStanding} WHERE id = ?`, id) ?? null
+  }
+
+  /** Returns the next orders that this very user placed, in log order. */
+  standingsAfter(user: UserId, afterIndex: LogIndex, limit: number): OrderStanding[] {
+    const sql = `${selectStanding} INDEXED BY orders_by_user WHERE user = ? AND decided_index > ?
+      ORDER BY decided_index LIMIT ?`
+    return this.#connection.all<OrderStanding>(sql, user, afterIndex, limit)
+  }
+
+  /** Returns the next orders that have personal data, in log order. */
+  contactsAfter(afterIndex: LogIndex, limit: number): ContactRow[] {
+    const sql = `SELECT c.decided_index AS "index", o.id, ifnull(g.account, o.user) AS owner,
+        c.contact ->> '$.email' AS email
+      FROM order_contacts c CROSS JOIN orders o USING (decided_index)
+      LEFT JOIN adopted_guests g ON g.guest = o.user
+      WHERE c.decided_index > ? ORDER BY c.decided_index LIMIT ?`
+    return this.#connection.all<ContactRow>(sql, afterIndex, limit)
   }
 
   /** The order that took an entry. Tags are unique across users: a guest's entry keeps its tag in the account's cart. */

@@ -1,4 +1,3 @@
-import { personalPaths } from './order.ts'
 import type { OrderIntent } from '../../crdt/cart.ts'
 import type { OrderId, UserId } from '../kit/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
@@ -52,12 +51,6 @@ export class OutboxTable {
   put(row: OutboxRow): void {
     const sql = 'INSERT OR REPLACE INTO outbox ("order", user, intent, created_at_ms) VALUES (?, ?, ?, ?)'
     this.#connection.run(sql, row.order, row.user, JSON.stringify(row.intent), row.createdAtMs)
-  }
-
-  /** Removes the personal data of an erased account. Its orders are still decided. */
-  eraseContacts(user: UserId): void {
-    const paths = personalPaths.map((path) => `'${path}'`).join(', ')
-    this.#connection.run(`UPDATE outbox SET intent = json_remove(intent, ${paths}) WHERE user = ?`, user)
   }
 
   delete(order: OrderId): void {

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { beaconSchema } from '../backup/beacons.ts'
 import type { Beacon } from '../backup/beacons.ts'
 import type { BackupPlace } from '../backup/schedule.ts'
-import { parseUserId } from '../kit/ids.ts'
-import type { NodeName, UserId } from '../kit/ids.ts'
+import { parseOrderId, parseUserId } from '../kit/ids.ts'
+import type { NodeName, OrderId, UserId } from '../kit/ids.ts'
 import { makeDirectory } from '../state/places.ts'
 import { ownerOnly, writeWhole } from './whole-file.ts'
 
@@ -61,9 +61,9 @@ export class BackupDirectory implements BackupPlace {
     await rm(join(this.#path, fileNameOf(atMs)), { force: true })
   }
 
-  async noteErased(user: UserId): Promise<void> {
+  async noteErased(id: UserId | OrderId): Promise<void> {
     const path = join(this.#path, `erased-accounts-${this.#node}.txt`)
-    await appendFile(path, `${user}\n`, { mode: ownerOnly })
+    await appendFile(path, `${id}\n`, { mode: ownerOnly })
   }
 
   async readBeacons(): Promise<Beacon[]> {
@@ -85,13 +85,13 @@ export class BackupDirectory implements BackupPlace {
   }
 }
 
-/** Accounts that nodes noted as erased beside their back-ups. A line that a crash cut off is none. */
-export function erasedAccountsIn(directory: string): UserId[] {
+/** Users and orders that nodes noted as erased beside their back-ups. A line that a crash cut off is none. */
+export function erasedAccountsIn(directory: string): (UserId | OrderId)[] {
   const files = readdirSync(directory).filter((name) => erasedPattern.test(name))
   const lines = files.flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n'))
   return [...new Set(lines)].flatMap((line) => {
     try {
-      return [parseUserId(line)]
+      return [line.startsWith('o') ? parseOrderId(line) : parseUserId(line)]
     } catch {
       return []
     }

@@ -80,7 +80,7 @@ export function runRestore(
       ...facts,
       ...(erased.length === 0
         ? []
-        : [`${erased.length} accounts and guests that were noted as erased are not in the new shop`]),
+        : [`${erased.length} accounts, guests and orders that were noted as erased are erased again`]),
       `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
       'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
       'start this node as ever, and all others with empty directories',

@@ -3,6 +3,7 @@ import type { z } from 'zod'
 import { accountCommands } from '../accounts/commands.ts'
 import { catalogCommands } from '../catalog/commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
+import { erasureCommands } from '../erasure/commands.ts'
 import { feedCommands } from '../feed/commands.ts'
 import { Fault } from '../kit/faults.ts'
 import { compiled } from '../kit/id-schemas.ts'
@@ -29,6 +30,7 @@ const rules: CommandRules<CommandKind, ShopTables> = {
   ...catalogCommands,
   ...accountCommands,
   ...orderCommands,
+  ...erasureCommands,
   ...feedCommands,
   ...webhookCommands,
   ...stateCommands,

@@ -1,7 +1,7 @@
 import { EndedSessionTable } from '../accounts/ended-sessions-table.ts'
 import { CartTable } from '../carts/carts-table.ts'
 import { RecordTable } from '../homes/records-table.ts'
-import type { ClusterId, UserId } from '../kit/ids.ts'
+import type { ClusterId, LogIndex, UserId } from '../kit/ids.ts'
 import { OutboxTable } from '../orders/outbox-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
@@ -42,12 +42,11 @@ export class LocalDatabase {
     this.#meta.setClusterId(clusterId)
   }
 
-  /** Deletes cart and record of an erased account, strips its outbox entries, and remembers that it is gone. */
+  /** Deletes cart and record of an erased user, and remembers that it is gone. Its orders stay in the outbox until they are decided. */
   eraseUser(user: UserId): void {
     this.transaction(() => {
       this.carts.delete(user)
       this.records.delete(user)
-      this.outbox.eraseContacts(user)
       this.endedSessions.erase(user)
     })
   }
@@ -65,6 +64,20 @@ export class LocalDatabase {
   /** Rows written since the database was opened. */
   writtenRows(): number {
     return this.#connection.writtenRows()
+  }
+
+  /** Removes the bytes of deleted rows from the files, as `Connection.wipe`. */
+  async wipe(pause: () => Promise<void>): Promise<void> {
+    await this.#connection.wipe(pause)
+  }
+
+  /** The log index through which erased data is gone from all files of this node. */
+  purgedIndex(): LogIndex {
+    return this.#meta.get('purged_index', 0)
+  }
+
+  setPurgedIndex(index: LogIndex): void {
+    this.#meta.set('purged_index', index)
   }
 
   close(): void {

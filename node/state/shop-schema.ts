@@ -316,6 +316,15 @@ export const shopSchema: Schema = {
       END;
       `,
     },
+    {
+      additive: `
+      ALTER TABLE order_contacts ADD COLUMN is_erasure_pending INTEGER;
+      -- Ids alone: the guests and orders that a log entry erased.
+      CREATE TABLE erasures ("index" INTEGER PRIMARY KEY, guests TEXT NOT NULL, orders TEXT NOT NULL);
+      -- Erased accounts with more orders than one entry erases.
+      CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL, after_index INTEGER NOT NULL) WITHOUT ROWID;
+      `,
+    },
   ],
 }
 

@@ -1,5 +1,6 @@
 import { AccountTable } from '../accounts/accounts-table.ts'
 import { BelongingsTable } from '../accounts/belongings-table.ts'
+import { ErasureTable } from '../accounts/erasures-table.ts'
 import { HistoryTable } from '../catalog/history-table.ts'
 import { ProductTable } from '../catalog/products-table.ts'
 import { VersionTable } from '../catalog/versions-table.ts'
@@ -23,6 +24,7 @@ export class ShopTables extends LogRows {
   readonly history: HistoryTable
   readonly accounts: AccountTable
   readonly belongings: BelongingsTable
+  readonly erasures: ErasureTable
   readonly orders: OrderTable
   readonly preferences: PreferenceTable
   readonly events: EventTable
@@ -37,6 +39,7 @@ export class ShopTables extends LogRows {
     this.history = new HistoryTable(connection)
     this.accounts = new AccountTable(connection, this.meta)
     this.belongings = new BelongingsTable(connection)
+    this.erasures = new ErasureTable(connection)
     this.orders = new OrderTable(connection, this.meta, this.timelines)
     this.preferences = new PreferenceTable(connection)
     this.events = new EventTable(connection, this.meta)

@@ -1,3 +1,5 @@
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { ProductColumns } from '../catalog/search/columns.ts'
 import { ProductFacetCounts } from '../catalog/search/facets.ts'
 import { ProductLists } from '../catalog/search/lists.ts'
@@ -16,6 +18,7 @@ import { SnapshotThreads } from './snapshots/thread.ts'
 /** Names of temporary files beside `shop.db`. A start removes the ones that a crash left. */
 export const snapshotFilePrefix = 'shop.db.snapshot-'
 export const incomingFilePrefix = 'shop.db.incoming-'
+const setAsidePattern = /\.db\.(damaged|replaced)-\d+/
 
 /** `shop.db`, and whole copies of it. */
 export class ShopDatabase extends ShopTables {
@@ -63,6 +66,18 @@ export class ShopDatabase extends ShopTables {
 
   sizeBytes(): number {
     return this.connection.sizeBytes()
+  }
+
+  /** Removes the bytes of deleted rows from the files, as `Connection.wipe`. */
+  async wipe(pause: () => Promise<void>): Promise<void> {
+    await this.connection.wipe(pause)
+  }
+
+  /** Deletes the databases that were set aside. Nothing can be erased inside them. */
+  async removeSetAsideFiles(): Promise<void> {
+    if (this.#directory === null) return
+    for (const name of await readdir(this.#directory))
+      if (setAsidePattern.test(name)) await rm(join(this.#directory, name), { force: true })
   }
 
   close(): void {

@@ -26,6 +26,7 @@ const rooms: readonly Room[] = [
   { name: 'node/state', files: /^node\/state\//, packages: /^better-sqlite3$/, usesNode: true },
   { name: 'node/webhooks', files: /^node\/webhooks\// },
   { name: 'node/feed', files: /^node\/feed\// },
+  { name: 'node/erasure', files: /^node\/erasure\// },
   { name: 'node/orders', files: /^node\/orders\// },
   { name: 'node/accounts', files: /^node\/accounts\// },
   { name: 'node/pictures', files: /^node\/pictures\// },
@@ -49,7 +50,7 @@ const rooms: readonly Room[] = [
 
 /** The vocabulary that rooms share: values with their schemas, and no behaviour. */
 const values =
-  /^node\/(catalog\/(product|queries|synonyms)|carts\/cart|orders\/order|feed\/event|webhooks\/webhook|pictures\/picture|accounts\/account|preferences\/preference|cluster\/(member|view|user-events|operators\/(event|vitals)))\.ts$/
+  /^node\/(catalog\/(product|queries|synonyms)|carts\/cart|orders\/order|erasure\/erasure|feed\/event|webhooks\/webhook|pictures\/picture|accounts\/account|preferences\/preference|cluster\/(member|view|user-events|operators\/(event|vitals)))\.ts$/
 /** All that http/ knows of a node. */
 const knownToHttp = new RegExp(`^node/(api\\.ts$|kit/)|${values.source}`)
 

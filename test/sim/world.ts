@@ -3,6 +3,7 @@ import type { UserId } from '../../node/kit/ids.ts'
 import { Archivist } from './clients/archivist.ts'
 import { Cashier } from './clients/cashier.ts'
 import { AccountOwner } from './clients/account-owner.ts'
+import { PrivacyOfficer } from './clients/privacy-officer.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { Watch } from './checkers/checkers.ts'
 import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
@@ -95,6 +96,7 @@ class World {
   readonly shop: Shop
   readonly shoppers: SimShopper[]
   readonly owner: AccountOwner
+  readonly officer: PrivacyOfficer
   readonly archivist: Archivist
   readonly programs: Programs
   readonly cashier: Cashier
@@ -124,6 +126,8 @@ class World {
     this.programs = new Programs(this.cluster, caller, random.fork('programs'))
     const till = new Client(this.cluster, random.fork('till'), this.tally)
     this.cashier = new Cashier(this.cluster, till, random.fork('cashier'), this.shoppers)
+    const desk = new Client(this.cluster, random.fork('desk'), this.tally)
+    this.officer = new PrivacyOfficer(this.cluster, desk, random.fork('officer'), this.shoppers)
     this.scene = new Scene(this.cluster, random.fork('nemesis'), this.shoppers)
     const browser = new Client(this.cluster, random.fork('uploader’s requests'), this.tally)
     this.uploader = new ImageUploader(this.cluster, browser, random.fork('uploader'))
@@ -158,6 +162,7 @@ class World {
     checkImages(cluster, this.uploader.acknowledged)
     checkOrders(cluster, this.shoppers)
     this.cashier.check()
+    this.officer.check()
     checkCatalogRows(cluster)
     checkOrderPrices(cluster)
     await this.#checkPrograms()
@@ -198,6 +203,7 @@ class World {
       this.programs.live(goesOn),
       this.cashier.live(goesOn),
       this.uploader.live(goesOn),
+      this.officer.live(goesOn),
     ]
     let over = false
     void Promise.all(running).then(() => (over = true))

@@ -6,7 +6,7 @@ import { restore } from '../../node/backup/restore.ts'
 import type { BackupPlace } from '../../node/backup/schedule.ts'
 import type { Random } from '../../node/kit/clock.ts'
 import { Fault } from '../../node/kit/faults.ts'
-import type { UserId } from '../../node/kit/ids.ts'
+import type { OrderId, UserId } from '../../node/kit/ids.ts'
 import type { PictureName } from '../../node/pictures/picture.ts'
 import { readerOf, unpack } from '../../node/state/snapshots/format.ts'
 import type { Host } from '../sim/machines/host.ts'
@@ -27,7 +27,7 @@ export function shopIn(file: Uint8Array): Buffer {
   return Buffer.concat([...unpack(readerOf(parts.map(({ bytes }) => bytes)))])
 }
 
-type RestoreOptions = { readonly erased?: readonly UserId[]; readonly nowMs?: number }
+type RestoreOptions = { readonly erased?: readonly (UserId | OrderId)[]; readonly nowMs?: number }
 
 /** Runs `souk restore` on a machine that is down. */
 export function restoreHost(
@@ -77,7 +77,7 @@ export class BackupDisk implements BackupPlace {
   static writing = 0
   static writingMost = 0
   files: number[] = []
-  erased: UserId[] = []
+  erased: string[] = []
   readonly beacons = new Map<string, Beacon>()
   attempts = 0
   isFull = false
@@ -107,8 +107,8 @@ export class BackupDisk implements BackupPlace {
     this.files = this.files.filter((one) => one !== atMs)
   }
 
-  async noteErased(user: UserId): Promise<void> {
-    this.erased.push(user)
+  async noteErased(id: string): Promise<void> {
+    this.erased.push(id)
   }
 
   async readBeacons(): Promise<Beacon[]> {

@@ -36,6 +36,8 @@ import { carrierField, shipmentOf } from './ship.ts'
 
 /** The history names events, while a status names a state. */
 const events = { ...statusNames, pending: 'ordered', placed: 'accepted' } as const
+const erasureNotice =
+  'This customer was erased. Contact and note go when the order is closed, so print the slip and the invoice first.'
 const people = { user: 'the shopper', admin: 'the shop', system: null } as const
 
 /** A refused order has no lines, but may name the prices that caused the refusal. */
@@ -102,6 +104,7 @@ function customerCard(shop: Shop, order: OrderRecord): Html {
   const all = queryText({ user, sort: 'newest' })
   return html`<section class="box">
     <h2>Customer</h2>
+    ${order.erasure === undefined ? '' : html`<p class="notice">${erasureNotice}</p>`}
     <address>${addressHtml(shop, order)}</address>
     ${email === undefined ? '' : html`<p><a href="mailto:${email}">${email}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}

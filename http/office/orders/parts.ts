@@ -50,7 +50,8 @@ export function badge(shop: Shop, order: OrderRecord): Html {
   const { status, payment } = order
   const name = isOpen(order) && !isToShip(shop, order) ? 'to pay' : statusNames[status]
   return html`<span class="badge ${status}">${name}</span>
-    ${payment === 'refund-due' ? html`<span class="badge refund-due">to refund</span>` : ''}`
+    ${payment === 'refund-due' ? html`<span class="badge refund-due">to refund</span>` : ''}
+    ${order.erasure === undefined ? '' : html`<span class="badge">erasure pending</span>`}`
 }
 
 export function orderHref(id: OrderId): string {

@@ -51,6 +51,8 @@ test('the OpenAPI document names the roles of each endpoint, and the gate keeps 
     o-o- PATCH /api/admin/orders/{id}
     o-or GET /api/admin/carts/{user}
     o-or GET /api/admin/accounts/export
+    o--- POST /api/admin/erasures/preview
+    o--- POST /api/admin/erasures
     o--- GET /api/admin/webhooks
     o--- GET /api/admin/webhooks/{name}
     o--- PUT /api/admin/webhooks/{name}
@@ -126,6 +128,9 @@ test('pages of the back office have the same rights', () => {
     o-or GET /admin/orders/:id/invoice
     o-or GET /admin/orders/:id
     o-o- POST /admin/orders/:id
+    o--- GET /admin/erasures
+    o--- POST /admin/erasures/preview
+    o--- POST /admin/erasures
     o--- GET /admin/webhooks
     o--- POST /admin/webhooks
     o--- GET /admin/webhooks/:name

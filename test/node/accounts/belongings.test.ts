@@ -96,7 +96,7 @@ test('whoever registers after an order sees it as their own, at any node', async
   })
 })
 
-test('with an account goes the cart of its guest, which may hold a contact', async () => {
+test('with an account goes the cart of its guest', async () => {
   const customer = await newCustomer(2)
   const { cluster } = customer
   await customer.add()
@@ -110,11 +110,10 @@ test('with an account goes the cart of its guest, which may hold a contact', asy
   const registration = { email: account.email, password, guest: customer.user }
   const { user: own } = await cluster.run(users.register(registration))
   await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
-  const contacts = (): unknown[] =>
-    customer.homes.map(({ parts }) => parts.carts.peek(customer.user)?.intents()[0]?.contact)
-  expect(contacts()).toEqual([{ name: 'Ada' }, { name: 'Ada' }])
+  const holders = (): Host[] => customer.homes.filter(({ parts }) => parts.carts.peek(customer.user) !== null)
+  expect(holders()).toHaveLength(2)
   await cluster.run(users.deleteAccount({ user: own.id, password }))
-  expect(await cluster.until(() => contacts().every((contact) => contact === undefined))).toBe(true)
+  expect(await cluster.until(() => holders().length === 0)).toBe(true)
 })
 
 test('while a member runs an earlier release, addresses are one text, and there is no address book', async () => {

@@ -28,7 +28,8 @@ async function make(): Promise<Made> {
   const guest = cluster.guest()
   await cluster.add(guest, host)
   const contact = { email: 'guest@example.test' }
-  await cluster.run(host.api.orders.place(guest, { key: 'first', hash: '*', contact }))
+  const { order } = await cluster.run(host.api.orders.place(guest, { key: 'first', hash: '*', contact }))
+  await cluster.run(host.api.orders.change(order.id, { to: 'shipped' }))
   return { whole: await cluster.run(takeBackup(host)), erased, guest }
 }
 

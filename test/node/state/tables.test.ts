@@ -322,7 +322,7 @@ describe.each(worlds)('ShopStore tables in %s', (_kind, makeWorld) => {
     expect(shop.stateMarks()).toEqual([{ index: 6, digest: 'cd'.repeat(32) }])
   })
 
-  test('nothing of an erased user stays in local.db but the fact, and what can be erased of its orders is', () => {
+  test('nothing of an erased user stays in local.db but the fact, and its undecided orders', () => {
     const world = makeWorld()
     const stores = world.open()
     const { local } = stores
@@ -353,8 +353,7 @@ describe.each(worlds)('ShopStore tables in %s', (_kind, makeWorld) => {
       null,
       true,
     ])
-    const stripped = again.outbox.get(orderId(1))?.intent
-    expect([stripped?.id, stripped?.contact, stripped?.note]).toEqual([orderId(1), undefined, undefined])
+    expect(again.outbox.get(orderId(1))?.intent.contact).toEqual({ name: 'Ada' })
     expect(again.carts.head(otherUser)?.hash).toBe('h')
     expect([again.records.get(otherUser)?.user, again.endedSessions.isErased(otherUser)]).toEqual([
       otherUser,

@@ -156,7 +156,17 @@ export class Watch implements Observer {
 
   logCut(host: Host): void {
     this.#count('logs cut')
-    this.#checkFlushed(host)
+    if (!this.#isFormerVoterPurging(host)) this.#checkFlushed(host)
+  }
+
+  /** A member without a vote and without the log's rows may drop entries up to an erasure, which is committed. */
+  #isFormerVoterPurging(host: Host): boolean {
+    const { id, life } = host
+    if (life === null) return false
+    const { log, shop, local } = life.stores
+    const isVoter = shop.feed() === 'log' || host.parts.voting.voters().includes(id)
+    const erasedIndex = Math.max(local.endedSessions.erasedIndex(), shop.accounts.erasedIndex())
+    return !isVoter && log.snapshotIndex() <= erasedIndex
   }
 
   /** Entries cut from the log must be in rows that survive a power cut. */

@@ -242,6 +242,8 @@ export class SimShopper {
     if (seen === null || (seen.cart.items.length === 0 && random.chance(0.8))) return null
     const request: OrderRequest = { key: this.#key(), hash: random.chance(0.8) ? seen.cart.hash : '*' }
     if (random.chance(0.3)) request.note = `for ${this.name}`
+    // Erasing the recipient of a guest's order would end the guest.
+    if (this.isAccount) request.contact = { email: `${request.key}@${this.name}.test` }
     // Between looking and ordering things happen.
     if (random.chance(0.1)) await this.change(this.#anyAddition())
     return await this.orders.place(user, request, this.model, seen.cart)

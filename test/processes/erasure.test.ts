@@ -1,0 +1,55 @@
+/** Real processes: an erased address leaves every file of every member of a quiet shop, also of one that was down. */
+import { copyFileSync, globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { until, withCluster } from '../worlds/real-cluster.ts'
+import { lamp } from '../worlds/shop.ts'
+import { ApiClient } from './api-client.ts'
+
+const email = 'ada.erased@example.test'
+
+/** Returns the files that have the address, in any case. */
+function findAddress(directory: string): string[] {
+  return globSync('**', { cwd: directory }).filter((name) => {
+    try {
+      return readFileSync(join(directory, name), 'latin1').toLowerCase().includes(email)
+    } catch (error) {
+      if (['EISDIR', 'ENOENT'].includes((error as { code: string }).code)) return false
+      throw error
+    }
+  })
+}
+
+test('an erased address is in no file', async () => {
+  await withCluster({ nodes: 3 }, async (cluster, { primary }) => {
+    const nodes = ['n1', 'n2', 'n3']
+    const away = nodes.find((node) => node !== primary) ?? ''
+    const api = new ApiClient(cluster, [primary ?? ''])
+    const send = async (method: string, path: string, token: string, json: object) => {
+      const answer = await api.insist(path, { method, json, key: path, ...(token === '' ? {} : { token }) })
+      expect(`${answer.status} ${answer.text}`).toMatch(/^20[01] /)
+      return answer.json
+    }
+    await send('PUT', '/api/admin/products/lamp', api.admin, lamp)
+    const token = String(
+      (await send('POST', '/api/accounts', '', { email, password: 'correct horse' }))['token'],
+    )
+    await send('POST', '/api/cart/items', token, { sku: 'LAMP', quantity: 1 })
+    const contact = { name: 'Ada', email: email.toUpperCase() }
+    const { id } = await send('POST', '/api/orders', token, { hash: '*', contact, note: email.repeat(80) })
+    const has = (name: string): boolean => findAddress(cluster.directory).some((one) => one.startsWith(name))
+    await until('every node has the address', () =>
+      nodes.every((node) => has(`${node}/log.db`) && has(`${node}/shop.db`)),
+    )
+    await cluster.crash(away)
+    const file = join(cluster.directory, away, 'shop.db')
+    copyFileSync(`${file}-wal`, `${file}.damaged-1-wal`)
+    await send('POST', '/api/admin/erasures', api.admin, { email })
+    await send('PATCH', `/api/admin/orders/${String(id)}`, api.admin, { status: 'cancelled' })
+    await cluster.launch(away)
+    await until('all have purged', () =>
+      nodes.every((node) => cluster.log(node).includes('purged erased data')),
+    )
+    await until('no file has the address', () => findAddress(cluster.directory).length === 0)
+  })
+})

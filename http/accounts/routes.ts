@@ -28,10 +28,25 @@ import type { Shop } from '../shop.ts'
 import { sessionDocumentOf } from '../kit/views.ts'
 import { addressRoutes } from './address-routes.ts'
 
-/** The guest whose cart the account gets: the one whose session came with the request. */
-function guestOf(shop: Shop, context: Context): UserId | undefined {
+/**
+ * Runs a way into an account with the guest whose session came with the request, and then revokes that session. It ends only
+ * after the account has the guest's cart and orders, so a retry either still has the guest or needs none.
+ */
+async function replacingGuest(
+  shop: Shop,
+  context: Context,
+  enter: (guest: UserId | undefined) => Promise<Admitted>,
+): Promise<Admitted> {
   const given = shop.gate.credentials(context)
-  return given.kind === 'session' && isGuest(given.claims.user) ? given.claims.user : undefined
+  if (given.kind !== 'session' || !isGuest(given.claims.user)) return await enter(undefined)
+  const { user, id, expiresAtMs } = given.claims
+  const admitted = await enter(user)
+  try {
+    shop.replica.users.revoke(id, expiresAtMs)
+  } catch (error) {
+    afterTheFact('the guest was linked to the account', error)
+  }
+  return admitted
 }
 
 function addressOf(shop: Shop, context: Context): string {
@@ -55,7 +70,9 @@ export async function register(
   // With the password in the id, a guessed key doesn't open the account.
   const content = [key, account.email.toLowerCase(), account.password]
   const id = key === undefined ? undefined : commandIdOf('account', content)
-  return await shop.replica.users.register(withoutAbsent({ ...account, guest: guestOf(shop, context), id }))
+  return await replacingGuest(shop, context, (guest) =>
+    shop.replica.users.register(withoutAbsent({ ...account, guest, id })),
+  )
 }
 
 /** Says the same whether or not there is such an account. Faults `too-many-requests`, `no-primary`, `outcome-unknown`. */
@@ -78,9 +95,10 @@ export async function resetPassword(
 ): Promise<Admitted> {
   const claims = shop.passwordLinks.read(token)
   if (claims === null) throw new Fault('forbidden', 'this link is not good, or no longer')
-  const reset = withoutAbsent({ ...claims, password, guest: guestOf(shop, context) })
   return await shop.rates.withPassword(claims.user, addressOf(shop, context), 'forbidden', () =>
-    shop.replica.users.resetPassword(reset),
+    replacingGuest(shop, context, (guest) =>
+      shop.replica.users.resetPassword(withoutAbsent({ ...claims, password, guest })),
+    ),
   )
 }
 
@@ -90,9 +108,10 @@ export async function logOn(
   context: Context,
   credentials: z.output<typeof logOnBody>,
 ): Promise<Admitted> {
-  const input = withoutAbsent({ ...credentials, guest: guestOf(shop, context) })
   return await shop.rates.withPassword(credentials.email, addressOf(shop, context), 'unauthorized', () =>
-    shop.replica.users.logOn(input),
+    replacingGuest(shop, context, (guest) =>
+      shop.replica.users.logOn(withoutAbsent({ ...credentials, guest })),
+    ),
   )
 }
 
@@ -151,7 +170,7 @@ export const accountRoutes: readonly Endpoint[] = [
     handler: async ({ shop, context }) => sessionAnswer(shop, context, 201, await newGuest(shop, context)),
   }),
   anybody.post('/api/accounts', {
-    summary: 'A new account with a session; the cart of a guest is merged',
+    summary: 'A new account with a session; the cart of a guest is merged, and the guest’s token ends',
     body: accountBody,
     answers: { 201: sessionDocument },
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
@@ -159,10 +178,10 @@ export const accountRoutes: readonly Endpoint[] = [
       sessionAnswer(shop, context, 201, await register(shop, context, body, idempotencyKey(context))),
   }),
   anybody.post('/api/session', {
-    summary: 'Log on; the cart of a guest is merged',
+    summary: 'Log on; the cart of a guest is merged, and the guest’s token ends',
     body: logOnBody,
     answers: { 200: sessionDocument },
-    problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home'],
+    problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
       sessionAnswer(shop, context, 200, await logOn(shop, context, body)),
   }),

@@ -10,7 +10,7 @@ export const accountRequests = {
   'accounts-since': {
     asked: z.object({ afterIndex: index }),
     answer: z.object({
-      /** Sessions of these accounts that began before `index` are over. */
+      /** Sessions of these accounts and linked guests that began before `index` are over. */
       loggedOff: z.array(z.object({ index, user: userIdSchema })),
       erased: z.array(z.object({ index, user: userIdSchema })),
       /** Entries that erased personal data, with the orders that staff named. Their guests are in `erased`. */

@@ -4,9 +4,9 @@ import type { LogIndex, OrderId, UserId } from '../kit/ids.ts'
 import { Signal } from '../kit/signal.ts'
 import { NoticeFeed, pageEnd } from '../log/notices.ts'
 
-/** Accounts of each kind in one answer. */
-const accountsPerPageMax = 1_000
-/** Guests who go with an erased account. Carts of earlier ones expire by themselves (carts/guest-rules.ts). */
+/** Accounts of each kind in one answer: with their guests, at most 3 MB in all. */
+const accountsPerPageMax = 500
+/** The newest linked guests, whose sessions end with their account's. Earlier ones expire (carts/guest-rules.ts). */
 const guestsPerAccountMax = 50
 /** Entries with up to a hundred sessions each in one answer: 350 kB. */
 const revokedPerPageMax = 50
@@ -91,13 +91,14 @@ export class AccountNews {
       { rows: erased, limit: accountsPerPageMax },
       { rows: revoked, limit: revokedPerPageMax },
     ])
-    const guests = erased.flatMap(({ index, user: account }) =>
-      shop.belongings.guestsOf(account, guestsPerAccountMax).map((user) => ({ index, user })),
-    )
+    const withGuests = (accounts: Page['erased']): Page['erased'] =>
+      accounts.flatMap(({ index, user: account }) =>
+        [account, ...shop.belongings.guestsOf(account, guestsPerAccountMax)].map((user) => ({ index, user })),
+      )
     const named = erasures.flatMap(({ index, guests: users }) => users.map((user) => ({ index, user })))
     return {
-      loggedOff,
-      erased: [...erased, ...guests, ...named],
+      loggedOff: withGuests(loggedOff),
+      erased: [...withGuests(erased), ...named],
       erasures: erasures.map(({ index, orders }) => ({ index, orders })),
       revoked: revoked as Page['revoked'],
       throughIndex,

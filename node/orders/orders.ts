@@ -155,10 +155,10 @@ export class OrderService {
 
   /** One intent per order: from the outbox, and from the cart. */
   #undecided(user: UserId): OrderIntent[] {
-    // A cart that absorbed a guest's holds the guest's intents too.
+    // A cart that absorbed a guest's holds the guest's intents too. They are the account's now: the guest's token has ended.
     const inCart = (this.#carts.peek(user)?.undecidedIntents() ?? [])
       .flatMap(toChecked)
-      .filter((intent) => intent.user === user)
+      .map((intent) => ({ ...intent, user }))
     return [...new Map([...inCart, ...this.#outbox.undecided(user)].map((one) => [one.id, one])).values()]
   }
 

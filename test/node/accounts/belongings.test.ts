@@ -139,3 +139,18 @@ test('while a member runs an earlier release, addresses are one text, and there 
   // The same request is the same order, before and after the upgrade.
   expect((await customer.place('key-1', request)).order.id).toBe(order.id)
 })
+
+test('an account sees the undecided order of its guest, which is placed all the same', async () => {
+  const customer = await newCustomer()
+  const { cluster, home } = customer
+  cluster.mayLog = /Orders are waiting/
+  const own = cluster.account()
+  await customer.add()
+  customer.loseVoters()
+  const { order } = await customer.place('key-1')
+  await cluster.run(home.parts.carts.absorbGuest(customer.user, own))
+  const found = await cluster.run(home.api.orders.get(order.id, own))
+  expect(found.order).toMatchObject({ status: 'pending', user: own })
+  customer.regainVoters()
+  await cluster.waitFor('it is placed', () => customer.decided()[0]?.status === 'placed')
+})

@@ -204,16 +204,9 @@ export function wire(options: Options) {
   const events = [cluster.links, liveCarts, history, eventWatch, condition, programs.webhooks]
   const copies = [catalogFeed, pictures.imageSync, pictures.pictureKeeping]
   const shop = [...copies, homes, mover, carts, orders, users, ...events, schedule]
+  const erasure = [shoppers.erasures, new Purger(cluster)]
   /** The parts that run by themselves, in the order in which they start. */
-  const lasting = [
-    ...floor,
-    ...shop,
-    cluster.siblings,
-    beacons,
-    scrubber,
-    shoppers.erasures,
-    new Purger(cluster),
-  ]
+  const lasting = [...floor, ...shop, cluster.siblings, beacons, scrubber, ...erasure]
   return {
     ...cluster,
     ...shoppers,

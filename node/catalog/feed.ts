@@ -292,6 +292,8 @@ export class CatalogFeed {
         return
       if (answer.tooOld) {
         await this.#options.snapshots.pullCatalog(source)
+        // Only this member has retained the versions that followed its snapshot.
+        if (this.#state.version > afterVersion) continue
         return
       }
       for (const record of answer.versions) {

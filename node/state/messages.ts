@@ -64,6 +64,8 @@ export const stateRequests = {
       config: z.object({ voters: z.array(memberIdSchema), learners: z.array(memberIdSchema) }),
       catalogVersion: index,
       sizeBytes: index,
+      /** How long the primary took to make this snapshot, and so about how long the next one takes. */
+      makingMs: index.optional(),
     }),
     answer: z.object({ installed: z.boolean() }),
   },

@@ -1,4 +1,4 @@
-/** Copies of `shop.db` for other members to read. The log entries and catalog versions after a copy stay while one reads it. */
+/** Copies of `shop.db` for other members to read. The log entries and catalog versions after a copy stay while it is made or read. */
 import type { Environment } from '../../kit/environment.ts'
 import { Fault } from '../../kit/faults.ts'
 import type { CatalogVersion, LogIndex, MemberId } from '../../kit/ids.ts'
@@ -19,14 +19,24 @@ const readerIdleMs = 30_000
 type Copy = {
   readonly kind: CopyKind
   readonly making: Promise<SnapshotSource>
-  readonly madeAtMs: number
+  readonly begunAtMs: number
+  /** Infinity while the copy is being made. */
+  madeAtMs: number
+  /** The rows when the copy was begun. The copy itself is not older. */
+  readonly base: Pick<SnapshotSource, 'applied' | 'catalog'>
   source: SnapshotSource | null
   readers: number
   /** A reader found it wrong or too old: nobody else gets it. */
   isStale: boolean
 }
-type Reader = { readonly id: string; readonly member: MemberId; readonly copy: Copy; cancel: CancelTimer }
-type OpenedCopy = { readonly id: string; readonly source: SnapshotSource }
+type Reader = {
+  readonly id: string
+  readonly member: MemberId
+  readonly copy: Copy
+  hasRead: boolean
+  cancel: CancelTimer
+}
+type OpenedCopy = { readonly id: string; readonly source: SnapshotSource; readonly makingMs: number }
 
 type SnapshotShelfOptions = Pick<Environment, 'clock' | 'logger' | 'random'> & {
   shop: ShopDatabase
@@ -47,45 +57,47 @@ export class SnapshotShelf {
 
   /** The oldest log index that a reader of a full copy must be able to go on from. */
   pinnedIndex(): LogIndex | null {
-    const indexes = [...this.#copies].flatMap(({ kind, source }) =>
-      kind === 'full' && source !== null ? [source.applied.index] : [],
+    const indexes = [...this.#copies].flatMap(({ kind, source, base }) =>
+      kind === 'full' ? [(source ?? base).applied.index] : [],
     )
     return indexes.length === 0 ? null : Math.min(...indexes)
   }
 
   /** The oldest catalog version that a reader must be able to go on from. */
   pinnedVersion(): CatalogVersion | null {
-    const versions = [...this.#copies].flatMap(({ kind, source }) =>
-      kind === 'backup' || source === null ? [] : [source.catalog.version],
+    const versions = [...this.#copies].flatMap(({ kind, source, base }) =>
+      kind === 'backup' ? [] : [(source ?? base).catalog.version],
     )
     return versions.length === 0 ? null : Math.min(...versions)
   }
 
   /**
    * Opens a copy that was made a moment ago, or a new one. A member that asks for a full copy again goes on with the same one, and
-   * so does a back-up if it has the entry `index`. A back-up has a copy of its own, which is newer than all that it has gathered.
+   * so does a back-up if it has the entry `index`, and a catalog copy until shortly after it is made. A back-up has a copy of its own, which is newer than all that it has gathered.
    */
   async open(kind: CopyKind, member: MemberId, index: LogIndex = 0): Promise<OpenedCopy> {
     const known = [...this.#readers.values()].find(
       (reader) => reader.member === member && reader.copy.kind === kind,
     )
     if (known !== undefined) {
-      const source = kind === 'catalog' ? null : await known.copy.making
-      if (source !== null && (kind === 'full' || source.applied.index >= index))
-        return { id: known.id, source }
+      const { copy } = known
+      const source = await copy.making
+      const isRecent = this.#options.clock.monotonicMs() - copy.madeAtMs < shareableMs
+      if (kind === 'catalog' ? isRecent && !known.hasRead : source.applied.index >= index)
+        return { id: known.id, source, makingMs: copy.madeAtMs - copy.begunAtMs }
       this.close(known.id)
     }
     if (this.#readers.size >= readersMax) throw tooMany()
     const copy = (kind === 'backup' ? undefined : this.#shareable(kind)) ?? this.#make(kind)
     const id = Buffer.from(this.#options.random.bytes(12)).toString('hex')
-    const reader: Reader = { id, member, copy, cancel: () => undefined }
+    const reader: Reader = { id, member, copy, hasRead: false, cancel: () => undefined }
     copy.readers += 1
     this.#readers.set(id, reader)
     try {
       const source = await copy.making
       // Making the copy of a large shop may take longer than a reader may be idle.
       if (this.#readers.has(id)) reader.cancel = this.#expiry(id)
-      return { id, source }
+      return { id, source, makingMs: copy.madeAtMs - copy.begunAtMs }
     } catch (error) {
       this.close(id)
       throw error
@@ -97,6 +109,7 @@ export class SnapshotShelf {
     const reader = this.#readers.get(id)
     if (reader === undefined || reader.member !== member)
       throw new Fault('not-found', 'no such snapshot is open for you')
+    reader.hasRead = true
     this.keep(id)
     const source = await reader.copy.making
     return await source.read(offset, sizeBytesMax)
@@ -130,16 +143,19 @@ export class SnapshotShelf {
   #shareable(kind: CopyKind): Copy | undefined {
     const nowMs = this.#options.clock.monotonicMs()
     return [...this.#copies].find(
-      (copy) => copy.kind === kind && !copy.isStale && nowMs - copy.madeAtMs < shareableMs,
+      (copy) => copy.kind === kind && !copy.isStale && nowMs - copy.begunAtMs < shareableMs,
     )
   }
 
   #make(kind: CopyKind): Copy {
     if (this.#copies.size >= copiesMax) throw tooMany()
+    const { shop, clock } = this.#options
     const copy: Copy = {
       kind,
-      making: this.#options.shop.snapshot(kind),
-      madeAtMs: this.#options.clock.monotonicMs(),
+      base: { applied: shop.applied(), catalog: shop.versions.current() },
+      making: shop.snapshot(kind),
+      begunAtMs: clock.monotonicMs(),
+      madeAtMs: Infinity,
       source: null,
       readers: 0,
       isStale: false,
@@ -148,6 +164,7 @@ export class SnapshotShelf {
     copy.making.then(
       (source) => {
         copy.source = source
+        copy.madeAtMs = clock.monotonicMs()
         this.#discardUnread(copy)
       },
       () => this.#copies.delete(copy),

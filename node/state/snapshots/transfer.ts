@@ -12,20 +12,25 @@ import type { Bounds } from '../../log/bounds.ts'
 import type { SnapshotShelf } from './shelf.ts'
 
 const chunkTimeoutMs = 5_000
-/** Making a copy of 100,000 products takes some seconds on a busy machine, and the answer waits for it. */
+/** Chunks begin at this size. They double after a quick response and halve after a slow one, so that a slow link meets no timeout. */
+const chunkSizeBytesMin = 32 * 1024
+const quickChunkMs = 1_000
+/** The response waits until the copy is made. The request is then repeated, and the sender goes on with the same copy. */
 const openTimeoutMs = 30_000
 /** The receiver gives a transfer up after this time without progress. The sender forgets its reader a little later. */
 const patienceMs = 20_000
 const retryDelayMs = 250
 /** The primary repeats an unanswered request. The member answers both when it is done, so a lost one costs little. */
 const takeAskedAgainMs = 10_000
-/** The primary stops waiting after this. The transfer itself goes on. */
-const takeTimeoutMs = 60_000
+/** A request is repeated for this long while its member is alive. A later one still joins the work that is under way. */
+const repeatedForMs = 15 * 60_000
 /**
- * The catalog stands still for this long after the primary's request. That is enough for the next copy, which takes the primary
- * some seconds to make. It is no longer, because this node serves an old catalog meanwhile.
+ * The catalog stands still for this long after the primary's request, and for twice the time that the primary needs for the next
+ * copy. It is no longer, because this node serves an old catalog meanwhile.
  */
 const heldForMs = 10_000
+/** A receiver that installs a catalog tells the sender this often that it will need the versions after it. */
+const keepAliveMs = 10_000
 
 type Receiving = {
   readonly kind: 'full' | 'catalog'
@@ -39,6 +44,7 @@ type SnapshotsOptions = Environment & {
   bounds: Bounds
   shelf: SnapshotShelf
   voting: Pick<Voting, 'primary'>
+  presence: { alive(member: MemberId): boolean }
   /** The database failed, and this node can't go on. */
   fatal: (error: unknown) => void
 }
@@ -82,7 +88,7 @@ export class Snapshots {
 
   /** Primary: hands a member a full snapshot. Resolves with the log index it covers. */
   async send(to: MemberId): Promise<number> {
-    const { id, source } = await this.shelf.open('full', to)
+    const { id, source, makingMs } = await this.shelf.open('full', to)
     const { index, term, config } = source.applied
     const request: PeerRequestOf<'snapshot-take'> = {
       kind: 'snapshot-take',
@@ -92,9 +98,14 @@ export class Snapshots {
       config: { voters: [...config.voters], learners: [...config.learners] },
       catalogVersion: source.catalog.version,
       sizeBytes: source.sizeBytes,
+      makingMs: Math.round(makingMs),
     }
     try {
-      await this.#askToTake(to, request)
+      await this.#repeatWhileSilent(to, takeAskedAgainMs, (options) => {
+        // The log must still have what follows the copy when that is installed.
+        this.shelf.keep(id)
+        return this.#options.peers.ask(to, request, options)
+      })
     } catch (error) {
       // Without an answer the member may be reading on, or come back: the copy stays open until it is idle.
       if (isFault(error) && error.code === 'conflict') this.shelf.refused(id)
@@ -105,20 +116,24 @@ export class Snapshots {
     return index
   }
 
-  async #askToTake(to: MemberId, request: PeerRequestOf<'snapshot-take'>): Promise<void> {
-    const { peers, clock } = this.#options
-    const untilMs = clock.monotonicMs() + takeTimeoutMs
+  /** Repeats a request for long work each time that it times out. Any earlier failure, such as a lost connection, ends it. */
+  async #repeatWhileSilent<T>(
+    member: MemberId,
+    timeoutMs: number,
+    request: (options: { timeoutMs: number; lane: 'bulk' }) => Promise<T>,
+  ): Promise<T> {
+    const { clock, presence } = this.#options
+    const untilMs = clock.monotonicMs() + repeatedForMs
     for (;;) {
       const askedAtMs = clock.monotonicMs()
-      // The log must still have what follows the copy when that is installed.
-      this.shelf.keep(request.snapshot)
       try {
-        await peers.ask(to, request, { timeoutMs: takeAskedAgainMs, lane: 'bulk' })
-        return
+        return await request({ timeoutMs, lane: 'bulk' })
       } catch (error) {
         const nowMs = clock.monotonicMs()
-        const wasSilent = nowMs - askedAtMs >= takeAskedAgainMs
-        if (!isFault(error) || !wasSilent || this.#options.clock.isStopped || nowMs >= untilMs) throw error
+        // A timer may fire slightly early.
+        const wasSilent =
+          isFault(error) && error.code === 'outcome-unknown' && nowMs - askedAtMs > timeoutMs * 0.9
+        if (!wasSilent || !presence.alive(member) || clock.isStopped || nowMs >= untilMs) throw error
       }
     }
   }
@@ -142,13 +157,29 @@ export class Snapshots {
   ): Promise<void> {
     if (this.#receiving !== null || this.holdsCatalog()) throw busy()
     const { peers } = this.#options
-    const offer = await peers.ask(from, { kind: 'snapshot-open' }, { timeoutMs: openTimeoutMs, lane: 'bulk' })
+    const offer = await this.#repeatWhileSilent(from, openTimeoutMs, (options) =>
+      peers.ask(from, { kind: 'snapshot-open' }, options),
+    )
     const own = this.#options.shop.versions.current().version
     if (offer.version < own)
       throw new Fault('conflict', `the copy is of version ${offer.version}, older than ${own} here`)
     if (!(await isRight(offer)))
       throw new Fault('conflict', `the copy of version ${offer.version} is not what the voters have`)
-    await this.#receive('catalog', from, offer.snapshot, offer.sizeBytes)
+    const received = this.#receive('catalog', from, offer.snapshot, offer.sizeBytes)
+    this.#keepOpen(from, offer.snapshot)
+    await received
+  }
+
+  /** Reads a byte now and then until the snapshot is installed, so that the sender retains the versions after it. */
+  #keepOpen(from: MemberId, snapshot: string): void {
+    const { clock, peers } = this.#options
+    clock.timer(keepAliveMs, () => {
+      if (this.#receiving?.snapshot !== snapshot) return
+      const request = { kind: 'snapshot-read', snapshot, offset: 0, sizeBytesMax: 1 } as const
+      // The installation does not depend on the sender.
+      peers.ask(from, request, { timeoutMs: chunkTimeoutMs, lane: 'bulk' }).catch(() => undefined)
+      this.#keepOpen(from, snapshot)
+    })
   }
 
   /** Receives one snapshot at a time. A repeated request for the same one waits for it. */
@@ -190,8 +221,13 @@ export class Snapshots {
 
   /** The bytes of a copy that is open for this node at a member. */
   async *read(from: MemberId, snapshot: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
+    const { clock, bounds } = this.#options
+    let chunkSizeBytes = 0
     for (let offset = 0; offset < sizeBytes;) {
-      const bytes = await this.#chunk(from, snapshot, offset)
+      chunkSizeBytes = Math.min(Math.max(chunkSizeBytes, chunkSizeBytesMin), bounds.snapshotChunkSizeBytes)
+      const askedAtMs = clock.monotonicMs()
+      const bytes = await this.#chunk(from, snapshot, offset, Math.floor(chunkSizeBytes))
+      chunkSizeBytes *= clock.monotonicMs() - askedAtMs < quickChunkMs ? 2 : 0.5
       if (bytes.length === 0) throw new Fault('internal', 'the snapshot ended early')
       yield bytes
       offset += bytes.length
@@ -199,14 +235,9 @@ export class Snapshots {
   }
 
   /** Asks for the bytes at `offset`, again and again while the sender may come back. */
-  async #chunk(from: MemberId, snapshot: string, offset: number): Promise<Uint8Array> {
+  async #chunk(from: MemberId, snapshot: string, offset: number, sizeBytesMax: number): Promise<Uint8Array> {
     const { clock, peers, logger, random } = this.#options
-    const request = {
-      kind: 'snapshot-read',
-      snapshot,
-      offset,
-      sizeBytesMax: this.#options.bounds.snapshotChunkSizeBytes,
-    } as const
+    const request = { kind: 'snapshot-read', snapshot, offset, sizeBytesMax } as const
     const untilMs = clock.monotonicMs() + patienceMs
     for (;;) {
       if (this.#options.clock.isStopped) throw new Fault('internal', 'this node is stopping')
@@ -227,7 +258,8 @@ export class Snapshots {
     const { shop } = this.#options
     const isNeeded = (): boolean =>
       request.index > shop.applied().index || shop.feed() === 'broadcast' || shop.diverged() !== null
-    this.#hold(from)
+    const holdMs = heldForMs + 2 * (request.makingMs ?? 0)
+    this.#held = { by: from, untilMs: this.#options.clock.monotonicMs() + holdMs }
     while (this.#receiving !== null && this.#receiving.snapshot !== request.snapshot)
       await this.#receiving.ended.catch(() => undefined)
     if (!isNeeded()) {
@@ -242,10 +274,6 @@ export class Snapshots {
       )
     await this.#receive('full', from, request.snapshot, request.sizeBytes)
     this.#held = null
-  }
-
-  #hold(by: MemberId): void {
-    this.#held = { by, untilMs: this.#options.clock.monotonicMs() + heldForMs }
   }
 }
 

@@ -104,9 +104,12 @@ test('what follows a copy is pinned while its receiver checks and installs it, h
       options.clock.timer(timeoutMs, () => reject(new Fault('outcome-unknown', 'no answer')))
     })
   const peers = { ask, answer: () => undefined }
-  const snapshots = new Snapshots({ ...options, shelf, peers } as unknown as ConstructorParameters<
-    typeof Snapshots
-  >[0])
+  const snapshots = new Snapshots({
+    ...options,
+    shelf,
+    peers,
+    presence: { alive: () => true },
+  } as unknown as ConstructorParameters<typeof Snapshots>[0])
   const { id } = await shelf.open('full', a)
   await shelf.read(a, id, 0, 8)
   snapshots.send(a).catch(() => undefined)

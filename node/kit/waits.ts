@@ -24,6 +24,11 @@ export function pause(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => void clock.timer(delayMs, resolve))
 }
 
+/** Resolves in the next turn of the event loop, after pending input. Long work awaits it between its slices. */
+export function nextTurn(clock: Clock): Promise<void> {
+  return new Promise((resolve) => clock.defer(resolve))
+}
+
 /** Waits for a number that grows, such as an index of the log or a version of the catalog. */
 export class Watermark {
   readonly #clock: Clock

@@ -205,7 +205,7 @@ type OrderFilter = {
   /** The oldest first. */
   oldest?: true
 }
-/** Newest decision first; with `from` or `to`, newest `createdAt` first. A page may be short of its limit. */
+/** Newest decision first; with `from` or `to`, newest `createdAt` first. A page may be short of its limit and still have a `next`. */
 export type OrderPageQuery = OrderFilter & { limit: number; cursor?: string }
 
 /** Orders by the hour in which the shopper ordered, like `2026-12-24T08` in UTC. Cancelled and refunded ones don't count. */

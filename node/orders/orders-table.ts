@@ -1,33 +1,17 @@
 /** Tables `orders`, `order_contacts` and `sold`; triggers keep `order_hours`. */
 import { countedMax, personalOf, withoutPersonal } from './order.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
-import type { Timeline } from '../cluster/timelines/timeline-rules.ts'
 import type { TimelineTable } from '../cluster/timelines/timelines-table.ts'
 import { emptyDigest } from '../kit/digest.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '../kit/ids.ts'
-import type { Connection, Value } from '../sqlite/connection.ts'
+import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
-import { decodeCursor, encodeCursor } from '../sqlite/cursor.ts'
-import type {
-  OpenOrders,
-  OrderPageQuery,
-  OrderPayment,
-  OrderRecord,
-  OrderSummary,
-  SoldNotice,
-} from './order.ts'
+import { countOrders, readPage, toOrder } from './order-pages.ts'
+import type { OrderRow } from './order-pages.ts'
+import type { OrderPageQuery, OrderPayment, OrderRecord, OrderSummary, SoldNotice } from './order.ts'
 
 /** The tables of `shop.db` that this room and those above it use. */
 export type OrderRows = AccountRows & { readonly orders: OrderTable }
-
-type OrderRow = {
-  json: string
-  contact: string | null
-  note: string | null
-  shipment: string | null
-  is_erasure_pending: number | null
-  decided_index: number
-}
 
 /** Where an order stands, without its lines. `index`: of the log entry that decided it. */
 export type OrderStanding = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> & {
@@ -41,87 +25,16 @@ const selectStanding = `SELECT decided_index AS "index", id, user, status, json 
   json ->> '$.payment' AS payment FROM orders`
 const ofOrder = 'decided_index = (SELECT decided_index FROM orders WHERE id = ?)'
 
-/** Orders that one page of a search reads, in some 20 ms. */
-const ordersSearchedMax = 5_000
-/** Of one page. A character has up to three bytes, so a message has room for it. An order of 500 lines has some 100,000. */
-const pageLengthMax = 2_000_000
 /** An order number has at least this many digits. */
 const numberDigits = 6
-/** As indexed (shop-schema.ts). */
-const createdAt = `json_extract(o.json, '$.createdAt')`
-
-/** As indexed. The second says what `isUnpaid` does of an open order. */
-const isOpen = `status IN ('placed', 'paid')`
-const isUnpaid = `(status = 'placed' AND json_extract(json, '$.total') > 0)`
-const openOrders: { readonly [which in OpenOrders]: string } = {
-  any: isOpen,
-  unpaid: `${isOpen} AND ${isUnpaid} = 1`,
-  paid: `${isOpen} AND ${isUnpaid} = 0`,
-}
 
 type NoticeRow = { json: string; changed_index: number; tags: string }
 
-const selectOrder = `SELECT o.json, o.decided_index, c.contact, c.note, c.shipment, c.is_erasure_pending
-  FROM orders o LEFT JOIN order_contacts c USING (decided_index)`
-
-function toOrder(row: OrderRow): OrderRecord {
-  const order = JSON.parse(row.json) as OrderRecord
-  if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
-  if (row.note !== null) order.note = row.note
-  if (row.shipment !== null) order.shipment = JSON.parse(row.shipment) as NonNullable<OrderRecord['shipment']>
-  if (row.is_erasure_pending !== null) order.erasure = 'pending'
-  return order
-}
+const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
+  LEFT JOIN order_contacts c USING (decided_index)`
 
 /** A user, and the guests who have this account now. */
 const usersOf = '(SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?)'
-
-type Conditions = { readonly sql: string; readonly values: readonly Value[] }
-
-function conditionsOf(
-  { user, status, payment, open, number, from, to, cursor, oldest }: OrderPageQuery,
-  { name, byTime }: List,
-): Conditions {
-  const where: string[] = []
-  const values: Value[] = []
-  const add = (condition: string, ...given: Value[]): void => {
-    where.push(condition)
-    values.push(...given)
-  }
-  if (user !== undefined) add(`o.user IN ${usersOf}`, user, user)
-  if (status !== undefined) add('o.status = ?', status)
-  if (payment !== undefined) add(`json_extract(o.json, '$.payment') = ?`, payment)
-  if (open !== undefined) add(openOrders[open])
-  if (number !== undefined) add(`json_extract(o.json, '$.number') = ?`, number)
-  if (from !== undefined) add(`${createdAt} >= ?`, from)
-  if (to !== undefined) add(`${createdAt} < ?`, to)
-  const after = oldest === true ? '>' : '<'
-  if (cursor !== undefined && byTime) {
-    const { key, id } = decodeCursor(name, 'string', cursor)
-    add(`(${createdAt}, o.id) ${after} (?, ?)`, key, id)
-  } else if (cursor !== undefined) add(`o.decided_index ${after} ?`, decodeCursor(name, 'number', cursor).key)
-  return { sql: where.length === 0 ? '' : ` WHERE ${where.join(' AND ')}`, values }
-}
-
-/** A cursor belongs to the list and the timeline that it was made for. */
-type List = { readonly name: string; readonly byTime: boolean }
-
-function listOf({ from, to, oldest }: OrderPageQuery, timeline: Timeline | null): List {
-  const byTime = from !== undefined || to !== undefined
-  const name = `orders${byTime ? '-by-time' : ''}${oldest === true ? '-oldest' : ''}`
-  return { name: timeline === null ? name : `${name}@${timeline.id}`, byTime }
-}
-
-function mentions(order: OrderRecord, words: string): boolean {
-  const { number, contact, note, lines } = order
-  const texts = [
-    number,
-    ...Object.values(contact ?? {}),
-    note,
-    ...lines.flatMap(({ title, sku }) => [title, sku]),
-  ]
-  return texts.some((text) => text?.toLowerCase().includes(words) ?? false)
-}
 
 function numberText(count: number): string {
   return `S-${String(count).padStart(numberDigits, '0')}`
@@ -279,38 +192,9 @@ export class OrderTable {
     this.#connection.run('INSERT INTO sold (tag, decided_index) VALUES (?, ?)', tag, index)
   }
 
-  /** As `OrderPageQuery` says. Fault `invalid-request` for a cursor of another list. */
+  /** Reads one page with bounded work; see `readPage`. */
   page(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
-    const { limit, q } = query
-    const list = listOf(query, this.#timelines.current())
-    const { sql: conditions, values } = conditionsOf(query, list)
-    const way = query.oldest === true ? 'ASC' : 'DESC'
-    const order = list.byTime ? `${createdAt} ${way}, o.id ${way}` : `o.decided_index ${way}`
-    const looked = q === undefined ? limit : Math.max(limit, ordersSearchedMax)
-    const rows = this.#connection.all<OrderRow>(
-      `${selectOrder}${conditions} ORDER BY ${order} LIMIT ?`,
-      ...values,
-      looked + 1,
-    )
-    const items: OrderRecord[] = []
-    const words = q?.toLowerCase()
-    let last: { order: OrderRecord; index: LogIndex } | null = null
-    let isMore = false
-    let length = 0
-    for (const [position, row] of rows.entries()) {
-      isMore = items.length >= limit || position >= looked || length > pageLengthMax
-      if (isMore) break
-      const found = toOrder(row)
-      last = { order: found, index: row.decided_index }
-      if (words !== undefined && !mentions(found, words)) continue
-      items.push(found)
-      length += row.json.length
-    }
-    if (last === null || !isMore) return { items, next: null }
-    const next = list.byTime
-      ? encodeCursor(list.name, { key: last.order.createdAt, id: last.order.id })
-      : encodeCursor(list.name, { key: last.index, id: '' })
-    return { items, next }
+    return readPage(this.#connection, { ...query, timeline: this.#timelines.current() })
   }
 
   /** Reads a bounded number of rows, however many orders there are. `from`: the first hour. */
@@ -326,18 +210,14 @@ export class OrderTable {
       from,
       hoursMax,
     )
-    const count = (condition: string): number => {
-      const sql = `SELECT count(*) AS count FROM (SELECT 1 FROM orders WHERE ${condition} LIMIT ?)`
-      return this.#connection.one<{ count: number }>(sql, countedMax)?.count ?? 0
-    }
     const newest = this.#connection
       .all<{ json: string }>('SELECT json FROM orders ORDER BY decided_index DESC LIMIT ?', ordersForBestMax)
       .map(({ json }) => JSON.parse(json) as OrderRecord)
       .filter(({ status, createdAt: at }) => ['placed', 'paid', 'shipped'].includes(status) && at >= from)
     return {
-      toShip: count(openOrders.unpaid),
-      paid: count(openOrders.paid),
-      refundDue: count(`json_extract(json, '$.payment') = 'refund-due'`),
+      toShip: countOrders(this.#connection, { open: 'unpaid' }, countedMax),
+      paid: countOrders(this.#connection, { open: 'paid' }, countedMax),
+      refundDue: countOrders(this.#connection, { payment: 'refund-due' }, countedMax),
       hours,
       best: bestOf(newest),
       lookedAt: newest.length,

@@ -16,6 +16,8 @@ import type { OrderContext } from './context.ts'
 import { Fault, isFault } from '../kit/faults.ts'
 import type { MemberId, OrderId, UserId } from '../kit/ids.ts'
 import { earlierQuery } from './earlier-rules.ts'
+import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
+import { nextTurn } from '../kit/waits.ts'
 import { pendingOrder } from './freezing.ts'
 import type { OrderIntent } from '../../crdt/cart.ts'
 
@@ -26,6 +28,11 @@ const knownTimeoutMs = 1_000
 const pendingTimeoutMs = 700
 /** Undecided orders of one user that a list shows. */
 const pendingOrdersMax = 100
+/** The most orders that are examined for one page: with a text search, and with other filters. */
+const searchedOrdersMax = 5_000
+const filteredOrdersMax = 1_000_000
+
+type DecidedPage = Omit<OrderPage, 'stale'>
 
 const pageQuerySchema = z.object({
   user: userIdSchema.optional(),
@@ -113,17 +120,36 @@ export class OrderReads {
       const { orders, stale } = await this.#stillPending(pending)
       return { items: orders.slice(0, limit), next: null, stale }
     }
-    const decided = await this.#settled(this.#read({ kind: 'orders', ...query }, () => this.listLocal(query)))
+    const decided = await this.#settled(this.#readPage(query))
     if ('fault' in decided) {
       if (pending.length === 0) throw decided.fault
       return { items: pending.slice(0, limit), next: null, stale: true }
     }
-    const page = orderPageSchema.parse(decided.value) as Omit<OrderPage, 'stale'>
+    const page = decided.value
     const isOnPage = new Set(page.items.map(({ id }) => id))
     const others = pending.filter(({ id }) => !isOnPage.has(id))
     // An order may have been decided since the home was asked, and its place may be on a later page.
     const open = page.next === null ? others : (await this.#stillPending(others)).orders
     return { items: [...open, ...page.items], next: page.next, stale: decided.stale }
+  }
+
+  /** Fills a page from several reads. Each examines a bounded number of orders, in its own turn of the event loop. */
+  async #readPage(query: OrderPageQuery): Promise<{ value: DecidedPage; stale: boolean }> {
+    const readsMax = (query.q === undefined ? filteredOrdersMax : searchedOrdersMax) / ordersExaminedMax
+    const items: OrderRecord[] = []
+    let sizeBytes = 0
+    for (let rest = query, reads = 1; ; reads += 1) {
+      const read = await this.#read({ kind: 'orders', ...rest }, () => this.listLocal(rest))
+      const { items: found, next } = orderPageSchema.parse(read.value) as DecidedPage
+      items.push(...found)
+      const page = { value: { items, next }, stale: read.stale }
+      if (next === null || items.length >= query.limit || reads >= readsMax) return page
+      sizeBytes += Buffer.byteLength(JSON.stringify(found))
+      // Without a majority each read first waits for its timeout.
+      if (sizeBytes > pageSizeBytesMax || read.stale) return page
+      rest = { ...query, cursor: next, limit: query.limit - items.length }
+      await nextTurn(this.#context.clock)
+    }
   }
 
   /** As the voter that is asked knows it, which may be a moment behind. */
@@ -176,9 +202,7 @@ export class OrderReads {
     }
   }
 
-  async #settled(
-    work: Promise<{ value: unknown; stale: boolean }>,
-  ): Promise<{ value: unknown; stale: boolean } | { fault: Fault }> {
+  async #settled<T>(work: Promise<T>): Promise<T | { fault: Fault }> {
     try {
       return await work
     } catch (error) {

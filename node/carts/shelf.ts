@@ -20,6 +20,8 @@ const emptyHash = CartDocument.create({ clientId: 0, lineage: newLineage(new Uin
 const hourMs = 3_600_000
 /** Some forty edits. Reading a cart merges them all, and writing it as a whole costs as much as ten. */
 const editsSizeBytesMax = 4_096
+/** Carts whose acknowledgements one transaction stores. A change of the members affects all carts. */
+const deliveredPerWriteMax = 500
 
 /** A change from content `before` to `after`. `delta`: null when only the whole document tells it. */
 export type Change = { readonly before: string; readonly after: string; readonly delta: Uint8Array | null }
@@ -330,14 +332,14 @@ export class CartShelf {
   }
 
   async writeDelivered(): Promise<void> {
-    if (this.#unwritten.size === 0) return
     const { local } = this.#context.stores
-    const batch = [...this.#unwritten]
-    await this.#commit.write(() => {
-      for (const [user, delivered] of batch) local.carts.setDelivered(user, delivered)
-    })
-    for (const [user, written] of batch) {
-      if (this.#unwritten.get(user) === written) this.#unwritten.delete(user)
+    for (let left = this.#unwritten.size; left > 0; left -= deliveredPerWriteMax) {
+      const batch = this.#unwritten.entries().take(deliveredPerWriteMax).toArray()
+      await this.#commit.write(() => {
+        for (const [user, delivered] of batch) local.carts.setDelivered(user, delivered)
+      })
+      for (const [user, written] of batch)
+        if (this.#unwritten.get(user) === written) this.#unwritten.delete(user)
     }
   }
 

@@ -1,4 +1,5 @@
 import { backOffMs, everyTurn, pause } from '../../kit/waits.ts'
+import { batches } from '../../kit/batches.ts'
 import { decideDelivery, disksWith, lackingIt, rankOf } from './rules.ts'
 import type { Copy } from './rules.ts'
 import { Fault, isFault } from '../../kit/faults.ts'
@@ -9,8 +10,8 @@ import type { PeerRequestOf, PeerResponseOf } from '../../network/messages.ts'
 import type { CartContext } from '../context.ts'
 import type { CartCopies } from './copies.ts'
 import type { StoredCart } from '../stored-cart.ts'
-import { countsOf } from '../waiting.ts'
-import type { DeliveryCounts, Waiting } from '../waiting.ts'
+import { SyncBacklog } from '../waiting.ts'
+import type { DeliveryCounts } from '../waiting.ts'
 import { Settling } from '../../homes/settling.ts'
 import type { CartShelf } from '../shelf.ts'
 import type { Homes } from '../../homes/homes.ts'
@@ -45,7 +46,7 @@ export class CartDelivery {
   readonly #shelf: CartShelf
   readonly #copies: CartCopies
   readonly #hooks: DeliveryHooks
-  readonly #waiting = new Map<UserId, Waiting>()
+  readonly #waiting: SyncBacklog
   /** Carts with orders that have no decision, and since when that is known. */
   readonly #undecided = new Map<UserId, number>()
   readonly #settling: Settling
@@ -53,6 +54,9 @@ export class CartDelivery {
   #scans = 0
   /** When the last scan of all carts ended; null while one is under way. */
   #scannedAtMs: number | null = null
+  /** Members whose carts the next pass of `#hurry` looks at; null stands for all carts. */
+  readonly #hurried = new Set<MemberId | null>()
+  #isHurrying = false
 
   constructor(
     context: CartContext,
@@ -66,8 +70,9 @@ export class CartDelivery {
     this.#shelf = shelf
     this.#copies = copies
     this.#hooks = hooks
+    this.#waiting = new SyncBacklog(context.clock)
     this.#settling = new Settling(context, {
-      hasWaitedSince: (atMs) => this.#hasWaitedSince(atMs),
+      hasWaitedSince: (atMs) => this.#waiting.hasWaitedSince(atMs),
       isUnused: () => homes.sessions.areNone(),
     })
     context.peers.answer({ 'cart-sync': (from, request) => this.#answerSync(from, request) })
@@ -76,19 +81,19 @@ export class CartDelivery {
   start(): void {
     const { presence, log, settings } = this.#context
     presence.changed.on((member, alive) => {
-      this.#hurry((user) => this.#homes.serverSet(user).includes(member))
+      this.#hurry(member)
       // The others finish what a dead home has left.
       if (!alive) this.#scan('unfinished')
     })
     this.#homes.setsChanged.on(() => this.#scan('all'))
-    log.changed.on(() => this.#hurry(() => true))
+    log.changed.on(() => this.#hurry(null))
     this.#scan('all')
     const complaint = 'carts could not be synced; it is tried again'
     everyTurn(this.#context, settings.cartSyncIntervalMs, () => this.turn(), complaint)
   }
 
   counts(): DeliveryCounts {
-    return countsOf([...this.#waiting.values()], this.#context.clock.monotonicMs())
+    return this.#waiting.counts()
   }
 
   /**
@@ -101,13 +106,6 @@ export class CartDelivery {
     const sinceScanMs = Math.floor(clock.monotonicMs() - this.#scannedAtMs)
     const toleratedMs = Math.min(sinceScanMs, deliveredWithinIntervals * settings.cartSyncIntervalMs)
     return undelivered > 0 && oldestUndeliveredMs >= toleratedMs
-  }
-
-  /** Some cart here has been on too few disks of its set all the time since then. */
-  #hasWaitedSince(atMs: number): boolean {
-    return this.#waiting
-      .values()
-      .some(({ underReplicatedSinceMs: sinceMs }) => sinceMs !== null && sinceMs <= atMs)
   }
 
   // ---------------------------------------------------------------- what is due
@@ -124,7 +122,7 @@ export class CartDelivery {
     if (cart !== null) this.#shelf.forgetDelivered(user, this.#homes.serverSet(user))
     this.#lookInside(user, cart, isOurs)
     const isDone = cart === null || (this.#decide(cart) === 'nothing' && !isNews)
-    if (isDone) return void this.#waiting.delete(user)
+    if (isDone) return this.#waiting.delete(user)
     const { clock, settings } = this.#context
     const nowMs = clock.monotonicMs()
     const copy = this.#copyOf(cart)
@@ -162,8 +160,37 @@ export class CartDelivery {
     return decideDelivery(this.#copyOf(cart), this.#context.settings.cartAcks, this.#isDead)
   }
 
-  #hurry(concerns: (user: UserId) => boolean): void {
-    for (const user of this.#waiting.keys()) if (concerns(user)) this.look(user, 'chance')
+  /** Gives the waiting carts of a member's sets, or all of them, a new attempt. Calls during a pass share the next one. */
+  #hurry(member: MemberId | null): void {
+    this.#hurried.add(member)
+    if (!this.#isHurrying) this.#inBackground(this.#hurryInPasses())
+  }
+
+  async #hurryInPasses(): Promise<void> {
+    this.#isHurrying = true
+    try {
+      while (this.#hurried.size > 0) {
+        const members = new Set(this.#hurried)
+        this.#hurried.clear()
+        await this.#inPages(this.#waiting.users(), (users) => {
+          for (const user of users)
+            if (members.has(null) || this.#homes.serverSet(user).some((member) => members.has(member)))
+              this.#lookSafely(user, 'chance')
+        })
+      }
+    } finally {
+      this.#isHurrying = false
+    }
+  }
+
+  /** Calls `work` with one page of users at a time, and pauses between pages. */
+  async #inPages(users: Iterable<UserId>, work: (page: UserId[]) => Promise<void> | void): Promise<void> {
+    let isFirst = true
+    for (const page of batches(users, { countMax: scanPageMax, sizeBytesMax: Infinity }, () => 0)) {
+      if (!isFirst) await pause(this.#context.clock, scanDelayMs)
+      isFirst = false
+      await work(page)
+    }
   }
 
   /** Looks at all carts on disk, or at those with something unfinished, a page at a time. */
@@ -172,11 +199,11 @@ export class CartDelivery {
     if (which === 'all') this.#scannedAtMs = null
     const number = this.#scans
     const version = this.#context.members.version()
-    const { clock, logger, stores } = this.#context
+    const { clock, stores } = this.#context
     const scan = async (): Promise<void> => {
       for (let after: UserId | null = null; ; await pause(clock, scanDelayMs)) {
         const users = stores.local.carts.users(after, scanPageMax, which)
-        for (const user of users) this.#lookSafely(user)
+        for (const user of users) this.#lookSafely(user, 'answer')
         after = users.at(-1) ?? null
         // A later scan sees all that this one would.
         if (this.#scans !== number) return
@@ -186,15 +213,20 @@ export class CartDelivery {
       this.#scannedAtMs = clock.monotonicMs()
       this.#settling.scanned(version)
     }
-    scan().catch((error: unknown) => {
+    this.#inBackground(scan())
+  }
+
+  #inBackground(work: Promise<void>): void {
+    const { clock, logger } = this.#context
+    work.catch((error: unknown) => {
       if (!clock.isStopped)
         logger.error({ reason: String(error) }, 'the carts on disk could not be looked at')
     })
   }
 
-  #lookSafely(user: UserId): void {
+  #lookSafely(user: UserId, event: 'chance' | 'answer'): void {
     try {
-      this.look(user, 'answer')
+      this.look(user, event)
     } catch (error) {
       if (!isFault(error)) throw error
       this.#context.logger.error({ code: error.code, reason: error.message }, 'a stored cart can not be read')
@@ -205,13 +237,14 @@ export class CartDelivery {
 
   async turn(): Promise<void> {
     const { clock, settings } = this.#context
-    const nowMs = clock.monotonicMs()
-    for (const [user, sinceMs] of this.#undecided)
-      if (nowMs - sinceMs >= undecidedIntervals * settings.cartSyncIntervalMs)
-        this.#hooks.reportUndecided(user)
-    const due = [...this.#waiting].filter(([, { nextAtMs }]) => nextAtMs <= nowMs)
-    await this.#bring(due.slice(0, cartsPerTurnMax).map(([user]) => user))
+    const overdueMs = clock.monotonicMs() - undecidedIntervals * settings.cartSyncIntervalMs
+    await this.#inPages(this.#undecided.keys(), (users) => {
+      for (const user of users)
+        if ((this.#undecided.get(user) ?? Infinity) <= overdueMs) this.#hooks.reportUndecided(user)
+    })
+    await this.#inPages(await this.#waiting.takeDue(cartsPerTurnMax), (users) => this.#bring(users))
     await this.#shelf.writeDelivered()
+    await this.#waiting.updateAges()
     this.#settling.turn()
   }
 

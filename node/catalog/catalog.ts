@@ -24,6 +24,7 @@ import type { CommandId, Handle, NodeName } from '../kit/ids.ts'
 import type { CatalogFeed } from './feed.ts'
 import type { Clock } from '../kit/clock.ts'
 import type { Currency } from '../kit/currencies.ts'
+import { every } from '../kit/waits.ts'
 
 /** A node that is behind waits this long for the broadcast before it says so. */
 const behindWaitMs = 1_500
@@ -37,6 +38,8 @@ const changeTimeoutMs = 15_000
 const localWaitMs = 2_000
 /** An administrator waits for this page. A voter answers in milliseconds. */
 const historyTimeoutMs = 1_500
+/** How often changed products are read into memory when no list asks for them. */
+const prepareListsIntervalMs = 400
 
 /** The result that changes would have, and the differences product by product. */
 export type CatalogPreview = CatalogChangeResult & { readonly history: readonly CatalogHistoryEntry[] }
@@ -82,6 +85,8 @@ export class Catalog {
     )
     this.#prepareLists()
     options.shop.replaced.on(() => this.#prepareLists())
+    // Otherwise the first list after an import would read all changed products in its own turn.
+    every(options.clock, prepareListsIntervalMs, () => this.#prepareLists())
     this.#takeSynonyms()
     options.preferences.onChange(() => this.#takeSynonyms())
   }

@@ -17,12 +17,13 @@ import { MergedNotices } from './merged-notices.ts'
 import { CartCopies } from './delivery/copies.ts'
 import { CartRedactor } from './redaction.ts'
 import { settleCart } from './settle.ts'
+import { findSales } from './sold-entries.ts'
 import { CartShelf } from './shelf.ts'
 import type { Change, UpdateResult } from './shelf.ts'
 import type { StoredCart } from './stored-cart.ts'
 import { CartViews, completeAt } from './view.ts'
 import type { Homes } from '../homes/homes.ts'
-import { Takeover } from './delivery/takeover.ts'
+import { Takeover, pullWaitMs } from './delivery/takeover.ts'
 
 /** How often carts that are incomplete are asked for again. */
 const completeIntervalMs = 1_000
@@ -75,7 +76,12 @@ export class CartService {
       reportUndecided: (user) => this.#reportUndecided(user),
     })
     const takeover = new Takeover(context, homes, (...pull) => this.#copies.pullFrom(...pull))
-    this.#served = new ServedCarts(context, homes, takeover, (user) => this.#opened(user))
+    this.#served = new ServedCarts(
+      context,
+      homes,
+      (user) => this.#fetch(user, takeover),
+      (user) => this.#opened(user),
+    )
     this.#guests = new Guests(context, homes, this.#shelf, {
       mutate: (user, work) => this.mutate(user, work),
       open: (user) => this.#served.open(user),
@@ -331,6 +337,17 @@ export class CartService {
   }
 
   // ---------------------------------------------------------------- becoming and ceasing to be home
+
+  /** Merges the other members' copies and removes sold entries. Resolves true when no acknowledged change can be missing. */
+  async #fetch(user: UserId, takeover: Takeover): Promise<boolean> {
+    const { clock } = this.#context
+    const untilMs = clock.monotonicMs() + pullWaitMs
+    const isComplete = await takeover.pull(user)
+    const visible = this.peek(user)?.checkout().tags ?? []
+    for (const { order, tags } of await findSales(this.#context, visible, untilMs - clock.monotonicMs()))
+      await this.settle(user, order, { status: 'placed', tags })
+    return isComplete
+  }
 
   /** Sends a cart that was just fetched to the live members, like a change of its own. */
   #opened(user: UserId): void {

@@ -2,7 +2,6 @@ import type { UserId } from '../kit/ids.ts'
 import { LruMap } from '../kit/lru.ts'
 import type { CartContext } from './context.ts'
 import type { Homes } from '../homes/homes.ts'
-import type { Takeover } from './delivery/takeover.ts'
 
 /** Carts remembered as opened. A forgotten one is fetched once more. */
 const openedMax = 20_000
@@ -15,16 +14,22 @@ const openRoundsMax = 3
 export class ServedCarts {
   readonly #context: CartContext
   readonly #homes: Homes
-  readonly #takeover: Takeover
+  readonly #fetch: (user: UserId) => Promise<boolean>
   readonly #afterOpening: (user: UserId) => void
   readonly #opened = new LruMap<UserId, { complete: boolean; epoch: number | null }>(openedMax)
   readonly #opening = new Map<UserId, Promise<void>>()
   readonly #incomplete = new Set<UserId>()
 
-  constructor(context: CartContext, homes: Homes, takeover: Takeover, afterOpening: (user: UserId) => void) {
+  /** `fetch` brings the local cart up to date, and resolves with whether it is complete. */
+  constructor(
+    context: CartContext,
+    homes: Homes,
+    fetch: (user: UserId) => Promise<boolean>,
+    afterOpening: (user: UserId) => void,
+  ) {
     this.#context = context
     this.#homes = homes
-    this.#takeover = takeover
+    this.#fetch = fetch
     this.#afterOpening = afterOpening
   }
 
@@ -84,7 +89,7 @@ export class ServedCarts {
 
   async #pull(user: UserId): Promise<void> {
     const epoch = this.#epoch(user)
-    const complete = await this.#takeover.pull(user)
+    const complete = await this.#fetch(user)
     // While the others were asked, one of them may have been heard to be home.
     if (!this.#homes.isHome(user)) return
     this.#opened.set(user, { complete, epoch })
@@ -98,7 +103,7 @@ export class ServedCarts {
 
   /** Fetches some of the incomplete carts again. */
   async completeSome(): Promise<void> {
-    for (const user of [...this.#incomplete].slice(0, incompletePerTurnMax)) {
+    for (const user of this.#incomplete.values().take(incompletePerTurnMax).toArray()) {
       this.#incomplete.delete(user)
       // This node may become home again by another list of members, at the same epoch.
       if (!this.#homes.isHome(user) || !this.isOpen(user)) this.close(user)

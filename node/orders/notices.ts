@@ -1,19 +1,24 @@
 /** Every member learns what was decided of orders and settles the carts that it holds, also when the home has died. */
+import { z } from 'zod'
 import { outcomeOf } from './freezing.ts'
 import { batches } from '../kit/batches.ts'
 import { isFault } from '../kit/faults.ts'
-import type { LogIndex } from '../kit/ids.ts'
+import { tagSchema } from '../kit/id-schemas.ts'
+import type { LogIndex, Tag } from '../kit/ids.ts'
 import { NoticeFeed, pageEnd } from '../log/notices.ts'
 import { frameSizeBytesMax } from '../network/frames.ts'
 import type { PeerResponseOf } from '../network/messages.ts'
 import type { SoldNotice } from './order.ts'
 import type { OrderContext } from './context.ts'
 import type { CartService } from '../carts/carts.ts'
+import type { Sale } from '../carts/sold-entries.ts'
 import type { GroupCommit } from '../sqlite/group-commit.ts'
 
 const noticesPerPageMax = 500
 /** Tags in one message. An order has up to 5,000. */
 const pageSizeBytesMax = frameSizeBytesMax / 4
+/** Orders in one response to `sold-entries`. A cart that has missed more learns of the rest from the notices. */
+const salesMax = 10
 
 type Page = PeerResponseOf<'sold-since'>
 
@@ -38,6 +43,9 @@ export class SoldNotices {
     context.peers.answer({
       'sold-since': async (_from, { afterIndex, limit }) => this.#ownPage(afterIndex, limit),
     })
+    context.log.answer('sold-entries', z.object({ tags: z.array(tagSchema) }), ({ tags }) =>
+      this.#findSales(tags),
+    )
     this.#feed = new NoticeFeed<Page>(context, {
       title: 'sold notices',
       watermark: () => context.stores.local.carts.soldWatermark(),
@@ -52,6 +60,12 @@ export class SoldNotices {
   /** The primary announced that orders were decided through this index. */
   noticeOrders(ordersIndex: LogIndex): void {
     this.#feed.heardOf(ordersIndex)
+  }
+
+  #findSales(tags: readonly Tag[]): Sale[] {
+    const { orders } = this.#context.stores.shop
+    const sellers = new Set(tags.flatMap((tag) => orders.soldTo(tag) ?? []))
+    return [...sellers].slice(0, salesMax).map((order) => ({ order, tags: orders.tagsOf(order) }))
   }
 
   async #take({ items, throughIndex }: Page): Promise<void> {

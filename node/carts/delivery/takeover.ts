@@ -7,7 +7,7 @@ import type { Homes } from '../../homes/homes.ts'
 type Pull = (user: UserId, member: MemberId, timeoutMs: number) => Promise<boolean>
 
 /** The cart is served after this long in any case: orders must be accepted again within two seconds of a failure. */
-const pullWaitMs = 1_000
+export const pullWaitMs = 1_000
 /** Once enough members have answered, the others get this long. Changes that only they have were never acknowledged. */
 const graceMs = 50
 /** One request to one member. */

@@ -104,3 +104,20 @@ test('a member with a cart that can’t be read goes on to hear of other orders'
   const newest = (cluster.primary as Host).stores.shop.orders.newestIndex()
   expect(await cluster.until(() => carts.soldWatermark() === newest)).toBe(true)
 })
+
+test.each(['voter', 'non-voter'])(
+  'a %s that takes a cart over shows no sold entries, though its notice is late',
+  async (role) => {
+    const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voter' })
+    const customer = await withLamp(cluster)
+    const home = await cluster.homeOf(customer.user, customer.home)
+    if (role === 'voter') await cluster.lead(home)
+    const others = customer.homes.filter((host) => host !== home)
+    // Each member believes that it has all notices.
+    for (const { stores } of others) stores.local.carts.setSoldWatermark(Number.MAX_SAFE_INTEGER)
+    expect((await customer.place('key-1', {}, home)).order.status).toBe('placed')
+    home.kill()
+    const view = await cluster.run((others[0] as Host).api.carts.view(customer.user))
+    expect([view.items, view.complete]).toEqual([[], true])
+  },
+)

@@ -43,7 +43,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/catalog/search/ranking.ts',
       'node/catalog/search/terms.ts',
       'node/catalog/words.ts',
-      'node/orders/orders-table.ts',
+      'node/orders/order-pages.ts',
     ],
     'the names of nodes and flags are ASCII': [
       'node/cluster/operators/condition-rules.ts',

@@ -67,7 +67,8 @@ function toFilters(connection: Connection, { number, user, open, payment, status
     )
     add('orders_by_user', 'user', user, {
       keys: [user, ...guests.map(({ guest }) => guest)],
-      check: '? IN (user, (SELECT account FROM adopted_guests WHERE guest = user))',
+      check: '(user = ? OR (SELECT account FROM adopted_guests WHERE guest = user) = ?)',
+      values: [user, user],
     })
   }
   if (open !== undefined) {

@@ -13,7 +13,7 @@ import { findUnboundedSteps } from '../worlds/query-plans.ts'
 
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
-  /^SCAN (node|lives|peer_lives|members|removed_members|preferences|outbox|catalog_versions)\b/
+  /^SCAN (sqlite_schema|node|lives|peer_lives|members|removed_members|preferences|outbox|catalog_versions)\b/
 /** The statements that may have one step that looks like a scan or a sort, each with its reason. */
 const exceptions = [
   // Reads one end of the primary key, and stops at its limit.

@@ -38,6 +38,7 @@ function showRendered(selector) {
 /** Counts a write from the moment it is queued. */
 export function beginWrite() {
   writes += 1
+  document.body.classList.add('writing')
 }
 
 /** Ends a write. Unless it `isDone`, a waiting navigation is dropped, so that the notice is seen. */
@@ -45,6 +46,7 @@ export function endWrite(isDone) {
   if (!isDone) leave = null
   writes -= 1
   if (writes > 0) return
+  document.body.classList.remove('writing')
   showRendered(liveControls)
   leave?.()
   leave = null
@@ -77,6 +79,13 @@ addEventListener('beforeunload', (event) => {
   if (writes > 1) event.preventDefault()
   // A late response would change the URL.
   for (const { request } of reads) request.abort()
+})
+
+// After Back, htmx would replace the whole body, without what scripts have added to it. Its own `history: 'reload'` reloads too early,
+// and so keeps the scroll position of the list that the visitor has left.
+document.addEventListener('htmx:before:history:restore', (event) => {
+  event.preventDefault()
+  setTimeout(() => location.reload())
 })
 
 // After Back, browsers restore the choice that led away from a list, although the list is the old one.

@@ -29,8 +29,6 @@ export type View = {
 const htmxConfig = JSON.stringify({
   // The security policy allows no inline styles.
   includeIndicatorCSS: false,
-  // Otherwise Back replaces the whole body, without what scripts have added to it.
-  history: 'reload',
   // A menu that the visitor has opened stays open. The first name is htmx's own default.
   morphIgnore: ['data-htmx-powered', 'open'],
 })

@@ -124,14 +124,16 @@ describe('options', needs(chromium), () => {
     const { page } = await shop.visit({ serviceWorkers: 'block' })
     const release = await hold(page, /\.js$/)
     await page.goto('/products/tee', { waitUntil: 'commit' })
-    await choose(page, 'L')
+    await page.getByRole('radio', { name: 'L', exact: true }).press('Space')
     release()
     await expectShown(page, choice, ['$30.00', 'White', 'L'])
   })
 
-  test('two quick additions both arrive before the cart opens', async () => {
+  test('two quick additions both arrive before the cart opens, and a repeated press adds nothing', async () => {
     const page = await open('/products/tee')
     const release = await hold(page, /cart\/items/)
+    await page.press('#add', 'Enter')
+    await page.waitForFunction(`getComputedStyle(document.querySelector('#add')).cursor === 'progress'`)
     await page.press('#add', 'Enter')
     await choose(page, 'XL')
     await page.press('#add', 'Enter')
@@ -208,6 +210,17 @@ describe('lists', needs(chromium), () => {
       await page.getByRole('combobox', { name: 'Search' }).fill('mug')
       await page.waitForSelector('.suggestions [href="/products/mug"]')
     }
+  })
+
+  test('after Back, a list does not have the scroll position of another sort order', async () => {
+    const page = await open('/')
+    await page.setViewportSize({ width: 390, height: 400 })
+    await page.selectOption('[name=sort]', 'price')
+    await expectShown(page, list, ['price', 'Mug', 'Tee', 'Cap'])
+    const before = await page.evaluate<number>('scrollY')
+    expect(await page.evaluate(`scrollBy({ top: 150, behavior: 'instant' }), scrollY`)).toBe(before + 150)
+    await Promise.all([page.waitForEvent('load'), page.evaluate('setTimeout(() => history.back())')])
+    await page.waitForFunction(`scrollY < ${before + 75}`)
   })
 
   test('Enter searches for what was typed last, and does not open a suggestion for the text before', async () => {

@@ -1,6 +1,6 @@
 /** A real browser for tests. npm installs none; `SOUK_CHROMIUM` names one that is not on `PATH`. */
 import { existsSync } from 'node:fs'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { chromium as launcher } from 'playwright-core'
 import { findProgram, installCommand } from '../harness/requirements.ts'
 import type { Requirement } from '../harness/requirements.ts'
@@ -35,10 +35,31 @@ export async function launchBrowser(): Promise<Browser> {
 /** Longer than an election on a busy machine, and than the pages themselves ask again. */
 const stepTimeoutMs = 20_000
 
+/**
+ * Playwright clicks as soon as an element is visible. If the page's scripts have not run by then, the browser submits the form
+ * itself, and the test takes another path. Playwright retries a click that does not reach its element.
+ */
+const blockPointerUntilScriptsRun = `{
+  const sheet = new CSSStyleSheet()
+  sheet.replaceSync('* { pointer-events: none !important }')
+  document.adoptedStyleSheets = [sheet]
+  addEventListener('DOMContentLoaded', () => (document.adoptedStyleSheets = []))
+}`
+
+/**
+ * Opens a page for a new visitor. Clicks and taps wait for the scripts of each page. Keys and reads don't, so call
+ * `waitForLoadState` before those.
+ */
+export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
+  const context = await browser.newContext(options)
+  context.setDefaultTimeout(stepTimeoutMs)
+  if (options.javaScriptEnabled !== false) await context.addInitScript(blockPointerUntilScriptsRun)
+  return await context.newPage()
+}
+
 /** A new visitor's page, with the worker that all pages after the first one have. */
 export async function openShop(browser: Browser, url: string): Promise<Page> {
-  const page = await (await browser.newContext()).newPage()
-  page.setDefaultTimeout(stepTimeoutMs)
+  const page = await newPage(browser)
   await page.goto(url)
   await page.evaluate('navigator.serviceWorker.ready.then(() => true)')
   return page
@@ -46,10 +67,12 @@ export async function openShop(browser: Browser, url: string): Promise<Page> {
 
 type Fields = { readonly [name: string]: string }
 
-/** Into the fields of a form, by their names. */
+/** Fills in the fields of a form by their names, after the page has loaded. */
 export async function fillIn(page: Page, form: string, fields: Fields): Promise<void> {
   for (const [name, value] of Object.entries(fields)) {
     const field = page.locator(`${form} [name=${name}]`)
+    await field.waitFor()
+    await page.waitForLoadState()
     if (name === 'country') await field.selectOption(value)
     else await field.fill(value)
   }

@@ -10,8 +10,9 @@ import { needs } from '../harness/requirements.ts'
 const tabsMax = 200
 const placed = '#order[data-status=placed]'
 
-/** Presses Tab until the element has the focus. */
+/** Presses Tab until the element has the focus, after the page has loaded. */
 async function tabTo(page: Page, selector: string): Promise<void> {
+  await page.waitForLoadState()
   for (let tabs = 0; tabs < tabsMax; tabs += 1) {
     await page.keyboard.press('Tab')
     if (await hasFocus(page, selector)) return
@@ -57,7 +58,8 @@ describe('a purchase', needs(chromium), () => {
     await tabTo(page, '[name=email]')
     await keyboard.press('Enter')
     await page.waitForSelector('[name=email][aria-invalid]')
-    expect(await hasFocus(page, '[name=email]')).toBe(true)
+    await page.waitForSelector('[name=email]:focus')
+    await page.waitForLoadState()
     await keyboard.type(ada.email)
     for (const name of ['name', 'address', 'postalCode', 'city'] as const) {
       await tabTo(page, `[name=${name}]`)
@@ -77,6 +79,7 @@ describe('a purchase', needs(chromium), () => {
       await page.waitForSelector('.added')
     }
     await page.click('.added a[href="/cart"]')
+    await page.waitForURL(/\/cart$/)
     const rows = page.locator('.cart > li')
     const remove = async (left: number): Promise<void> => {
       await page.locator('.cart button.link').first().press('Enter')
@@ -115,7 +118,7 @@ describe('a purchase', needs(chromium), () => {
     await page.waitForSelector('[role=status]:has-text("now 2")')
     await checkWidth()
     await page.tap('#checkout')
-    await page.waitForSelector('.checkout')
+    await page.waitForURL(/\/checkout$/)
     expect(await page.inputValue('[name=city]')).toBe(ada.city)
     await page.tap('#order')
     await page.waitForSelector(placed)

@@ -42,6 +42,7 @@ describe('answers get lost', needs(chromium), () => {
     wire.lose(request, 2)
     await act()
     await page.waitForSelector(then)
+    await page.waitForLoadState()
     expect([request, wire.left]).toEqual([request, 0])
   }
 
@@ -53,6 +54,7 @@ describe('answers get lost', needs(chromium), () => {
     await losing(page, 'GET /products', press(`a[href="${product}"]`), '#add')
     await losing(page, 'POST /cart/items', press('#add'), '.added')
     await page.click('.added a[href="/cart"]')
+    await page.waitForURL(/\/cart$/)
     expect(await page.inputValue('.cart input[type=number]')).toBe('1')
     let changes = 0
     page.on('requestfinished', (request) => {
@@ -81,6 +83,7 @@ describe('answers get lost', needs(chromium), () => {
     await losing(page, 'POST /orders', press('.ask form button'), '#order[data-status=cancelled]')
     await losing(page, 'GET /orders', () => page.goBack(), '#order')
     await page.click('a[href="/orders"]')
+    await page.waitForURL(/\/orders$/)
     expect(await page.locator('main tbody tr').count()).toBe(1)
     await page.click('.who')
     const password = 'form[action="/account/password"]'
@@ -108,6 +111,7 @@ describe('answers get lost', needs(chromium), () => {
     await page.click('#order')
     await page.waitForSelector(`#order[data-status=placed]:has-text("${ada.address}")`)
     await page.click('a[href="/orders"]')
+    await page.waitForURL(/\/orders$/)
     expect(await page.locator('main tbody tr').count()).toBe(1)
   })
 })

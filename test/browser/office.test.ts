@@ -41,6 +41,7 @@ describe('in a browser', needs(chromium), () => {
     await page.getByRole('button', { name: 'Packing slips' }).click()
     const printed = await slips
     await printed.waitForSelector('.sheet')
+    await printed.waitForLoadState()
     await printed.emulateMedia({ media: 'print' })
     expect([
       await printed.locator('.sheet').count(),
@@ -52,6 +53,7 @@ describe('in a browser', needs(chromium), () => {
     await page.getByLabel('Tracking number of S-000001').fill('0034')
     await page.getByRole('button', { name: 'Ship', exact: true }).click()
     await page.getByText('2 orders are shipped.').waitFor()
+    await page.waitForLoadState()
     expect(await page.locator('.orders tbody tr').count()).toBe(1)
 
     // By keyboard to a product.
@@ -59,6 +61,7 @@ describe('in a browser', needs(chromium), () => {
     await page.keyboard.type('shirt')
     await page.keyboard.press('Enter')
     await page.getByRole('link', { name: 'Linen Shirt' }).click()
+    await page.waitForURL(/\/admin\/products\/shirt/)
     await page.getByLabel('Title').fill('Silk Shirt')
     await page.getByRole('textbox', { name: 'Description' }).fill('Feels cool.')
     await page.getByPlaceholder('Another option').first().fill('Colour')
@@ -67,10 +70,12 @@ describe('in a browser', needs(chromium), () => {
     await page.getByText('Here are the variants').waitFor()
     await page.getByRole('button', { name: 'Save' }).click()
     await page.getByRole('heading', { name: 'Silk Shirt' }).waitFor()
+    await page.waitForLoadState()
     expect(await page.getByRole('textbox', { name: 'Description' }).textContent()).toBe('Feels cool.')
     expect(await page.locator('input[name^="sku."]').count()).toBe(5)
     await page.getByRole('button', { name: 'Bring this back' }).first().click()
     await page.getByRole('heading', { name: 'Linen Shirt' }).waitFor()
+    await page.waitForLoadState()
     expect(await page.locator('input[name^="sku."]').count()).toBe(3)
     expect(wrong).toEqual([])
   })

@@ -33,7 +33,7 @@ async function shopping(page: Page): Promise<void> {
   await page.locator('.card').first().click()
   await page.click('#add')
   await page.click('.added a[href="/cart"]')
-  await page.waitForSelector('.cart')
+  await page.waitForURL(/\/cart$/)
   expect(await page.locator('.cart > li').count()).toBe(2)
   await shot(page, 'cart')
   await page.locator('.cart button.link').first().click()

@@ -8,10 +8,8 @@ import { paymentPage } from '../../examples/payment-page.ts'
 import { adminToken, asAdmin, ask, openShop, stock } from '../worlds/shop.ts'
 import type { Shop } from '../worlds/shop.ts'
 import { ada } from '../worlds/shopper.ts'
-import { chromium, fillIn, launchBrowser } from './browser.ts'
+import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
 import { needs } from '../harness/requirements.ts'
-
-const stepTimeoutMs = 20_000
 
 async function listen(server: Server): Promise<number> {
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
@@ -50,8 +48,7 @@ describe('a shopper who pays', needs(chromium), () => {
 
   /** Ends at the payment page. */
   async function order(options: BrowserContextOptions = {}): Promise<Page> {
-    const page = await (await browser.newContext({ baseURL: publicUrl, ...options })).newPage()
-    page.setDefaultTimeout(stepTimeoutMs)
+    const page = await newPage(browser, { baseURL: publicUrl, ...options })
     await page.goto('/products/lamp')
     await page.click('#add')
     await (options.javaScriptEnabled === false ? page.waitForURL(/cart/) : page.waitForSelector('.added'))

@@ -42,7 +42,7 @@ function purchase(page: Page, quantity: number): (() => Promise<void>)[] {
     },
     async () => {
       await page.click('.added a[href="/cart"]')
-      await page.waitForSelector('.cart')
+      await page.waitForURL(/\/cart$/)
       expect(await page.locator('.cart > li').count()).toBe(rows)
       const before = (await page.textContent('#total')) ?? ''
       const input = page.locator('.cart input[type=number][value="1"]')

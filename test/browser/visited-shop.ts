@@ -1,15 +1,12 @@
 /** A shop over a fake cluster for the tests of one `describe`, and visits to it in a real browser. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll } from 'vitest'
+import { afterAll, beforeAll, onTestFinished } from 'vitest'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { root } from '../repository/sources.ts'
 import { adminToken, asAdmin, ask, openShop } from '../worlds/shop.ts'
 import type { Door, Shop, ShopOptions } from '../worlds/shop.ts'
-import { launchBrowser } from './browser.ts'
-
-/** Longer than any step takes on a busy machine. */
-const stepTimeoutMs = 20_000
+import { launchBrowser, newPage } from './browser.ts'
 
 export const sampleCatalog = join(root, 'scripts/sample-catalog.csv')
 
@@ -57,8 +54,8 @@ export function visitedShop(
       return baseURL
     },
     async visit(options = {}) {
-      const page = await (await browser.newContext({ ...options, baseURL })).newPage()
-      page.setDefaultTimeout(stepTimeoutMs)
+      const page = await newPage(browser, { ...options, baseURL })
+      onTestFinished(() => page.context().close())
       const wrong: string[] = []
       page.on('pageerror', (error) => wrong.push(error.message))
       page.on('console', (message) => message.type() === 'error' && wrong.push(message.text()))

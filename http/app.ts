@@ -90,7 +90,7 @@ export type HttpOptions = {
   readonly corsOrigins: readonly string[]
   /** For tests. */
   readonly patience?: Patience
-  /** For tests: in place of those that follow from `shoppersPerAddress`. An absent budget has no limit. */
+  /** Replaces the budgets that follow from `shoppersPerAddress`. An absent budget has no limit. */
   readonly budgets?: Partial<Budgets>
 }
 

@@ -236,6 +236,7 @@ class Node {
       paymentUrl,
       trustedProxies,
       shoppersPerAddress,
+      ...(this.#flags.disableBudgets ? { budgets: {} } : {}),
       corsOrigins,
     })
   }

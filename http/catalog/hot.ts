@@ -2,7 +2,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isFault } from '../../node/kit/faults.ts'
 import { parseHandle } from '../../node/kit/ids.ts'
-import { charactersPerMs } from '../guard/metering.ts'
 import { encodingOf, isWorthPacking, packQuickly } from '../kit/compression.ts'
 import type { Encoding } from '../kit/compression.ts'
 import { checkQuery } from '../kit/input.ts'
@@ -110,7 +109,7 @@ export class HotAnswers {
     const client = { address: clients.addressOf(request) }
     if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
     const made = limiter.measure(budget, client, () => searches.runNow(() => this.#make(url)))
-    limiter.charge(budget, client, (made?.body.length ?? 0) / charactersPerMs)
+    limiter.chargeResponse(budget, client, made?.body.length ?? 0)
     if (made !== null && url.length <= addressLengthMax) this.#keep(url, made)
     return made
   }

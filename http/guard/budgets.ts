@@ -8,8 +8,21 @@ export type CountBudget = 'cartChanges' | 'orders' | 'refusedOrders' | 'accountC
 /** The name of a budget. */
 export type Budget = TimeBudget | CountBudget
 
-/** The rate of each budget for one IP address and for one shopper. An absent rate is no limit. */
-export type Budgets = { readonly [name in Budget]: { readonly address?: Rate; readonly shopper?: Rate } }
+/** The rates of one budget. An absent rate is no limit. */
+type Rates = {
+  /** For each IP address. */
+  readonly address?: Rate
+  /** For each IP address, counting only the time beyond `fastRequestMs` that a handler or a large response takes. */
+  readonly slowRequests?: Rate
+  /** For each shopper. */
+  readonly shopper?: Rate
+}
+
+/** The rates of all budgets. */
+export type Budgets = { readonly [name in Budget]: Rates }
+
+/** Ordinary lists and searches take less than this on average, also on a busy machine. */
+export const fastRequestMs = 2
 
 /**
  * Returns the budgets for `shoppers` behind one IP address (--shoppers-per-address). With 1,000 of them:
@@ -17,7 +30,7 @@ export type Budgets = { readonly [name in Budget]: { readonly address?: Rate; re
  * - They change carts 33 times a second, and 30 log in within a minute.
  * - All of them order in the same minute, and again half an hour later.
  *
- * One shopper may use a tenth of what the address may, which is enough to fill a cart at once.
+ * Only the `address` rates depend on `shoppers`. The others also hold where all clients have one address, as with the launcher.
  */
 export function computeBudgets(shoppers: number): Budgets {
   const scale = (factor: number, perSecond: number, burst: number): Rate => ({
@@ -25,13 +38,15 @@ export function computeBudgets(shoppers: number): Budgets {
     burst: factor * burst,
   })
   // One page needs as much time for one shopper as for a thousand, so these budgets never shrink.
-  const time = (perSecond: number, burst: number) => ({
+  const time = (perSecond: number, burst: number): Rates => ({
     address: scale(Math.max(1, shoppers / 1_000), perSecond, burst),
+    slowRequests: { perSecond, burst },
   })
   const factor = Math.max(0.1, shoppers / 1_000)
-  const count = (perSecond: number, burst: number) => ({
+  // A tenth is enough for one shopper to fill a cart at once.
+  const count = (perSecond: number, burst: number): Rates => ({
     address: scale(factor, perSecond, burst),
-    shopper: scale(Math.max(0.1, factor / 10), perSecond, burst),
+    shopper: scale(0.1, perSecond, burst),
   })
   return {
     search: time(200, 2_000),
@@ -40,7 +55,6 @@ export function computeBudgets(shoppers: number): Budgets {
     system: time(100, 1_000),
     cartChanges: count(50, 10_000),
     orders: count(0.5, 1_000),
-    // No load test needs more, because a placed order fills this bucket.
     refusedOrders: { shopper: { perSecond: 0.1, burst: 20 } },
     accountChanges: count(0.5, 500),
     passwords: { address: scale(factor, 1, 200) },

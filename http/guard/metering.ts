@@ -11,9 +11,6 @@ import type { Cost } from './route-costs.ts'
 
 type Handler = (context: Context) => Response | Promise<Response>
 
-/** Reading, serializing and compressing so many characters of a response takes about a millisecond. */
-export const charactersPerMs = 40_000
-
 /** The route itself reports what is wrong with the credentials. */
 function readCredentials({ gate }: Shop, context: Context): Credentials {
   try {
@@ -48,7 +45,7 @@ export function metered(shop: Shop, cost: Cost, handler: Handler): Handler {
   const { budget, failureMs = 0 } = cost
   const run = (context: Context, client: Client): Response | Promise<Response> => {
     const chargeSize = (response: Response): Response => {
-      limiter.charge(budget, client, textLength(response) / charactersPerMs)
+      limiter.chargeResponse(budget, client, textLength(response))
       return response
     }
     const made = limiter.measure(budget, client, () => handler(context))

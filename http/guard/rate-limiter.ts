@@ -2,6 +2,7 @@
 import type { Logger } from '../../node/kit/clock.ts'
 import { Fault } from '../../node/kit/faults.ts'
 import type { UserId } from '../../node/kit/ids.ts'
+import { fastRequestMs } from './budgets.ts'
 import type { Budget, Budgets, TimeBudget } from './budgets.ts'
 import { RareLog } from './rare-log.ts'
 import { TokenBuckets } from './token-buckets.ts'
@@ -11,10 +12,12 @@ export type Client = { readonly address: string; readonly user?: UserId | undefi
 
 /** No request computes for longer. A longer time was a stall of the process, which is not the client's fault. */
 const measuredMsMax = 200
+/** Reading, serializing and compressing so many characters of a response takes about a millisecond. */
+const charactersPerMs = 40_000
 
-type Buckets = { readonly address: TokenBuckets | undefined; readonly shopper: TokenBuckets | undefined }
+type Buckets = { readonly [name in keyof Budgets[Budget]]?: TokenBuckets | undefined }
 
-/** Has a token bucket per budget for each IP address and each shopper. A client needs a token in both. */
+/** Has a token bucket for each rate of each budget, per IP address or shopper. A client needs a token in all of them. */
 export class RateLimiter {
   readonly #buckets: ReadonlyMap<string, Buckets>
   readonly #log: RareLog
@@ -23,10 +26,11 @@ export class RateLimiter {
   /** `nowMs` is monotonic. */
   constructor(budgets: Partial<Budgets>, logger: Logger, nowMs: () => number = () => performance.now()) {
     this.#buckets = new Map(
-      Object.entries(budgets).map(([name, { address, shopper }]) => [
+      Object.entries(budgets).map(([name, { address, slowRequests, shopper }]) => [
         name,
         {
           address: address && new TokenBuckets(address, nowMs),
+          slowRequests: slowRequests && new TokenBuckets(slowRequests, nowMs),
           shopper: shopper && new TokenBuckets(shopper, nowMs),
         },
       ]),
@@ -39,7 +43,8 @@ export class RateLimiter {
   waitMs(budget: Budget, { address, user }: Client): number {
     const buckets = this.#buckets.get(budget)
     const shopperMs = user === undefined ? 0 : (buckets?.shopper?.waitMs(user) ?? 0)
-    return Math.max(buckets?.address?.waitMs(address) ?? 0, shopperMs)
+    const slowMs = buckets?.slowRequests?.waitMs(address) ?? 0
+    return Math.max(buckets?.address?.waitMs(address) ?? 0, slowMs, shopperMs)
   }
 
   /** @throws `too-many-requests`, with the time to wait, if the client has used up the budget. */
@@ -69,8 +74,19 @@ export class RateLimiter {
     try {
       return work()
     } finally {
-      this.charge(budget, client, Math.min(this.#nowMs() - beganMs, measuredMsMax))
+      const tookMs = Math.min(this.#nowMs() - beganMs, measuredMsMax)
+      this.charge(budget, client, tookMs)
+      // Faster requests give tokens back. On a busy machine, they make up for those that the scheduler interrupted.
+      this.#buckets.get(budget)?.slowRequests?.charge(client.address, tookMs - fastRequestMs)
     }
+  }
+
+  /** Charges the estimated time for a response of `length` characters. */
+  chargeResponse(budget: TimeBudget, client: Client, length: number): void {
+    const ms = length / charactersPerMs
+    this.charge(budget, client, ms)
+    if (ms > fastRequestMs)
+      this.#buckets.get(budget)?.slowRequests?.charge(client.address, ms - fastRequestMs)
   }
 
   /** Gives a shopper the whole budget again. */

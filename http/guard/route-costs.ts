@@ -80,8 +80,8 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
   [remote, ['POST /find-order', 'POST /forgot', 'POST /api/password-resets', 'POST /api/guests']],
   // A session ends once, so the limits on new sessions bound these writes, and nobody is kept from logging out.
   [remote, ['POST /log-off', 'POST /account/log-off', 'DELETE /api/session']],
-  // `OrderLimiter` counts these, because it must tell a retry from a new order.
-  [{ budget: 'shop', ms: 3 }, ['POST /checkout', 'POST /api/orders']],
+  // `OrderLimiter` counts these, because it must tell a retry from a new order. Each retry of a refusal prices the cart again.
+  [{ budget: 'shop', ms: 3, failureMs: 20 }, ['POST /checkout', 'POST /api/orders']],
   [
     { ...remote, counts: 'cartChanges' },
     [

@@ -28,7 +28,7 @@ export class TokenBuckets {
     return Math.max(0, bucket.fullAtMs - this.#nowMs() - (this.#burst - 1) * this.#msPerToken)
   }
 
-  /** Removes tokens, also more than the bucket has. */
+  /** Removes tokens, also more than the bucket has. A negative number adds tokens, up to the burst. */
   charge(key: string, tokens: number): void {
     const bucket = this.#buckets.get(key)
     const fullAtMs = Math.max(bucket?.fullAtMs ?? 0, this.#nowMs()) + tokens * this.#msPerToken

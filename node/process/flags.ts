@@ -34,6 +34,7 @@ export type NodeFlags = {
   readonly stopDelayMs: number
   readonly trustedProxies: BlockList
   readonly shoppersPerAddress: number
+  readonly disableBudgets: boolean
   readonly webhooksToPrivateAddresses: boolean
   /** Sites whose scripts may use what shoppers use. */
   readonly corsOrigins: readonly string[]
@@ -122,6 +123,9 @@ export const nodeFlags = {
     help: 'shoppers who may share a network address, as in an office; what each address may take allows for so many',
     schema: wholeNumber(1, 1_000_000),
     fallback: '1000',
+  },
+  'disable-budgets': {
+    help: 'for load tests only: no limit on the server time, orders and cart changes of a client',
   },
   'webhooks-to-private-addresses': {
     help: 'webhooks may go to this machine and to private networks, also without https; whoever may make webhooks can then reach them',
@@ -290,6 +294,7 @@ export function checkFlags(given: Given, hostName = hostname()): NodeFlags {
     trustedProxies: given.trustedProxy ?? new BlockList(),
     p2pListen: given.p2p,
     shoppersPerAddress: given.shoppersPerAddress,
+    disableBudgets: given.disableBudgets,
     webhooksToPrivateAddresses: given.webhooksToPrivateAddresses,
     corsOrigins: given.corsOrigin ?? [],
     themeDirectory: given.theme,

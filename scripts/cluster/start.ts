@@ -96,7 +96,7 @@ export async function launch(
   }
 }
 
-/** Every client of such a cluster is on this machine, so one address stands for all shoppers of a load test. */
+/** Without a trusted proxy, every client has the address of this machine, also all shoppers of a load test. */
 const shoppersHere = '1000000'
 
 /** The variables of the flags that the launcher sets for each node. */
@@ -120,11 +120,12 @@ export async function listIgnoredVariables(
   return [...(await listVariableWarnings(env, nodeFlags)), ...unused]
 }
 
-/** Flags can also be given by environment; what the operator's shell has there is not meant for every node. */
-function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+/** Returns the environment of a node: the caller's, with the launcher's defaults, and without the flags that the launcher sets. */
+export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const given = Object.entries(env).filter(([name]) => !ownVariable.test(name))
+  const shoppers = env['SOUK_TRUSTED_PROXY'] === undefined ? { SOUK_SHOPPERS_PER_ADDRESS: shoppersHere } : {}
   // No balancer asks these nodes whether they are ready.
-  return { SOUK_SHOPPERS_PER_ADDRESS: shoppersHere, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
+  return { ...shoppers, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
 }
 
 function rotateLog(place: NodePlace): void {

@@ -32,7 +32,7 @@ import { lockDifference } from '../../scripts/cluster/installed.ts'
 import { withLock } from '../../scripts/cluster/lock.ts'
 import { parseOptions } from '../../scripts/cluster/options.ts'
 import { processState } from '../../scripts/cluster/process.ts'
-import { listIgnoredVariables, nodeArguments } from '../../scripts/cluster/start.ts'
+import { listIgnoredVariables, nodeArguments, nodeEnvironment } from '../../scripts/cluster/start.ts'
 import {
   judge,
   statusJson,
@@ -305,4 +305,9 @@ test('variables that do not reach the nodes are reported', async () => {
     'SOUK_CURRENCY does not change nodes that run already: n1',
   ])
   expect(await listIgnoredVariables({ SOUK_CURRENCY: 'EUR' }, [])).toEqual([])
+})
+
+test('all clients may share one address, unless a trusted proxy tells them apart', () => {
+  expect(nodeEnvironment({})).toEqual({ SOUK_SHOPPERS_PER_ADDRESS: '1000000', SOUK_STOP_DELAY: '0s' })
+  expect(nodeEnvironment({ SOUK_TRUSTED_PROXY: '127.0.0.1' })).not.toHaveProperty('SOUK_SHOPPERS_PER_ADDRESS')
 })

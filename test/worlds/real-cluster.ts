@@ -41,6 +41,9 @@ export type ClusterOptions = {
   readonly release?: string
 }
 
+/** Tests and benchmarks have one address, and their shoppers do more than a person could. */
+const withoutLimits = { SOUK_SHOPPERS_PER_ADDRESS: '1000000', SOUK_DISABLE_BUDGETS: 'true' }
+
 const logTailLines = 40
 const waitTimeoutMs = 60_000
 const waitIntervalMs = 50
@@ -177,7 +180,12 @@ export async function prepareCluster(options: Omit<ClusterOptions, 'nodes'>): Pr
   const base = await claimBasePort()
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'souk-test-')))
   const entry = options.entry === undefined ? {} : { SOUK_ENTRY: options.entry }
-  const cluster = new TestCluster(directory, base.port, { ...process.env, ...entry, ...options.env })
+  const cluster = new TestCluster(directory, base.port, {
+    ...process.env,
+    ...withoutLimits,
+    ...entry,
+    ...options.env,
+  })
   const reaper = startReaper(directory)
   const close = async (keep: boolean): Promise<void> => {
     const record = readRecord(directory)

@@ -111,8 +111,8 @@ export class Host {
     const flags = ['--name', this.name, '--data', this.dataDirectory, '--http', http, '--p2p', this.p2p]
     flags.push('--secret-file', secretFile, '--admin-token-file', adminTokenFile)
     flags.push('--order-wait', `${orderWaitMs}ms`, '--stop-delay', '500ms', '--webhooks-to-private-addresses')
-    // All clients of a run have one address.
-    flags.push('--shoppers-per-address', '1000000')
+    // All clients of a run have one address, and each does more than a person could.
+    flags.push('--shoppers-per-address', '1000000', '--disable-budgets')
     flags.push('--join', join.join(','), '--expect', String(join.length))
     const [program = '', ...args] = [...spot.prefix, process.execPath, entry, 'start', ...flags]
     this.set('starting')

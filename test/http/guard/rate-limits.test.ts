@@ -7,6 +7,7 @@ import { RateLimiter } from '../../../http/guard/rate-limiter.ts'
 import { routeCosts } from '../../../http/guard/route-costs.ts'
 import { TimeSlicer } from '../../../http/guard/time-slicer.ts'
 import type { Rate } from '../../../http/guard/token-buckets.ts'
+import type { UserId } from '../../../node/kit/ids.ts'
 import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
 import { asAdmin, ask, silent, startShop, stockedShop } from '../../worlds/shop.ts'
 import type { Answered, Ask, Door, ShopOptions } from '../../worlds/shop.ts'
@@ -198,24 +199,55 @@ describe('orders', () => {
   })
 })
 
-describe('the default budgets', () => {
+describe.each([
+  ['by default', 1_000],
+  ['with the launcher', 1_000_000],
+])('the budgets %s', (_name, shoppers) => {
   function newLimiter(): { limiter: RateLimiter; clock: { nowMs: number } } {
     const clock = { nowMs: 0 }
-    return { limiter: new RateLimiter(computeBudgets(1_000), silent, () => clock.nowMs), clock }
+    return { limiter: new RateLimiter(computeBudgets(shoppers), silent, () => clock.nowMs), clock }
   }
   const client = { address: from }
 
-  test('give a flood of slow searches a fifth of the event loop', () => {
+  /** Returns the share of a minute that one client gets for searches that take these times, in turn. */
+  function floodShare(timesMs: readonly number[]): number {
     const { limiter, clock } = newLimiter()
     let busyMs = 0
-    while (clock.nowMs < 60_000) {
-      if (limiter.waitMs('search', client) > 0) clock.nowMs += 1
-      else {
-        limiter.measure('search', client, () => (clock.nowMs += 56))
-        busyMs += 56
-      }
+    for (let count = 0; clock.nowMs < 60_000; count += 1) {
+      const tookMs = timesMs[count % timesMs.length] as number
+      clock.nowMs += limiter.waitMs('search', client)
+      limiter.measure('search', client, () => (clock.nowMs += tookMs))
+      busyMs += tookMs
     }
-    expect(busyMs / clock.nowMs).toBeCloseTo(0.2, 1)
+    return busyMs / clock.nowMs
+  }
+
+  test('give a flood of slow searches a fifth of the event loop', () => {
+    expect(floodShare([56])).toBeCloseTo(0.2, 1)
+  })
+
+  test('limit fast searches by the number of shoppers, although the scheduler interrupts some', () => {
+    expect(floodShare([0.5, 0.5, 0.5, 0.5, 7])).toBeCloseTo(shoppers === 1_000 ? 0.2 : 1, 1)
+  })
+
+  test('limit reads of a cart with 500 lines, whose page has 800 kB', () => {
+    const { limiter } = newLimiter()
+    for (let count = 0; count < 200; count += 1) limiter.chargeResponse('shop', client, 800_000)
+    expect(limiter.waitMs('shop', client)).toBeGreaterThan(0)
+  })
+
+  test.each([
+    ['orders', 100],
+    ['cartChanges', 1_000],
+    ['accountChanges', 50],
+  ] as const)('limit the %s of one shopper', (budget, burst) => {
+    const { limiter } = newLimiter()
+    const shopper = { ...client, user: 'guest' as UserId }
+    limiter.charge(budget, shopper, burst - 1)
+    expect(limiter.waitMs(budget, shopper)).toBe(0)
+    limiter.charge(budget, shopper, 1)
+    expect(limiter.waitMs(budget, shopper)).toBeGreaterThan(0)
+    expect(limiter.waitMs(budget, { ...client, user: 'another' as UserId })).toBe(0)
   })
 
   test('do not charge a client for a stall of the process', () => {

@@ -70,6 +70,8 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
       inboundUpgradeTimeout: upgradeTimeoutMs,
       dialTimeout: dialTimeoutMs,
       addressDialTimeout: dialTimeoutMs,
+      // Keeps IPv4 first. libp2p would try a public IPv6 address before a private IPv4 one, although firewalls often admit only that.
+      addressSorter: () => 0,
       // The redialler reconnects, for ever; libp2p's own would give up and get in its way.
       reconnectRetries: 0,
     },

@@ -269,9 +269,11 @@ class Libp2pTransport implements Transport {
   async #open(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
     if (this.#node === null || this.#stopped) throw notSent('internal', 'this node is not started')
     let connection: Connection
-    const signal = AbortSignal.timeout(timeoutMs)
     try {
-      connection = await this.#node.dial(await dialled(p2p, peer, this.#names, signal), { signal })
+      const addresses = await dialled(p2p, peer, this.#names, AbortSignal.timeout(timeoutMs))
+      // libp2p tries one address after the other, so one that drops packets must not use up the time of the others.
+      const signal = AbortSignal.timeout(timeoutMs + (addresses.length - 1) * dialTimeoutMs)
+      connection = await this.#node.dial(addresses, { signal })
     } catch (error) {
       if (isFault(error)) throw error
       throw new Fault(

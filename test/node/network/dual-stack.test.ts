@@ -1,6 +1,8 @@
 /** Nodes connect over IPv4, IPv6, and names that have addresses of both families. */
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { Names } from '../../../node/network/address.ts'
 import type { Lookup } from '../../../node/network/address.ts'
 import { findListenHosts } from '../../../node/network/listen.ts'
@@ -44,6 +46,18 @@ describe('with IPv6', needs({ name: 'IPv6', isMet: hasIPv6, remedy: null }), () 
     })
     expect((await transport.dial(address, 30_000)).id).toBe(node.id)
     expect(await transport.probe(address)).not.toBe('refused')
+  })
+
+  test('a member is reached at its second address when the first one is silent', async () => {
+    const port = await freePort('::')
+    const silent = createServer((socket) => socket.on('error', () => undefined).resume())
+    onTestFinished(() => void silent.close())
+    await once(silent.listen(port, '127.0.0.1'), 'listening')
+    const { id } = await world.node({ listen: `[::1]:${port}` })
+    const { transport } = await world.node({ lookUp })
+    transport.setPeers([{ id, p2p: `dual.test:${port}` }])
+    await world.until(() => transport.connected().length === 1, 'it is connected')
+    expect(transport.connected()[0]?.id).toBe(id)
   })
 
   test('a node recognizes itself behind a name with two addresses', async () => {

@@ -26,6 +26,8 @@ type CircuitsOptions = {
   readonly table: PeerTable
   /** Whether the peer is another member. Holding the cluster secret is not enough to relay or to be relayed. */
   readonly isMember: (peer: MemberId) => boolean
+  /** Whether the direct link to the peer works at this moment. */
+  readonly isLinkUp: (peer: MemberId) => boolean
 }
 
 /** Opens and accepts this node's circuits, and forwards the frames of other members' circuits. */
@@ -74,10 +76,13 @@ export class Circuits {
   /** Returns false if the frame belongs to no circuit. */
   #deliver(link: Link, { from, circuit: id, payload }: RelayFrame): boolean {
     const parsed = payload === null ? null : parseFrameValue(payload)
-    const isOpening = parsed?.ok === true && parsed.frame.kind === 'proof' && id.startsWith(`${from} `)
+    const isProof = parsed?.ok === true && parsed.frame.kind === 'proof'
+    const isOpening = isProof && id.startsWith(`${from} `)
     const circuit = this.#circuits.get(id) ?? (isOpening ? this.#accept(from, id, link.peer) : undefined)
     if (circuit?.connection.peer !== from || circuit.relay !== link.peer) return false
     if (parsed === null) this.#remove(id)
+    // The peer was only slow. The circuit would take the traffic from a link that works, and fail its requests when it closes.
+    else if (circuit.isOutbound && isProof && this.#options.isLinkUp(from)) this.#close(id)
     else {
       circuit.connection.heard()
       circuit.connection.links.get(link.lane)?.receive(parsed)

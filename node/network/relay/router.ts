@@ -44,7 +44,13 @@ export class Router {
 
   constructor(selfId: MemberId, table: PeerTable) {
     this.#table = table
-    this.#circuits = new Circuits({ selfId, table, isMember: (peer) => this.#routes.has(peer) })
+    this.#circuits = new Circuits({
+      selfId,
+      table,
+      isMember: (peer) => this.#routes.has(peer),
+      isLinkUp: (peer) =>
+        table.directConnections(peer).some(({ open, silentTicks }) => open && silentTicks < failAfterTicks),
+    })
   }
 
   start(): void {

@@ -1,4 +1,4 @@
-/** Relays carry frames between members only, and nobody can send one in the name of another. */
+/** Relays carry frames only between members whose link has failed, and nobody can send one in the name of another. */
 import { expect, test } from 'vitest'
 import type { MemberId } from '../../../node/kit/ids.ts'
 import { makeProof } from '../../../node/network/hello.ts'
@@ -41,4 +41,24 @@ test.each([
   expect(await isAccepted(world, { sender: ids[sender], via: ids[via], from: ids[from], to: c.id })).toBe(
     expected,
   )
+})
+
+test.each([3_100, 3_600, 4_100])('after a pause of %i ms, requests take the direct link', async (pauseMs) => {
+  const world = new SimulatedWorld(1)
+  const [one, slow] = (await mesh(world, 3)) as [TestNode, TestNode, TestNode]
+  const runFor = (durationMs: number): Promise<boolean> => world.scheduler.runUntil(() => false, durationMs)
+  const response = Promise.withResolvers<unknown>()
+  slow.handlers.answer = () => response.promise
+  await runFor(1_000)
+  world.network.pause(slow.id)
+  await runFor(pauseMs)
+  world.network.resume(slow.id)
+  await runFor(200)
+  const outcome = one.transport
+    .request(slow.id, { kind: 'snapshot-want' }, { timeoutMs: 10_000 })
+    .catch(String)
+  // Any circuit has closed by then, and failed its requests.
+  await runFor(5_000)
+  response.resolve({})
+  expect(await world.settle(outcome)).toEqual({})
 })

@@ -12,6 +12,11 @@ import type { Readiness } from './readiness.ts'
 const pollIntervalMs = 1_000
 /** Longer than it takes to find a relay, and than a dead primary stays known. */
 const noRoutePollsMax = 6
+/** Longer than the redials take after a pause or a partition, when a member is back with some peers before the others. */
+const cutPollsMin = 5
+
+/** The names of the two members at the ends of a link. */
+type Ends = readonly [string, string]
 
 type LinkMonitorOptions = Environment & {
   readonly transport: Pick<Transport, 'connected' | 'routing'>
@@ -26,6 +31,8 @@ type LinkMonitorOptions = Environment & {
 export class LinkMonitor {
   readonly #options: LinkMonitorOptions
   #noRoutePolls = 0
+  /** For each link that both ends report as failed, the consecutive polls in which they did. */
+  #failedPolls = new Map<string, number>()
 
   constructor(options: LinkMonitorOptions) {
     this.#options = options
@@ -42,16 +49,28 @@ export class LinkMonitor {
   }
 
   start(): void {
-    every(this.#options.clock, pollIntervalMs, () => this.#poll())
+    every(this.#options.clock, pollIntervalMs, () => {
+      this.#pollRoute()
+      this.#pollLinks()
+    })
   }
 
-  /** Returns the pairs of live members, by name, that both report that they do not reach each other directly. */
-  cutLinks(): [string, string][] {
+  /** Returns the links between live members that both ends have reported as failed for about five seconds. */
+  cutLinks(): Ends[] {
+    return this.#failedLinks().filter((ends) => (this.#failedPolls.get(ends.join()) ?? 0) >= cutPollsMin)
+  }
+
+  #pollLinks(): void {
+    const keys = this.#failedLinks().map((ends) => ends.join())
+    this.#failedPolls = new Map(keys.map((key) => [key, (this.#failedPolls.get(key) ?? 0) + 1]))
+  }
+
+  #failedLinks(): Ends[] {
     const { members, presence } = this.#options
     const reported = (member: MemberId): readonly MemberId[] =>
       (presence.alive(member) ? presence.lastSaid(member)?.unreachable : undefined) ?? []
     return members.list().flatMap(({ id, node }) =>
-      reported(id).flatMap((otherId): [string, string][] => {
+      reported(id).flatMap((otherId): Ends[] => {
         const other = members.get(otherId)
         return other !== null && id < otherId && reported(otherId).includes(id) ? [[node, other.node]] : []
       }),
@@ -66,7 +85,7 @@ export class LinkMonitor {
    * Gossip crosses any number of members, so a node may know of a primary that it has no route to. Other nodes then serve better.
    * A node that knows of no primary stays in service, because no node may be better off (P8).
    */
-  #poll(): void {
+  #pollRoute(): void {
     const { selfId, voting, transport } = this.#options
     const primary = voting.primary()?.id ?? selfId
     const hasRoute = primary === selfId || transport.connected().some(({ id }) => id === primary)

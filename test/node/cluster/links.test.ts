@@ -91,6 +91,22 @@ test('when the relay dies, another member takes its place; a node that restarts 
   await expectOrderPlaced(cluster, 'n4', 'n4')
 })
 
+test('no link is reported as cut while a node is away, or while it reconnects to one peer after the other', async () => {
+  const cluster = await startFive()
+  const said = new Set<string>()
+  const listenFor = async (durationMs: number): Promise<void> => {
+    for (let passedMs = 0; passedMs < durationMs; passedMs += 250) {
+      await cluster.runFor(250)
+      for (const sentence of cluster.up.flatMap(sentences)) said.add(sentence)
+    }
+  }
+  cluster.silence(cluster.host('n3'))
+  await listenFor(15_000)
+  cluster.heal()
+  await listenFor(8_000)
+  expect([...said].filter((sentence) => sentence.endsWith('is cut.'))).toEqual([])
+})
+
 test('a node that is two relays away from the primary leaves the service, and returns with a route', async () => {
   const cluster = await startFive()
   const far = cluster.host('n5')

@@ -86,15 +86,18 @@ function parseWalIndex(bytes: Buffer): WalIndex | null {
 
 type Observation = { readonly index: WalIndex; readonly sample: Buffer; readonly sizeBytes: number }
 
-/** Checks whether the database file changed in a way that no checkpoint explains. SQLite writes it only in checkpoints. */
+/**
+ * Checks whether the database file changed in a way that no checkpoint explains. A checkpoint raises `backfillAttempted` before
+ * it touches the file, and `backfilled` afterwards. The wiper restarts the write-ahead log before it writes, which changes the salt.
+ */
 function isOverwritten(last: Observation, now: Observation): boolean {
   if (!now.sample.subarray(0, magic.length).equals(magic)) return true
-  const [before, after] = [last.index, now.index]
-  const isSameCheckpoint =
-    after.salt.equals(before.salt) && after.backfillAttempted === before.backfillAttempted
-  if (!isSameCheckpoint || after.backfilled !== before.backfilled) return false
-  const mayBeRunning = after.backfilled !== after.backfillAttempted
-  return now.sizeBytes < last.sizeBytes || (!mayBeRunning && !now.sample.equals(last.sample))
+  const { salt, backfilled } = last.index
+  const isAtRest = [last.index, now.index].every(
+    (index) =>
+      index.salt.equals(salt) && index.backfilled === backfilled && index.backfillAttempted === backfilled,
+  )
+  return isAtRest && (now.sizeBytes < last.sizeBytes || !now.sample.equals(last.sample))
 }
 
 /** The three files of a database in WAL mode. Create this after SQLite has opened them, and close it after SQLite has. */

@@ -1,16 +1,21 @@
 /** Files that another program deletes, replaces or overwrites under open databases. */
 import {
+  closeSync,
   copyFileSync,
   existsSync,
   mkdirSync,
+  openSync,
   readFileSync,
   readdirSync,
   renameSync,
   rmSync,
+  statSync,
   truncateSync,
   utimesSync,
   writeFileSync,
+  writeSync,
 } from 'node:fs'
+import { endianness } from 'node:os'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -151,6 +156,40 @@ test('a deleted lock file is a loss, because it would let a second node in', asy
   rmSync(join(node.directory, 'lock.db'))
   node.stores.monitor.verify()
   expect(node.failures).toEqual([expect.any(LostFile)])
+})
+
+test('a checkpoint that is under way may shrink the file', async () => {
+  const node = await startNode()
+  const path = join(node.directory, 'local.db')
+  const { local } = node.stores.connections
+  local.run('DELETE FROM notes')
+  local.database.exec('VACUUM')
+  // What a checkpoint does, in steps: it announces its frames in the WAL index, writes them, and truncates the file.
+  const [frames] = local.all<{ log: number }>('PRAGMA wal_checkpoint(NOOP)').map(({ log }) => log)
+  const attempted = Buffer.alloc(4)
+  attempted[`writeUInt32${endianness()}`](frames ?? 0)
+  const walIndex = openSync(`${path}-shm`, 'r+')
+  onTestFinished(() => closeSync(walIndex))
+  writeSync(walIndex, attempted, 0, 4, 128)
+  node.stores.monitor.verify()
+  truncateSync(path, statSync(path).size - 4_096)
+  node.stores.monitor.verify()
+  expect(node.failures).toEqual([])
+})
+
+test('the zeros that a wipe writes are no failure', async () => {
+  const node = await startNode()
+  const { local } = node.stores.connections
+  local.database.pragma('secure_delete = OFF')
+  local.run("INSERT INTO meta VALUES ('gone', 'a leftover')")
+  local.run("DELETE FROM meta WHERE key = 'gone'")
+  local.one('PRAGMA wal_checkpoint(TRUNCATE)')
+  const readSample = (): Buffer => readFileSync(local.file).subarray(0, 16 * 1024)
+  expect(readSample().includes('a leftover')).toBe(true)
+  await local.wipe(async () => node.stores.monitor.verify())
+  node.stores.monitor.verify()
+  expect(readSample().includes('a leftover')).toBe(false)
+  expect(node.failures).toEqual([])
 })
 
 test('timestamps, readers, checkpoints of other connections and VACUUM are no failure', async () => {

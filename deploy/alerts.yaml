@@ -95,7 +95,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The rows of {{ $labels.instance }} were not those of the other voters, and are replaced. If it happens again, treat its disk as damaged.'
-          runbook: docs/operating.md#a-lost-disk
+          runbook: docs/operating.md#silent-damage
 
       - alert: SoukErrorLogged
         expr: increase(souk_logged_errors_total[10m]) > 0

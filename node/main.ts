@@ -263,7 +263,7 @@ class Node {
         this.#door.fence(fence)
         this.#replica.fence()
       },
-      replaceShop: (reason) => this.#replica.parts.scrubber.replaceDamagedFile(reason),
+      scrubber: this.#replica.parts.scrubber,
     })
     this.#logger.info({ http: settings.nodeUrl, p2p: settings.p2p }, 'listening')
     if (publicUrl === null)

@@ -107,7 +107,7 @@ function wireCluster(options: Options) {
   const history = new History({ ...base, members, presence, voting })
   const eventWatch = new EventWatch({ ...base, events: clusterEvents, history, members, presence })
   const draining = new Draining({ ...base, local: stores.local, members, presence, readiness, consensus })
-  new SelfReporter({ ...base, consensus, draining, presence })
+  const selfReporter = new SelfReporter({ ...base, consensus, draining, presence })
   const replication = new Replication({ ...base, draining, members, presence })
   replication.register('log', createLogBacklog({ ...base, announcer, consensus, voting }))
   const services = { members, announcer, voting, presence, log, events, draining, readiness, consensus }
@@ -115,7 +115,7 @@ function wireCluster(options: Options) {
   const snapshots = new Snapshots({ ...base, ...services, shelf })
   const preferences = new PreferenceService({ ...base, ...services, replication })
   const siblings = new SiblingWatch({ ...base, members, presence })
-  const monitoring = { siblings, clusterEvents, history, eventWatch, links, replication }
+  const monitoring = { siblings, clusterEvents, history, eventWatch, links, replication, selfReporter }
   return { ...base, ...services, ...monitoring, snapshots, preferences, admission, rendezvous }
 }
 

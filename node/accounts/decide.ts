@@ -2,6 +2,7 @@ import { forgottenMax, forgottenWindowMs, revokedGraceMs } from './session-rules
 import { addressesMax } from './account.ts'
 import type { AccountRecord, RevokedToken, SavedAddress } from './account.ts'
 import type { AccountRows } from './accounts-table.ts'
+import { accountText, addressText, adoptionText } from './digest.ts'
 import type { LogIndex, UserId } from '../kit/ids.ts'
 import { isGuest } from '../kit/ids.ts'
 import { RunningDigest } from '../kit/digest.ts'
@@ -157,23 +158,6 @@ export function applyGuestAdopt(tables: AccountRows, guest: UserId, account: Use
   if (!isGuest(guest) || tables.accounts.get(account) === null) return refused('not-found', 'no such account')
   if (tables.belongings.ownerOf(guest) !== guest) return done(null)
   tables.belongings.adopt(guest, account)
-  noteTexts(tables, [], [JSON.stringify([guest, account])])
+  noteTexts(tables, [], [adoptionText(guest, account)])
   return done(null)
-}
-
-function addressText(user: UserId, address: SavedAddress): string {
-  const fields = Object.entries(address).filter(([, value]) => value !== undefined)
-  return JSON.stringify([user, ...fields.toSorted(([a], [b]) => (a < b ? -1 : 1))])
-}
-
-/** The text of an account that all voters must agree on. */
-function accountText(account: AccountRecord): string {
-  return JSON.stringify([
-    account.id,
-    account.email,
-    account.name ?? null,
-    account.passwordHash,
-    account.createdAt,
-    account.sessionsSince ?? null,
-  ])
 }

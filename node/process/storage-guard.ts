@@ -5,6 +5,7 @@
  * - `log.db` or `local.db` is damaged: the node is fenced, and an operator replaces it.
  * - A statement meets damage in `shop.db`: the process restarts itself, which rebuilds the file.
  * - The background check finds damage in `shop.db`: a snapshot replaces the file.
+ * - The background check finds damage, and the shop needs this node: it stays in service, and `souk status` says so.
  * - An I/O error: the process exits.
  */
 import { basename } from 'node:path'
@@ -13,9 +14,10 @@ import { DamagedDatabase, Fault, LostFile } from '../kit/faults.ts'
 import type { StoreFailure } from '../kit/faults.ts'
 import { every, pause } from '../kit/waits.ts'
 import { OpenFile } from '../sqlite/files.ts'
-import { findDamage } from '../sqlite/integrity.ts'
 import type { OpenedStores } from '../state/databases.ts'
 import { storeNames } from '../state/places.ts'
+import { findDamage } from '../state/scrubber/integrity.ts'
+import type { Scrubber } from '../state/scrubber/scrubber.ts'
 import { DamagedShop } from '../state/storage-monitor.ts'
 import type { StorageMonitor } from '../state/storage-monitor.ts'
 
@@ -35,6 +37,7 @@ const rebuildMemoryMs = 30 * 60_000
 const remedies = {
   lost: 'Restart the node once its log says that this loses nothing.',
   damaged: 'Replace the node (docs/operating.md, “A lost disk”).',
+  unrepaired: 'See docs/operating.md, “Damage that is not repaired”.',
 }
 
 /** A running node, as its guard sees it. */
@@ -43,8 +46,10 @@ export type GuardedNode = {
   readonly imageDirectory: string
   /** Stops the node synchronously. */
   readonly fence: (fence: { readonly fault: Fault; readonly isSafeToKill: () => boolean }) => void
-  /** Has a snapshot replace `shop.db`. Returns false if no other voter could provide one. */
-  readonly replaceShop: (reason: string) => boolean
+  readonly scrubber: Pick<
+    Scrubber,
+    'isDispensable' | 'lacksWitnesses' | 'replaceDamagedFile' | 'setFilesDamaged'
+  >
 }
 type Watched = GuardedNode & { readonly monitor: StorageMonitor; readonly images: OpenFile }
 
@@ -137,27 +142,36 @@ export class StorageGuard {
       this.#verify()
       if (this.#isFenced || this.#isStopping) return
       const beganMs = this.#clock.monotonicMs()
-      const files = storeNames.map((name) => connections[name].file)
-      const found = await shop.whileReading(findDamage(files)).catch((error: unknown) => {
+      const jobs = storeNames.map((name) => ({
+        file: connections[name].file,
+        checksDigests: name === 'shop' && node.scrubber.lacksWitnesses(),
+      }))
+      const found = await shop.whileReading(findDamage(jobs)).catch((error: unknown) => {
         this.#logger.error({ reason: String(error) }, 'the integrity of the databases could not be checked')
         return []
       })
       if (this.#isFenced || this.#isStopping) return
-      for (const damage of found) this.#foundDamage(node, damage)
       restMs = Math.max(checkIntervalMs, restFactor * (this.#clock.monotonicMs() - beganMs))
+      let isDamaged = false
+      for (const damage of found) if (!(await this.#handleDamage(node, damage))) isDamaged = true
+      node.scrubber.setFilesDamaged(isDamaged)
     }
   }
 
-  /** No statement has run into this damage yet, so a node whose data no other member has can go on. */
-  #foundDamage({ stores, replaceShop }: GuardedNode, damage: DamagedDatabase): void {
-    if (this.#isFenced) return
+  /** Resolves to false if the damage stays in service. No statement has run into it yet, so a node that the shop needs can go on. */
+  async #handleDamage({ stores, scrubber }: GuardedNode, damage: DamagedDatabase): Promise<boolean> {
+    if (this.#isFenced) return true
     const isShop = damage.file === stores.connections.shop.file
-    if (isShop && replaceShop(`shop.db: ${damage.reason}`)) return
-    if (!isShop && stores.shop.members.all().length > 1) return stores.monitor.fail(damage)
+    if (isShop && (await scrubber.replaceDamagedFile(`shop.db: ${damage.reason}`))) return true
+    if (!isShop && scrubber.isDispensable()) {
+      stores.monitor.fail(damage)
+      return true
+    }
     this.#logger.error(
-      { reason: damage.message },
-      'a database is damaged, and no other member can replace it; start one, or take a backup and restore it',
+      { reason: damage.message, remedy: remedies.unrepaired },
+      'a database is damaged, and can’t be repaired automatically',
     )
+    return false
   }
 
   /** Replaces the process by a new one with the same id, so the repair needs no supervisor. */

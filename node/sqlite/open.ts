@@ -37,7 +37,7 @@ function setFormat(database: Database.Database, { version, readableSince }: Form
 
 /** The wait for a lock. Only a tool in which an operator reads the file holds one for longer than a moment. */
 const busyTimeoutMs = 5_000
-/** Checking reads every page; above this size a restart would take seconds, so integrity.ts does it later. */
+/** Checking reads every page; above this size a restart would take seconds, so a thread does it later. */
 const checkedSizeBytesMax = 64 * 1024 * 1024
 /** Covers the tables that a start reads whole. */
 const parsedRowsMax = 200

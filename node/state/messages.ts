@@ -19,13 +19,13 @@ export const stateRequests = {
   /** Asks a voter for the digest of the range of rows that begins after the primary key `after` (scrubber/ranges.ts). */
   'scrub-range': {
     asked: z.object({
-      /** The number of migrations of `shop.db`. Rows of different formats can't be compared. */
+      /** The format version of `shop.db`. Rows of different formats can't be compared. */
       format: index,
       /** Whether the position is a log index or a catalog version. */
       scope: z.enum(['log', 'catalog']),
       table: text().max(100),
       after: z
-        .array(z.union([z.string().max(2_000), z.number()]))
+        .array(z.union([text().max(2_000), z.number()]))
         .max(8)
         .nullable(),
     }),

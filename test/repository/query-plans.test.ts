@@ -50,7 +50,9 @@ test('no statement scans or sorts a table that grows', () => {
   onTestFinished(() => databases.forEach((database) => database.close()))
   const statements = globSync(join(import.meta.dirname, '../../node/**/*.ts'))
     // These run in a thread, or before the node serves.
-    .filter((file) => !/-schema\.ts$|\/snapshots\/|\/(recovery|restoring|open)\.ts$/.test(file))
+    .filter(
+      (file) => !/-schema\.ts$|\/snapshots\/|\/(recovery|restoring|open|integrity-thread)\.ts$/.test(file),
+    )
     .flatMap((file) => findStatements(readFileSync(file, 'utf8')))
   const plans = statements.flatMap((sql) =>
     databases.flatMap((database) => {

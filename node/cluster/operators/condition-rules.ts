@@ -17,6 +17,7 @@ const lesserKinds = [
   'silent',
   'disk-full',
   'halted',
+  'damaged',
   'no-route',
   'stopped',
   'behind',
@@ -203,6 +204,10 @@ const words: { readonly [Kind in LesserKind]: (names: string, are: string) => re
   halted: (names, are) => [
     `${names} ${are === 'is' ? 'applies' : 'apply'} nothing more from the log`,
     `The log of ${names} says why.`,
+  ],
+  damaged: (names) => [
+    `The data of ${names} may be damaged, and can’t be repaired automatically`,
+    `Read the log of ${names}, and docs/operating.md, “Damage that is not repaired”.`,
   ],
   'no-route': (names, are) => [
     `${names} ${are === 'is' ? 'has' : 'have'} no route to the primary, and ${are} out of service`,

@@ -19,7 +19,7 @@ const count = z.int().min(0)
 
 /** A member sends this about itself with each presence message. A later version may know more troubles. */
 export const selfReportSchema = z.object({
-  /** Why it gives its shoppers to others by itself; null when it does not. */
+  /** Why it gives its shoppers to others by itself, or `damaged`; null when it is well. */
   trouble: text().max(40).nullable(),
   /** How often its process stood still for as long as an election takes, and how long the last time. */
   standstills: count,

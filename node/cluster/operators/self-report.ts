@@ -16,6 +16,7 @@ export class SelfReporter {
   #standstills = 0
   #lastStandstillMs = 0
   #handedOverTerm = 0
+  #isDamaged = (): boolean => false
 
   constructor(options: ReporterOptions) {
     this.#options = options
@@ -32,9 +33,14 @@ export class SelfReporter {
     presence.says(() => ({ report: this.#report() }))
   }
 
+  /** Reports the trouble `damaged` while `isDamaged` returns true. The node stays in service, because no other can replace it. */
+  watchDamage(isDamaged: () => boolean): void {
+    this.#isDamaged = isDamaged
+  }
+
   #report(): SelfReport {
     return {
-      trouble: this.#options.draining.ownTrouble(),
+      trouble: this.#options.draining.ownTrouble() ?? (this.#isDamaged() ? 'damaged' : null),
       standstills: this.#standstills,
       lastStandstillMs: this.#lastStandstillMs,
       repairs: this.#options.counters.value('catalog_repairs_total'),

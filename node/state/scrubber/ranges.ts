@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { Fault } from '../../kit/faults.ts'
 import type { Digest } from '../../kit/ids.ts'
 import type { Connection } from '../../sqlite/connection.ts'
+import { formatOf } from '../../sqlite/open.ts'
 
 /** The values of a primary key. */
 export type RowKey = (string | number)[]
@@ -44,6 +45,11 @@ export class RowRanges {
   /** Returns the names of the tables that can be compared, in alphabetical order. */
   tables(): string[] {
     return [...this.#readSchema().keys()]
+  }
+
+  /** Returns the format version of the file. After a downgrade it is newer than this program's, and rows have more columns. */
+  format(): number {
+    return formatOf(this.#connection.database).version
   }
 
   /** Empties SQLite's page cache, so that the next reads show what is in the file. */

@@ -12,7 +12,6 @@ import type { Consensus } from '../../log/driver.ts'
 import type { PeerRequestOf } from '../../network/messages.ts'
 import type { Peers } from '../../network/peers.ts'
 import { isMajority } from '../../raft/quorum.ts'
-import { shopSchema } from '../shop-schema.ts'
 import type { ShopDatabase } from '../shop.ts'
 import type { RowKey } from './ranges.ts'
 import { judgeRange } from './verdict-rules.ts'
@@ -23,8 +22,12 @@ const scrubLevel = 9
 const pollIntervalMs = 1_000
 /** The wait before the first pass, and after one that could not be completed. */
 const retryDelayMs = 5_000
-/** The shortest rest between two passes. After a longer pass, the rest is as long as the pass. */
+/** The shortest rest between two passes. */
 export const scrubIntervalMs = 60_000
+/** The rest is also at least this many times as long as the pass, so that a large shop at rest stays nearly idle. */
+const restFactor = 4
+/** Damage that SQLite finds this soon after a repair came with the snapshot, or from a failing disk. */
+const repairMemoryMs = 30 * 60_000
 /** Limits a pass to about 5,000 rows a second. */
 const rangeDelayMs = 50
 const roundsMax = 10
@@ -41,9 +44,10 @@ type ScrubberOptions = Environment & {
   presence: { alive(member: MemberId): boolean }
   draining: { isTaking(member: MemberId): boolean }
   voting: Pick<Voting, 'followsLog' | 'primary' | 'voters'>
-  consensus: Pick<Consensus, 'appliedIndex' | 'haltDiverged' | 'halted'>
+  consensus: Pick<Consensus, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
   /** Replaces the rows of a non-voter. */
   catalogAudit: { damaged(reason: string): void; problem(): string | null }
+  selfReporter: { watchDamage(isDamaged: () => boolean): void }
   fatal: (error: unknown) => void
 }
 
@@ -56,10 +60,14 @@ export class Scrubber {
   #verifiedAtMs = Number.NEGATIVE_INFINITY
   /** A damaged voter waits for a pass of this node that begins after this time. */
   #wantedAfterMs = Number.NEGATIVE_INFINITY
+  #fileReplacedAtMs = Number.NEGATIVE_INFINITY
+  /** The checks whose last run found damage that this node can't repair. */
+  readonly #unrepaired = new Set<'rows' | 'files'>()
 
   constructor(options: ScrubberOptions) {
     this.#options = options
     this.#dueAtMs = options.clock.monotonicMs() + retryDelayMs
+    options.selfReporter.watchDamage(() => this.#unrepaired.size > 0)
     options.peers.answer({
       'scrub-range': async (_from, request) => ({ sample: this.#sample(request) }),
       'scrub-verify': async (_from, { withinMs }) => ({ isVerified: this.#isVerified(withinMs) }),
@@ -74,33 +82,80 @@ export class Scrubber {
   }
 
   /**
-   * Has a snapshot replace `shop.db`, in which SQLite has found damage. Returns false, and changes nothing, if no other voter
-   * is healthy: then these rows are the best that there are.
+   * Has a snapshot replace `shop.db`, in which the integrity check has found damage. Resolves to false, and leaves the rows in
+   * service, if no other member is the primary, or if the last replacement did not help.
    */
-  replaceDamagedFile(reason: string): boolean {
-    const { selfId, draining, voting, consensus } = this.#options
-    if (!voting.voters().some((voter) => voter !== selfId && draining.isTaking(voter))) return false
+  async replaceDamagedFile(reason: string): Promise<boolean> {
+    const { clock, consensus } = this.#options
+    if (clock.monotonicMs() - this.#fileReplacedAtMs < repairMemoryMs) return false
+    if (!(await this.#yieldLease())) return false
+    this.#fileReplacedAtMs = clock.monotonicMs()
     if (this.#stopServing(reason)) consensus.haltDiverged(reason, { repair: true })
     return true
+  }
+
+  /** Records whether the last integrity check left damage unrepaired, so that `souk status` shows it. */
+  setFilesDamaged(isDamaged: boolean): void {
+    this.#setUnrepaired('files', isDamaged)
+  }
+
+  /** Checks whether a majority of the voters is in service without this node. */
+  isDispensable(): boolean {
+    const { selfId, draining, voting } = this.#options
+    return isMajority(voting.voters(), (voter) => voter !== selfId && draining.isTaking(voter))
+  }
+
+  /** Checks whether this node has orders and accounts, and too few other voters exist to outvote it. */
+  lacksWitnesses(): boolean {
+    const { voting } = this.#options
+    return voting.followsLog() && voting.voters().length < 3
+  }
+
+  #setUnrepaired(check: 'rows' | 'files', isDamaged: boolean): void {
+    if (isDamaged) this.#unrepaired.add(check)
+    else this.#unrepaired.delete(check)
+  }
+
+  /**
+   * Hands the lease over if this node has it, and resolves to whether another member is the primary. Only then may this node
+   * halt. Otherwise all voters could halt at once, and none would be left to take orders and to send a snapshot.
+   */
+  async #yieldLease(): Promise<boolean> {
+    const { clock, consensus, draining, presence, selfId, voting } = this.#options
+    const successor = voting.voters().find((voter) => voter !== selfId && draining.isTaking(voter))
+    if (consensus.isPrimary() && successor !== undefined) {
+      await this.#unlessFault(consensus.transfer(successor))
+      await pause(clock, pollIntervalMs)
+    }
+    const primary = voting.primary()?.id ?? selfId
+    return primary !== selfId && presence.alive(primary)
   }
 
   async #run(): Promise<void> {
     const { clock, counters } = this.#options
     const beganMs = clock.monotonicMs()
     this.#isRunning = true
+    if (!this.#hasPeers()) this.#unrepaired.delete('rows')
     const outcome = this.#canScrub() ? await this.#pass() : 'incomplete'
     this.#isRunning = false
     if (outcome !== 'incomplete') counters.add('scrub_passes_total')
+    if (outcome !== 'incomplete') this.#setUnrepaired('rows', outcome === 'damaged')
     if (outcome === 'clean') this.#verifiedAtMs = beganMs
     const nowMs = clock.monotonicMs()
-    const restMs = outcome === 'incomplete' ? retryDelayMs : Math.max(scrubIntervalMs, nowMs - beganMs)
+    const restMs =
+      outcome === 'incomplete' ? retryDelayMs : Math.max(scrubIntervalMs, restFactor * (nowMs - beganMs))
     this.#dueAtMs = this.#wantedAfterMs > beganMs ? nowMs : nowMs + restMs
   }
 
   #canScrub(): boolean {
-    const { selfId, shop, voting, consensus, catalogAudit } = this.#options
+    const { shop, consensus, catalogAudit } = this.#options
     if (consensus.halted !== null || catalogAudit.problem() !== null) return false
-    return voting.voters().some((voter) => voter !== selfId) && lowestLevel(shop.members.all()) >= scrubLevel
+    return this.#hasPeers() && lowestLevel(shop.members.all()) >= scrubLevel
+  }
+
+  #hasPeers(): boolean {
+    const { selfId, voting } = this.#options
+    return voting.voters().some((voter) => voter !== selfId)
   }
 
   async #pass(): Promise<'clean' | 'damaged' | 'incomplete'> {
@@ -111,11 +166,11 @@ export class Scrubber {
     for (const table of scope === 'log' ? shop.ranges.tables() : nonVoterTables) {
       for (let after: RowKey | null = null, isFirst = true; isFirst || after !== null; isFirst = false) {
         await pause(clock, this.#wantedAfterMs > this.#verifiedAtMs ? 0 : rangeDelayMs)
-        const format = shopSchema.migrations.length
+        const format = shop.ranges.format()
         const result = await this.#compare({ kind: 'scrub-range', format, scope, table, after })
         if (result === null) return 'incomplete'
         if (result.verdict === 'outvoted') {
-          this.#repair(`rows of table ${table} differ from the majority's`).catch(this.#options.fatal)
+          await this.#outvoted(`rows of table ${table} differ from the majority's`)
           return 'incomplete'
         }
         after = result.next
@@ -176,7 +231,7 @@ export class Scrubber {
   /** A halted voter responds too: its other ranges may be needed to outvote a second damaged voter. */
   #sample({ format, scope, table, after }: RangeRequest): Sample | null {
     const position = this.#position(scope)
-    if (position === null || format !== shopSchema.migrations.length) return null
+    if (position === null || format !== this.#options.shop.ranges.format()) return null
     return { position, digest: this.#options.shop.ranges.read(table, after).digest }
   }
 
@@ -190,10 +245,19 @@ export class Scrubber {
   #stopServing(reason: string): boolean {
     const { catalogAudit, consensus, counters, logger, voting } = this.#options
     counters.add('state_divergences_total')
+    this.#unrepaired.clear()
     logger.error({ reason }, 'shop.db is damaged; its rows are not served until a snapshot has replaced them')
     if (voting.followsLog()) consensus.haltDiverged(reason, { repair: false })
     else catalogAudit.damaged(reason)
     return voting.followsLog()
+  }
+
+  async #outvoted(reason: string): Promise<void> {
+    const { fatal, logger } = this.#options
+    if (await this.#yieldLease()) return void this.#repair(reason).catch(fatal)
+    if (!this.#unrepaired.has('rows'))
+      logger.error({ reason }, 'shop.db is damaged, but stays in service until another voter is the primary')
+    this.#unrepaired.add('rows')
   }
 
   /**

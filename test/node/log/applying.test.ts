@@ -138,7 +138,7 @@ describe('an entry that can not be applied', () => {
 })
 
 test('what the disk does is no refusal: nothing is applied, and the entry waits', () => {
-  const errors = [new Fault('disk-full', 'full'), new StoreFailure('shop.db', 'gone'), new Error('killed')]
+  const errors = [new Fault('disk-full', 'full'), new Error('killed')]
   for (const error of errors) {
     const { stores, apply } = world()
     apply([entryOf('begin', begin)])
@@ -149,6 +149,17 @@ test('what the disk does is no refusal: nothing is applied, and the entry waits'
     expect(apply([])).toHaveLength(1)
     expect(stores.shop.results.get('lamp' as CommandId)).toMatchObject({ version: 1 })
   }
+})
+
+test('a failure of the storage is no refusal either: the entry waits for the next start', () => {
+  const failure = new StoreFailure('shop.db', 'gone')
+  const { stores, apply } = world()
+  apply([entryOf('begin', begin)])
+  const lamp = entryOf('lamp', catalogChange('lamp'))
+  expect(() => apply([lamp], failing(stores, 'products', failure))).toThrow(failure)
+  expect(() => apply([])).toThrow(failure)
+  expect([stores.shop.applied().index, stores.log.lastIndex()]).toEqual([1, 2])
+  expect(stores.shop.results.get('lamp' as CommandId)).toBeNull()
 })
 
 test('a bug of the program is a refusal, too', () => {

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { DamagedDatabase } from '../../../node/kit/faults.ts'
 import type { StoreFailure } from '../../../node/kit/faults.ts'
-import { findDamage } from '../../../node/sqlite/integrity.ts'
+import type { UserId } from '../../../node/kit/ids.ts'
+import { findDamage } from '../../../node/state/scrubber/integrity.ts'
 import { openStores } from '../../../node/state/databases.ts'
 import { storeNames } from '../../../node/state/places.ts'
 import { DamagedShop } from '../../../node/state/storage-monitor.ts'
-import { options, setCluster, temporaryDirectory } from '../../worlds/store-world.ts'
+import { Applying, options, replace, setCluster, temporaryDirectory, user } from '../../worlds/store-world.ts'
 
 const pageSizeBytes = 4_096
 
@@ -50,7 +51,7 @@ test.for(storeNames)('a zeroed page in a large %s.db is met once, not at every s
 
 test('the background check finds an index that no longer matches its table', async () => {
   const directory = temporaryDirectory()
-  const files = storeNames.map((name) => join(directory, `${name}.db`))
+  const files = storeNames.map((name) => ({ file: join(directory, `${name}.db`) }))
   const path = join(directory, 'shop.db')
   const first = openStores(directory, options())
   first.connections.shop.run(
@@ -68,6 +69,48 @@ test('the background check finds an index that no longer matches its table', asy
   expect((await findDamage(files)).map(({ message }) => message)).toEqual([
     expect.stringContaining('shop.db: damaged: table accounts'),
   ])
+})
+
+test('the background check finds a damaged list of free pages', async () => {
+  const directory = temporaryDirectory()
+  const file = join(directory, 'local.db')
+  const stores = openStores(directory, options())
+  stores.local.reserve(100_000)
+  stores.close()
+  const bytes = readFileSync(file)
+  const freePagesOffset = 36
+  bytes.writeUInt32BE(bytes.readUInt32BE(freePagesOffset) + 1, freePagesOffset)
+  writeFileSync(file, bytes)
+  expect(await findDamage([{ file }])).toHaveLength(1)
+})
+
+test('the background check finds a changed order or account by its digest, without other voters', async () => {
+  const stores = openStores(temporaryDirectory(), options())
+  onTestFinished(() => stores.close())
+  const { shop } = stores.connections
+  const check = async (): Promise<string[]> =>
+    (await findDamage([{ file: shop.file, checksDigests: true }])).map(({ reason }) => reason)
+  const log = new Applying(stores.shop).begin()
+  log.change(replace('lamp'))
+  log.place()
+  const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
+  log.run({ kind: 'account.create', account })
+  log.run({ kind: 'guest.adopt', guest: `g${'3'.repeat(32)}` as UserId, account: user })
+  const address = {
+    id: 'home',
+    name: 'Ada',
+    address: 'Main Street 1',
+    city: 'Bath',
+    postalCode: '1',
+    country: 'GB',
+  }
+  log.run({ kind: 'address.save', user, address })
+  expect(shop.all('SELECT 1 FROM orders, accounts, addresses, adopted_guests')).toHaveLength(1)
+  expect(await check()).toEqual([])
+  shop.run(`UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`)
+  expect(await check()).toEqual(["damaged: its accounts don't match their digest"])
+  shop.run(`UPDATE orders SET json = replace(json, '"total":2000', '"total":6000')`)
+  expect(await check()).toEqual(["damaged: its orders don't match their digest"])
 })
 
 test.for([

@@ -117,6 +117,11 @@ test('without a majority nobody is blamed, and an operator is told', async () =>
   await cluster.waitFor('both have finished a pass', () => cluster.up.every((host) => countPasses(host) > 0))
   expect(cluster.violations).toHaveLength(2)
   expect([primary, others[0]].map(isHalted)).toEqual([false, false])
+  await cluster.waitFor('the status names both', () =>
+    primary.api.cluster
+      .view()
+      .condition.troubles.some(({ kind, nodes }) => kind === 'damaged' && nodes.length === 2),
+  )
 })
 
 test('a non-voter with a wrong price takes a copy of the catalog', async () => {
@@ -140,13 +145,49 @@ test('rows that keep changing back and forth get nobody blamed', async () => {
   expect(cluster.hosts.map(countBlames)).toEqual([0, 0, 0, 0])
 })
 
-test('damage that SQLite found is repaired by a snapshot, but the last healthy voter never halts', async () => {
+test('damage that SQLite found is repaired by a snapshot, once, and the last healthy voter never halts', async () => {
   const { cluster, primary, others } = await openShop()
-  expect(others[0].parts.scrubber.replaceDamagedFile('for the test')).toBe(true)
-  expect(isHalted(others[0])).toBe(true)
+  const replaceFile = (host: Host): Promise<boolean> =>
+    cluster.run(host.parts.scrubber.replaceDamagedFile('for the test'))
+  expect(await replaceFile(others[0])).toBe(true)
   await cluster.waitFor('it is repaired', () => !isHalted(others[0]))
-  for (const other of others) other.kill()
+  expect(countBlames(others[0])).toBe(1)
+  expect(await replaceFile(others[0])).toBe(false)
+  await cluster.waitFor('the shop can do without the primary', () => primary.parts.scrubber.isDispensable())
+  others[0].kill()
+  await cluster.waitFor('the shop needs it', () => !primary.parts.scrubber.isDispensable())
+  others[1].kill()
   await cluster.waitFor('they are missed', () => others.every(({ id }) => !primary.parts.presence.alive(id)))
-  expect(primary.parts.scrubber.replaceDamagedFile('for the test')).toBe(false)
+  expect(await replaceFile(primary)).toBe(false)
   expect(isHalted(primary)).toBe(false)
+})
+
+test('voters that all find damage at the same moment do not all halt', async () => {
+  const { cluster, customer } = await openShop()
+  await cluster.run(
+    Promise.all(cluster.hosts.map(({ parts }) => parts.scrubber.replaceDamagedFile('for the test'))),
+  )
+  await cluster.waitFor('none is halted', () => !cluster.hosts.some(isHalted))
+  await customer.add()
+  expect(await customer.place('second')).toMatchObject({ order: { status: 'placed' } })
+})
+
+test('if each voter is outvoted in another table, one stays in service, and the status names it', async () => {
+  const { cluster, primary, others } = await openShop()
+  damage(others[0], wrongHash)
+  damage(others[1], "UPDATE order_contacts SET note = 'Ring twicd'")
+  damage(primary, 'DELETE FROM sold')
+  const readTroubles = (): string[] => primary.api.cluster.view().condition.troubles.map(({ kind }) => kind)
+  await cluster.waitFor('the status tells of it', () => readTroubles().includes('damaged'))
+  expect([primary, ...others].map(isHalted)).toEqual([false, true, true])
+})
+
+test('a file with the columns of a newer release is not compared', async () => {
+  const { cluster, primary, others } = await openShop()
+  const { database } = others[0].stores.connections.shop
+  const version = Number(database.pragma('user_version', { simple: true }))
+  database.exec(`ALTER TABLE orders ADD COLUMN later TEXT; PRAGMA user_version = ${version + 1}`)
+  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+  await cluster.runFor(2_000)
+  expect(cluster.hosts.map(countBlames)).toEqual([0, 0, 0])
 })

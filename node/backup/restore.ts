@@ -8,7 +8,7 @@ import type { ClusterId, OrderId, UserId } from '../kit/ids.ts'
 import type { Identity } from '../log/store.ts'
 import { nameOfFile } from '../pictures/file.ts'
 import type { PictureName } from '../pictures/picture.ts'
-import { forkTimeline } from '../state/fork.ts'
+import { forkCatalog, forkTimeline } from '../state/fork.ts'
 import { readerOf, unpack } from '../state/snapshots/format.ts'
 import { openForRestore } from '../state/restoring.ts'
 import type { RestoringStores } from '../state/restoring.ts'
@@ -98,6 +98,7 @@ function goOn(stores: RestoringStores, summary: Summary, { random, nowMs, erased
     // It would need ten days to make up for one.
     tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
+    forkCatalog(tables, id)
     eraseRestored(tables, { users, orders }, beginning)
   })
   local.transaction(() => {

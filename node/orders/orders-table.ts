@@ -36,7 +36,8 @@ const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_
 /** A user, and the guests who have this account now. */
 const usersOf = '(SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?)'
 
-function numberText(count: number): string {
+/** Formats an order number, like `S-000123`. */
+export function numberText(count: number): string {
   return `S-${String(count).padStart(numberDigits, '0')}`
 }
 

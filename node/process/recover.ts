@@ -5,6 +5,7 @@ import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
 import type { ClusterId, LogIndex, Term } from '../kit/ids.ts'
 import type { MemberRecord } from '../cluster/member.ts'
 import type { Identity } from '../log/store.ts'
+import { numberText } from '../orders/orders-table.ts'
 import { Applier } from '../state/applier.ts'
 import { forkTimeline } from '../state/fork.ts'
 import { Counters } from '../kit/counters.ts'
@@ -202,6 +203,18 @@ function beginningOf(
   return { index, term: log.hardState().term + 1, config: { voters: [member.id], learners: [] } }
 }
 
+/** Returns a line for each order that got a new number. Shoppers and other programs may know it by the old one. */
+function listRenumbered({ shop }: RecoveryStores): string[] {
+  const timeline = shop.timelines.current()
+  assert(timeline !== null, 'a recovery begins a timeline')
+  const { id, forkOrder } = timeline
+  const skippedTo = skipAhead('order', forkOrder, id)
+  return Array.from(
+    { length: shop.orders.numberCount() - skippedTo },
+    (_, index) => `Order ${numberText(forkOrder + index + 1)} is now ${numberText(skippedTo + index + 1)}.\n`,
+  )
+}
+
 /** The command: looks, refuses without the confirmation, recovers. Returns what to tell the operator. */
 export function runRecovery(stores: RecoveryStores, confirm: string | null, ports: RecoveryPorts): string {
   const survivor = survey(stores)
@@ -218,7 +231,7 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
   try {
     const clusterId = recover(stores, ports)
     return (
-      `recovered as cluster ${clusterId}:\n${facts}` +
+      `recovered as cluster ${clusterId}:\n${facts}${listRenumbered(stores).join('')}` +
       `New orders come after ${stores.shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
       'Start this node as before. Every other node: empty its directory, then start it as before, with this node’s address\n' +
       'among those of --join. An old member that comes back stops as soon as it hears of this\n' +

@@ -12,17 +12,25 @@ export type Fork = {
 }
 
 /**
- * Moves order numbers, event ids and catalog versions into the ranges of the new timeline, and records the fork. Call it in a
- * transaction. The caller begins the new log at `skipAhead('logIndex', …)`, because revisions and sessions are log indexes.
+ * Moves order numbers and event ids into the ranges of the new timeline, and records the fork. Call it in a transaction. The caller
+ * also calls `forkCatalog`, and begins the new log at `skipAhead('logIndex', …)`, because revisions and sessions are log indexes.
  */
 export function forkTimeline(tables: ShopTables, { id, parent, members }: Fork): void {
-  const { orders, versions, events, timelines } = tables
-  orders.skipTo(skipAhead('order', orders.numberCount(), id))
-  versions.skipTo(skipAhead('catalogVersion', versions.current().version, id))
+  const { orders, events, timelines } = tables
+  const forkOrder = orders.numberCount()
+  orders.skipTo(skipAhead('order', forkOrder, id))
   const forkEvent = events.isBegun() ? events.newest() : 0
   // A non-voter has no events, but knows where the current range begins.
   const firstEvent = skipAhead('event', Math.max(forkEvent, timelines.current()?.firstEvent ?? 0), id)
   // The trigger that bounds the feed reads the timelines.
-  timelines.append({ id, parent, forkEvent, firstEvent }, members)
+  timelines.append({ id, parent, forkOrder, forkEvent, firstEvent }, members)
   events.skipTo(firstEvent)
+}
+
+/**
+ * Moves the catalog version into the range of the timeline `id`. Call it in a transaction, after the last entry of the parent's log:
+ * an entry may require the version that an earlier entry gave to a product.
+ */
+export function forkCatalog({ versions }: ShopTables, id: ClusterId): void {
+  versions.skipTo(skipAhead('catalogVersion', versions.current().version, id))
 }

@@ -10,6 +10,7 @@ import type { Stores } from './databases.ts'
 import type { Succession } from '../log/lives.ts'
 import { mergedSuccessions } from '../cluster/lives/succession-rules.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import { forkCatalog } from './fork.ts'
 import { LocalDatabase } from './local.ts'
 import { LogStore } from '../log/store.ts'
 import { DirectoryPlace } from './places.ts'
@@ -27,7 +28,7 @@ export type RecoveryStores = Stores & {
   /** The cluster id that a file holds now. */
   clusterIdOf(name: StoreName): ClusterId | null
   count(what: 'orders' | 'accounts' | 'carts' | 'outbox'): number
-  /** `shop.db`: the only member, everything applied through `beginning`. */
+  /** `shop.db`: the only member, a catalog version of the new timeline, everything applied through `beginning`. */
   rebindShop(clusterId: ClusterId, member: MemberRecord, beginning: Beginning): void
   /** `local.db`: this node is home of every user whose cart it has. */
   rebindLocal(clusterId: ClusterId, member: MemberId): void
@@ -121,6 +122,7 @@ function rebindShop(
     // Carts that only the others had are lost, so nobody need be asked for them.
     tables.members.setPlacements([])
     tables.members.setVersion(beginning.index)
+    forkCatalog(tables, clusterId)
     shop.setFeed('log')
     shop.setApplied(beginning)
     setClusterId(connection, clusterId)

@@ -10,6 +10,8 @@ import { text } from 'node:stream/consumers'
 import { SMTPServer } from 'smtp-server'
 import type { SMTPServerOptions } from 'smtp-server'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import type { ClusterId } from '../../node/kit/ids.ts'
+import { forkTimeline } from '../../node/state/fork.ts'
 import { root } from '../repository/sources.ts'
 import { adminToken, asAdmin, ask, stockedShop } from '../worlds/shop.ts'
 import type { Door } from '../worlds/shop.ts'
@@ -88,7 +90,7 @@ async function begin() {
       const id = /^Message-ID: <souk-(\d+)@/m.exec(post.mails.at(-1) ?? '')?.[1]
       expect(Number(readFileSync(place, 'utf8'))).toBeGreaterThanOrEqual(Number(id))
     }, waitMs)
-  return { door, post, start, placeIsKept }
+  return { door, post, start, place, placeIsKept }
 }
 
 async function stop(mailer: ChildProcess, signal: NodeJS.Signals): Promise<void> {
@@ -138,6 +140,19 @@ test('each mail arrives once, also after the mailer was killed and when the mail
   await start()
   await order(door)
   await arrived(post, [...all, 'Your order S-000004 at Souk'])
+})
+
+test('a mailer whose place was lost in a restore continues at the fork', async () => {
+  const { door, post, start, place } = await begin()
+  const { shop } = door.host.stores
+  await order(door)
+  writeFileSync(place, String(shop.events.newest() + 5))
+  const [id, parent] = ['7', '1'].map((digit) => digit.repeat(32)) as [ClusterId, ClusterId]
+  shop.transaction((tables) => forkTimeline(tables, { id, parent, members: [] }))
+  await order(door)
+  await start()
+  const expected = [`Your order ${shop.orders.newestNumber()} at Souk`]
+  await vi.waitFor(() => expect(subjects(post)).toEqual(expected), waitMs)
 })
 
 test('a forgotten password ends with a new one, by the link in the mail', async () => {

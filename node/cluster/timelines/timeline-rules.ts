@@ -9,6 +9,8 @@ export type Timeline = {
   /** The cluster that the restore or recovery created. */
   readonly id: ClusterId
   readonly parent: ClusterId
+  /** The last order number that both clusters have; 0 when there is none. */
+  readonly forkOrder: number
   /** The last event that both clusters have; 0 when none was kept. */
   readonly forkEvent: number
   /** The number of this timeline's `shop.restored` event. */

@@ -144,7 +144,7 @@ function stateOf(directory: string) {
     },
     config: log.snapshotConfig().voters.map((voter) => voter === self),
     applied: [shop.applied().index === log.snapshotIndex(), shop.applied().config.voters.length, shop.feed()],
-    orders: [1, 2, 3].map((number) => shop.orders.get(orderId(number))?.status ?? null),
+    orders: [1, 2, 3].map((number) => shop.orders.get(orderId(number))?.number ?? null),
     catalog: shop.versions.current().version,
     homes: local.records.page(null, 10).map(({ record }) => [record.epoch, record.home === self]),
     carts: [user, otherUser].map((one) => local.carts.head(one)).map((cart) => cart?.delivered),
@@ -162,13 +162,14 @@ function stateOf(directory: string) {
 }
 
 const firstIndex = skipAhead('logIndex', 6, recovered)
+const newNumber = `S-${skipAhead('order', 1, recovered) + 1}`
 const whole = {
   clusters: [recovered, recovered, recovered],
   members: ['n1 true'],
   begins: { index: firstIndex, last: firstIndex, term: 5, hard: { term: 5, vote: null } },
   config: [true],
   applied: [true, 1, 'log'],
-  orders: ['placed', 'placed', null],
+  orders: ['S-000001', newNumber, null],
   catalog: skipAhead('catalogVersion', 1, recovered),
   homes: [[5, true]],
   carts: [{}, {}],
@@ -205,6 +206,23 @@ describe('a voter that survived', () => {
     expect(refusalOf(() => openStores(directory, options({ clusterIdExpected: clusterId })))).toContain(
       recovered,
     )
+  })
+
+  test('keeps a product change whose If-Match names the version of another entry that was not applied', () => {
+    const directory = survivorDirectory()
+    const before = openStores(directory, options())
+    const append = [1, 2].map((ifMatch): LogEntry => {
+      const changes = [{ ...replace('lamp', { title: `Lamp ${ifMatch + 1}` }), ifMatch }]
+      const body = { kind: 'catalog.change', changes, by: 'test' }
+      const data = JSON.stringify({ v: 1, id: `edit${ifMatch}`, atMs: 2_000, logTimeMs: 2_000, body })
+      return { index: 6 + ifMatch, term: 3, kind: 'command', data }
+    })
+    before.log.persist({ hardState: null, truncateFrom: null, append })
+    before.close()
+    attempt(directory, confirmation)
+    const after = openStores(directory, options())
+    expect(after.shop.products.text(replace('lamp').handle)).toContain('Lamp 3')
+    after.close()
   })
 
   test('begins behind every index that it heard of, and says what is certainly missing', () => {
@@ -248,6 +266,7 @@ describe('a recovery that is cut off', () => {
       const said = runRecovery(stores, confirmation, { ...ports, random: { bytes } as unknown as Random })
       stores.close()
       expect(said).toContain(recovered)
+      expect(said.match(/^Order .*/gm)).toEqual([`Order S-000002 is now ${newNumber}.`])
       expect(stateOf(directory)).toEqual(whole)
     },
   )

@@ -15,6 +15,7 @@ import {
   readJson,
   readQuery,
   requireKnownParameters,
+  requireKnownPreconditions,
   requireNoBody,
 } from './kit/input.ts'
 import { jsonSizeBytesMax } from './kit/limits.ts'
@@ -89,13 +90,15 @@ function endpointsFor<Who extends Caller>(
       const roles = caller.includes('administrator') ? rolesFor(name, path) : []
       const endpoint = { ...described, method: name, path, caller, roles }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
+      const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Monitors add parameters of their own to probes such as /healthz.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
       const answer = (shop: Shop, context: Context): Answer => {
         const who = identify(shop, context, roles)
         const run = (): Answer => {
           if (isQueryStrict) requireKnownParameters(context, parameters)
-          if (name === 'get' && Number(headerOf(context, 'content-length') ?? 0) > 0)
+          if (name !== 'get') requireKnownPreconditions(context, headers)
+          else if (Number(headerOf(context, 'content-length') ?? 0) > 0)
             throw invalidRequest('a GET request takes no body; put its parameters into the query')
           const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
           const handle = (body: unknown): Answer =>

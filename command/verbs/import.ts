@@ -16,7 +16,7 @@ function formatOf(path: string, given: keyof typeof types | null): keyof typeof 
 }
 
 function textOf(
-  { created, updated, unchanged, rejected, diff = [] }: ImportAnswer,
+  { created, updated, unchanged, rejected, ignoredColumns, diff = [] }: ImportAnswer,
   isDryRun: boolean,
 ): string {
   const differences = diff.map(({ handle, line, change, fields }) => {
@@ -30,6 +30,7 @@ function textOf(
   return [
     ...lines.slice(0, linesShownMax),
     ...(rest > 0 ? [`… and ${rest} lines more`] : []),
+    ...(ignoredColumns === undefined ? [] : [`ignored columns: ${ignoredColumns.join(', ')}`]),
     isDryRun ? `${sum}; nothing was changed` : sum,
   ].join('\n')
 }

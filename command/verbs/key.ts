@@ -51,6 +51,8 @@ export const verb = defineVerb({
     revoke: { help: 'within a second no node takes the key any more', typed: true },
   },
   async run({ flags, operands: [name] }) {
+    if (name === undefined && (flags.revoke || flags.role !== null || flags.for !== null))
+      throw new UsageError('NAME is missing: --role, --for and --revoke change one key')
     const client = ClusterClient.of(flags)
     if (name === undefined) return await list(client)
     const address = `${path}/${encodeURIComponent(name)}`

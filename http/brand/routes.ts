@@ -1,4 +1,5 @@
 /** Reads and changes how the shop looks. */
+import { z } from '@hono/zod-openapi'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { check, invalidRequest } from '../kit/input.ts'
@@ -33,6 +34,7 @@ export const brandRoutes: readonly Endpoint[] = [
   }),
   administrator.put('/api/admin/shop', {
     summary: 'Replaces them. Every server shows the change within a second',
+    headers: z.object({ 'If-Match': z.string().optional() }),
     body: brandBody,
     bodySizeBytesMax: brandSizeBytesMax,
     answers: { 200: brandSchema },

@@ -223,6 +223,9 @@ export const importDocument = z
     updated: z.int(),
     unchanged: z.int(),
     rejected: z.array(z.object({ line: z.int(), reason: z.string() })),
+    ignoredColumns: z.array(z.string()).optional().openapi({
+      description: 'Columns of a CSV file that Souk does not read, the first 100. Absent if there are none',
+    }),
     catalogVersion: z.int(),
     diff: z
       .array(
@@ -241,7 +244,7 @@ export const importDocument = z
 export type ImportAnswer = z.output<typeof importDocument>
 
 export const bulkDocument = importDocument
-  .omit({ rejected: true })
+  .omit({ rejected: true, ignoredColumns: true })
   .extend({
     matched: z.int().openapi({ description: 'Products that the filter or the list names' }),
     rejected: z.array(z.object({ handle: z.string(), reason: z.string() })),

@@ -78,6 +78,13 @@ export function requireKnownParameters(context: Context, known: readonly string[
   }
 }
 
+/** @throws `invalid-request` if a change has a precondition header that is not in `known`, and so would not protect it. */
+export function requireKnownPreconditions(context: Context, known: readonly string[]): void {
+  for (const name of ['If-Match', 'If-None-Match'])
+    if (!known.includes(name) && context.req.header(name) !== undefined)
+      throw invalidField(name, 'this endpoint does not evaluate this header')
+}
+
 /** The first value of each name. Unknown names are ignored, because links to pages carry tracking parameters. */
 export function readQuery<S extends z.ZodType>(context: Context, schema: S): z.output<S> {
   return checkQuery(context.req.query(), schema)

@@ -143,6 +143,12 @@ test('a file that breaks off gets no name, and the last good one stays', async (
   expect(existsSync(file('orders.csv.part'))).toBe(false)
 })
 
+test('input that would have no effect is refused or named', async () => {
+  await expect(souk('key', '--revoke')).rejects.toThrow('NAME is missing')
+  writeFileSync(file('misspelled.csv'), 'Handle,Titel\nlamp,Lamp\n')
+  expect((await souk('import', file('misspelled.csv'), '--dry-run')).text).toContain('ignored columns: Titel')
+})
+
 test('who has the wrong token learns which flag names it', async () => {
   writeFileSync(file('wrong'), 'another-token')
   const wrong = souk('primary', '--admin-token-file', file('wrong'))

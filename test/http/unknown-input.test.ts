@@ -53,6 +53,19 @@ test('every operation names an unknown query parameter', async () => {
   }
 })
 
+test('a change with a precondition that nothing evaluates is refused', async () => {
+  const { door } = await stockedShop()
+  const put = async (name: string, json: object, preconditions: object) => {
+    const headers = { ...asAdmin, ...preconditions }
+    const { json: problem } = await ask(door, `/api/admin/${name}`, { method: 'PUT', headers, json })
+    return [problem['status'], problem['errors']?.[0]?.['path']]
+  }
+  const [key, synonyms] = [{ role: 'operator' }, { groups: [], revision: 0 }]
+  expect(await put('keys/ada', key, { 'if-none-match': '*' })).toEqual([400, 'If-None-Match'])
+  expect(await put('synonyms', synonyms, { 'if-match': '"7"' })).toEqual([400, 'If-Match'])
+  expect(await put('products/lamp', lamp, { 'if-none-match': '"1"' })).toEqual([400, 'If-None-Match'])
+})
+
 test('the response cache does not bypass the checks of the query; pages and probes ignore tracking parameters', async () => {
   const { door } = await stockedShop()
   const { port } = await door.door.listen('127.0.0.1', 0)
@@ -98,6 +111,22 @@ test('a line of an import with an unknown field is rejected, with the path of th
   const body = JSON.stringify({ handle: 'lamp', variants: [{ ...lamp.variants[0], stock: 3 }] })
   const { json } = await ask(door, '/api/admin/import', { body, type: 'application/jsonl', headers: asAdmin })
   expect(json['rejected']).toEqual([{ line: 1, reason: 'variants.0.stock: unknown field' }])
+})
+
+test('an import names the columns that it does not read, and reads all of an export', async () => {
+  const { door } = await stockedShop()
+  const load = async (body: string) =>
+    (await ask(door, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })).json
+  const misspelled = await load('handle,Variant SKU,Variant Prize,\nlamp,LAMP,1.00,')
+  expect(misspelled).toMatchObject({ unchanged: 1, ignoredColumns: ['Variant Prize'] })
+  const { text } = await ask(door, '/api/admin/export', { headers: asAdmin })
+  expect(Object.keys(await load(text))).toEqual([
+    'created',
+    'updated',
+    'unchanged',
+    'rejected',
+    'catalogVersion',
+  ])
 })
 
 test.each([

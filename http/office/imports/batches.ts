@@ -51,6 +51,8 @@ type Result = CatalogChangeResult & { readonly history?: readonly CatalogHistory
 export class Tally {
   readonly counts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
   catalogVersion: number
+  /** The columns of a CSV file that were not read. */
+  ignoredColumns: string[] = []
   readonly #rejected = new Details<Rejected>(rejectedLinesMax)
   readonly #differences = new Details<Difference>(importDiffMax)
   /** Of the results so far. */
@@ -99,7 +101,9 @@ export class Tally {
     const { created, updated, unchanged } = this.counts
     const rejected = this.#rejected.items.toSorted((a, b) => a.line - b.line)
     const diff = isDryRun ? { diff: this.#differences.items } : {}
-    return { created, updated, unchanged, rejected, catalogVersion: this.catalogVersion, ...diff }
+    const { catalogVersion, ignoredColumns } = this
+    const ignored = ignoredColumns.length === 0 ? {} : { ignoredColumns }
+    return { created, updated, unchanged, rejected, catalogVersion, ...ignored, ...diff }
   }
 }
 

@@ -58,6 +58,11 @@ function rejectedTable({ rejected }: ImportAnswer): Html | '' {
     ${table('list mistakes', [], rows)}`
 }
 
+function ignoredHtml({ ignoredColumns }: ImportAnswer): Html | '' {
+  if (ignoredColumns === undefined) return ''
+  return html`<p>These columns are not imported: ${ignoredColumns.join(', ')}.</p>`
+}
+
 const headlines = {
   reading: ['Reading the file', 'Reading the file'],
   changing: ['Importing', 'Preparing the preview'],
@@ -113,7 +118,7 @@ function jobView(shop: Shop, job: ImportJob, message: string | null = null): Vie
     <h1>${title}</h1>
     ${alert(message)} ${endedAt === null ? progress : ''}
     ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${nextHtml(job)}
-    ${answer === null ? '' : html`${rejectedTable(answer)} ${differenceTable(shop, answer)}`}
+    ${answer === null ? '' : html`${ignoredHtml(answer)} ${rejectedTable(answer)} ${differenceTable(shop, answer)}`}
     <p><a href="/admin/products">Products</a> · <a href="${path}">All imports</a></p>
   </section>`
   return { title, body }

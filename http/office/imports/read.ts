@@ -27,7 +27,8 @@ const productsPerTurn = 100
 const lineLengthMax = 2_000_000
 
 /** The changes of a file, in order. Fault `invalid-request` for an unreadable file. */
-async function* changesOf(shop: Shop, { type, file }: Source, reject: Reject): AsyncGenerator<LineChange> {
+async function* changesOf(shop: Shop, { type, file }: Source, tally: Tally): AsyncGenerator<LineChange> {
+  const reject: Reject = (rejected) => tally.reject(rejected)
   const { catalog } = shop.replica
   const currency = catalog.currency()
   if (type === 'application/jsonl')
@@ -39,7 +40,9 @@ async function* changesOf(shop: Shop, { type, file }: Source, reject: Reject): A
   const rows = await Spool.open()
   try {
     const reading = { currency: currency.code, digits: currency.digits, current }
-    yield* productsOf(await readCsv(file.chunks()), rows, reading, reject)
+    const csv = await readCsv(file.chunks())
+    tally.ignoredColumns = csv.header.ignored
+    yield* productsOf(csv, rows, reading, reject)
   } finally {
     await rows.close()
   }
@@ -94,14 +97,13 @@ export async function spoolChanges(
   tally: Tally,
   told: (count: number) => void,
 ): Promise<void> {
-  const reject: Reject = (rejected) => tally.reject(rejected)
   let count = 0
-  for await (const { line, change } of changesOf(shop, source, reject)) {
+  for await (const { line, change } of changesOf(shop, source, tally)) {
     const checked = compiled(productChangeSchema).safeParse(change)
     const text = checked.success ? JSON.stringify([line, checked.data]) : ''
-    if (!checked.success) reject({ line, reason: issueText(checked.error) })
+    if (!checked.success) tally.reject({ line, reason: issueText(checked.error) })
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
-      reject({ line, reason: 'the product is too large' })
+      tally.reject({ line, reason: 'the product is too large' })
     else {
       await changes.appendLine(text)
       count += 1

@@ -9,13 +9,7 @@ import { listText, productAnswer, productList, versionOf } from '../../catalog/r
 import type { Endpoint } from '../../endpoint.ts'
 import { administrator } from '../../endpoint.ts'
 import { productDocument } from '../../kit/documents.ts'
-import {
-  commandIdOf,
-  idempotencyKey,
-  invalidRequest,
-  pathHandle,
-  requireSameAsPath,
-} from '../../kit/input.ts'
+import { commandIdOf, idempotencyKey, invalidField, pathHandle, requireSameAsPath } from '../../kit/input.ts'
 import { productSizeBytesMax } from '../../kit/limits.ts'
 import { adminProductsQuery, changeHeaders, productBody, productPatchBody } from '../../kit/schemas.ts'
 import type { Staff } from '../../guard/staff.ts'
@@ -34,12 +28,13 @@ function versionOfTag(tag: string): number | null {
  */
 function preconditionOf({ shop, context }: Asked, handle: Handle): Pick<ProductChange, 'ifMatch'> {
   const ifMatch = context.req.header('if-match')?.trim()
-  if (ifMatch === undefined)
-    return context.req.header('if-none-match')?.trim() === '*' ? { ifMatch: 'none' } : {}
+  const ifNoneMatch = context.req.header('if-none-match')?.trim()
+  if (ifNoneMatch !== undefined && (ifNoneMatch !== '*' || ifMatch !== undefined))
+    throw invalidField('If-None-Match', 'a change takes only *, and not together with If-Match')
+  if (ifMatch === undefined) return ifNoneMatch === undefined ? {} : { ifMatch: 'none' }
   if (ifMatch === '*') return { ifMatch }
   const tags = ifMatch.split(',').map((tag) => tag.trim())
-  if (!tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag)))
-    throw invalidRequest('If-Match: not an entity tag', [{ path: 'If-Match', message: 'not an entity tag' }])
+  if (!tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) throw invalidField('If-Match', 'not an entity tag')
   const versions = tags.map(versionOfTag)
   const text = shop.replica.catalog.productJson(handle)
   const here = text === null ? null : Number(versionOf(text))
@@ -88,7 +83,10 @@ function missing(cause?: unknown): Fault {
 }
 
 const changing = {
-  headers: changeHeaders.extend({ 'If-Match': z.string().optional() }),
+  headers: changeHeaders.extend({
+    'If-Match': z.string().optional(),
+    'If-None-Match': z.literal('*').optional(),
+  }),
   bodySizeBytesMax: productSizeBytesMax,
   answers: { 200: productDocument },
   problems: [

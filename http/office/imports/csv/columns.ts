@@ -1,4 +1,4 @@
-/** The columns of Shopify's product files that Souk reads. It ignores others. */
+/** The columns of Shopify's product files that Souk reads. It ignores others, and reports them. */
 import { singleVariantTitle } from '../../../../node/catalog/product.ts'
 
 /** Shopify has three. */
@@ -17,12 +17,29 @@ export function optionValueColumn(position: number): string {
 export const noOptionName = 'Title'
 export const noOptionValue = singleVariantTitle
 
+const productColumns = ['Handle', 'Title', 'Body (HTML)', 'Vendor', 'Type', 'Tags', 'Published']
+const variantColumns = ['Variant SKU', 'Variant Price', 'Image Src', 'Image Alt Text', 'Status']
+
+/** Returns the names of all columns of a file with this many options, in the order of an export. */
+export function listColumns(optionCount: number): string[] {
+  const positions = Array.from({ length: optionCount }, (_, index) => index + 1)
+  const options = positions.flatMap((position) => [optionNameColumn(position), optionValueColumn(position)])
+  return [...productColumns, ...options, ...variantColumns]
+}
+
+const knownColumns = new Set(listColumns(optionColumnsMax).map((name) => name.toLowerCase()))
+/** Bounds on the report of ignored columns. */
+const ignoredMax = 100
+const nameLengthMax = 100
+
 /** Where each column is in a file. */
 export class Header {
   readonly #positions = new Map<string, number>()
   readonly width: number
   /** Columns that occur twice. */
   readonly repeated: string[] = []
+  /** The first columns that Souk does not read. */
+  readonly ignored: string[] = []
   /** Positions 1… of the options that the file has. */
   readonly options: readonly number[]
 
@@ -33,6 +50,8 @@ export class Header {
       if (name === '') return
       if (this.#positions.has(name)) this.repeated.push(raw.trim())
       else this.#positions.set(name, position)
+      if (!knownColumns.has(name) && this.ignored.length < ignoredMax)
+        this.ignored.push(raw.trim().slice(0, nameLengthMax).toWellFormed())
     })
     const all = Array.from({ length: optionColumnsMax }, (_, index) => index + 1)
     this.options = all.filter((position) => this.has(optionValueColumn(position)))

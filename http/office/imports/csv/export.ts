@@ -2,19 +2,13 @@
 import { stringify } from 'csv-stringify/sync'
 import type { Product } from '../../../../node/catalog/product.ts'
 import { InvariantError } from '../../../../node/kit/faults.ts'
-import { noOptionName, noOptionValue, optionNameColumn, optionValueColumn } from './columns.ts'
+import { listColumns, noOptionName, noOptionValue } from './columns.ts'
 import { formatPrice } from '../../../kit/price.ts'
 
 type Variant = Product['variants'][number]
 
 export function headerText(optionColumns: number): string {
-  const options = Array.from({ length: optionColumns }, (_, index) => [
-    optionNameColumn(index + 1),
-    optionValueColumn(index + 1),
-  ]).flat()
-  const before = ['Handle', 'Title', 'Body (HTML)', 'Vendor', 'Type', 'Tags', 'Published']
-  const after = ['Variant SKU', 'Variant Price', 'Image Src', 'Image Alt Text', 'Status']
-  return stringify([[...before, ...options, ...after]])
+  return stringify([listColumns(optionColumns)])
 }
 
 /** Like Shopify, names an option only in the first row. */

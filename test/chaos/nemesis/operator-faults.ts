@@ -48,18 +48,13 @@ async function joinAndRemove(scene: Scene): Promise<boolean> {
   })
 }
 
-/** A move to other machines as the guide describes it: add a node, wait until all is well, remove the oldest one. */
+/** A move to other machines: add a node, and remove the oldest one at once. The removal itself must wait for the images. */
 async function move(scene: Scene): Promise<boolean> {
   const { cluster } = scene
   for (let step = 0; step < moveSteps && !scene.isOver(); step += 1) {
     await scene.fault('join', [], async () => {
-      const { url } = await cluster.add()
+      await cluster.add()
       await cluster.whole()
-      await until('all is well', async () => {
-        const { json } = await ask(`${url}/api/cluster`, {})
-        const condition = (json as { condition: { state: string; sentence: string } } | null)?.condition
-        return condition?.state === 'well' ? null : (condition?.sentence ?? 'no answer')
-      })
     })
     const oldest = cluster.hosts[0] as Host
     await scene.fault('move', [oldest], async () => {

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { seed } from '../../harness/settings.ts'
 import { cartMutants } from './cart-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
+import { imageMutants } from './image-mutants.ts'
 import { logMutants } from './log-mutants.ts'
 import { orderMutants } from './order-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
@@ -14,6 +15,7 @@ const groups = {
   orders: orderMutants,
   catalog: catalogMutants,
   carts: cartMutants,
+  images: imageMutants,
   security: securityMutants,
   timelines: timelineMutants,
 }

@@ -1,0 +1,43 @@
+/** Mutants that give up a disk before its images are copied, with their scenario. */
+import * as removalGuard from '../../../node/cluster/removal-guard.ts'
+import { isFault } from '../../../node/kit/faults.ts'
+import { watchRemoval } from '../checkers/image-checks.ts'
+import { slowDownImages } from '../faults/losses.ts'
+import { mutate } from './mutations.ts'
+import type { Mutant, Scenario } from './simulation.ts'
+
+/** A member is removed while a new one, which has a slow disk, still copies the images. */
+const hastyMove: Scenario = {
+  async run(simulation) {
+    const { cluster, primary } = simulation
+    const leaving = simulation.otherThan(primary)
+    const uploads = Array.from({ length: 7 }, () =>
+      leaving.api.pictures.add([{ width: 160, height: 160, bytes: cluster.random.bytes(32) }]),
+    )
+    const names = new Set((await simulation.finish(Promise.all(uploads))).map(({ name }) => name))
+    const added = cluster.addHost()
+    slowDownImages(added, 4_000)
+    added.start()
+    const { members, presence } = primary.parts
+    await simulation.until('it is a member', () => members.get(added.id) !== null && presence.alive(added.id))
+    const checkRemoval = watchRemoval(cluster, primary.running, leaving, names)
+    leaving.isRemoved = true
+    const remove = (): Promise<void> =>
+      primary.api.cluster.removeMember(leaving.name).catch((error: unknown) => {
+        if (!isFault(error) || !('awaitedBy' in error.data)) throw error
+        return remove()
+      })
+    await simulation.finish(remove())
+    checkRemoval()
+  },
+}
+
+/** Mutants that lose images in a move (P12). */
+export const imageMutants: readonly Mutant[] = [
+  {
+    name: 'a removal does not wait for images',
+    scenario: hastyMove,
+    violation: /P12: .* was removed while .* lacked/,
+    apply: () => mutate(removalGuard, 'waitUntilDispensable', () => Promise.resolve()),
+  },
+]

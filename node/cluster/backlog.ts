@@ -46,7 +46,10 @@ const backlogSchema = z.object({
   total: count.optional(),
   /** Items that no member within reach has. They are not `pending`, because waiting does not bring them. */
   unavailable: count.optional(),
-  /** False while only recent writes are pending, as is normal under load. True also until the member has compared its data. */
+  /**
+   * True until the member has compared its data, and while it lacks any item of a `pull` kind. For the other kinds, recent writes
+   * don't count, because some are always pending under load.
+   */
   isBehind: z.boolean(),
 })
 

@@ -10,8 +10,8 @@ export interface PictureDisk {
   write(name: PictureName, file: Uint8Array, neededAtMs: number): Promise<void>
   /** All of them, with the time when each was needed last. */
   list(): AsyncIterable<KeptPicture>
-  /** Returns the names of all files. Much cheaper than `list`. */
-  names(): Promise<ReadonlySet<string>>
+  /** Yields the names of all files. Much cheaper than `list`. */
+  names(): AsyncIterable<string>
   markNeeded(name: PictureName, atMs: number): Promise<void>
   delete(name: PictureName): Promise<void>
 }

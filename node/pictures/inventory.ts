@@ -1,9 +1,13 @@
 /** Knows which images are on this node's disk, and lists them for peers. All writes and deletions go through it. */
 import { Signal } from '../kit/signal.ts'
+import { nextTurn } from '../kit/waits.ts'
 import type { PictureContext } from './context.ts'
 import type { KeptPicture } from './disk.ts'
 import { imagesPerPageMax } from './messages.ts'
 import type { PictureName } from './picture.ts'
+
+/** Images that `checkFiles` compares in one turn of the event loop. */
+const checksPerTurn = 2_000
 
 /** A part of the list of a member's images. `cursor` continues after it. */
 export type ImagePage = { images: KeptPicture[]; cursor: string; isLast: boolean }
@@ -14,6 +18,9 @@ export class ImageInventory {
   readonly #neededAtMs = new Map<PictureName, number>()
   readonly #arrivals: PictureName[] = []
   #loading: Promise<void> | null = null
+  #checking: Promise<void> | null = null
+  /** An image that was not on the disk is there now. */
+  readonly added = new Signal<[name: PictureName]>()
   /** The file of an image turned out to be missing or damaged. */
   readonly lost = new Signal<[image: KeptPicture]>()
 
@@ -35,8 +42,11 @@ export class ImageInventory {
   }
 
   #add(name: PictureName, neededAtMs: number): void {
-    if (!this.#neededAtMs.has(name)) this.#arrivals.push(name)
+    const isNew = !this.has(name)
     this.#neededAtMs.set(name, neededAtMs)
+    if (!isNew) return
+    this.#arrivals.push(name)
+    this.added.tell(name)
   }
 
   get count(): number {
@@ -98,16 +108,27 @@ export class ImageInventory {
     this.lost.tell({ name, neededAtMs })
   }
 
-  /** Discards the images whose files somebody has deleted. */
+  /** Discards the images whose files somebody has deleted. Concurrent calls share one check. */
   async checkFiles(): Promise<void> {
+    this.#checking ??= this.#check().finally(() => (this.#checking = null))
+    await this.#checking
+  }
+
+  async #check(): Promise<void> {
+    const { clock, logger, pictureDisk } = this.#context
     await this.load()
     // An image that arrives while the directory is read may be absent from the result.
     const arrived = this.#arrivals.length
-    const present = await this.#context.pictureDisk.names()
-    const recent = new Set(this.#arrivals.slice(arrived))
-    const gone = [...this.#neededAtMs.keys()].filter((name) => !present.has(name) && !recent.has(name))
-    if (gone.length > 0)
-      this.#context.logger.warn({ count: gone.length }, 'image files are missing; fetching them again')
-    for (const name of gone) this.discard(name)
+    const present = new Set<string>()
+    for await (const name of pictureDisk.names()) present.add(name)
+    let count = 0
+    for (let start = 0; start < arrived; start += checksPerTurn) {
+      if (start > 0) await nextTurn(clock)
+      const names = this.#arrivals.slice(start, Math.min(arrived, start + checksPerTurn))
+      const gone = names.filter((name) => this.has(name) && !present.has(name))
+      for (const name of gone) this.discard(name)
+      count += gone.length
+    }
+    if (count > 0) logger.warn({ count }, 'image files are missing; fetching them again')
   }
 }

@@ -13,6 +13,8 @@ import type { PictureName, PictureSize } from './picture.ts'
 const sendTimeoutMs = 10_000
 /** Somebody waits for the picture, or for the answer to an upload. */
 const patienceMs = 15_000
+/** Also with `--cart-acks 1`, because a member hands over its carts after its removal, but not its images. */
+const disksMin = 2
 /** Pictures that are fetched at once for visitors, at some 10 MB of memory each. A visitor may ask for names that nobody has. */
 const fetchesMax = 16
 
@@ -45,8 +47,8 @@ export class Pictures {
   }
 
   /**
-   * Keeps a picture, the smallest size first. Resolves when it is on as many disks as a change of a cart, or when no other member
-   * takes it. Faults `too-large`, `disk-full`, and `no-primary` at a node that was removed.
+   * Keeps a picture, the smallest size first. Resolves when it is on as many disks as a change of a cart and on at least two, or when
+   * no other member can take it. Faults `too-large`, `disk-full`, and `no-primary` at a node that was removed or may have been.
    */
   async add(sizes: readonly PictureSize[]): Promise<PictureKept> {
     const { logTime, members, selfId } = this.#context
@@ -59,7 +61,7 @@ export class Pictures {
   }
 
   async #copy(name: PictureName, file: Uint8Array): Promise<Omit<PictureKept, 'name'>> {
-    const { clock, logger, peers, settings } = this.#context
+    const { clock, logger, members, peers, presence, selfId, settings } = this.#context
     const wanted = settings.cartAcks
     const request = {
       kind: 'picture-keep',
@@ -68,18 +70,23 @@ export class Pictures {
     } as const
     const endMs = clock.monotonicMs() + patienceMs
     const others = this.#others()
+    const failed: MemberId[] = []
     let acks = 1
     // One after the other, so that no more members get the bytes now than have to.
-    while (acks < wanted && others.length > 0 && clock.monotonicMs() < endMs) {
+    while (acks < Math.max(disksMin, wanted) && others.length > 0 && clock.monotonicMs() < endMs) {
       const member = others.shift() as MemberId
       try {
         await peers.ask(member, request, { timeoutMs: sendTimeoutMs, lane: 'bulk' })
         acks += 1
       } catch (error) {
         if (!isFault(error)) throw error
+        if (error.code !== 'disk-full') failed.push(member)
         logger.debug({ member, reason: error.message }, 'a member did not take a new picture')
       }
     }
+    // The others drop a removed member's connections before it learns why, and they never fetch from it again.
+    if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => presence.alive(member))))
+      throw noPrimary('no other member took the image; upload it again')
     if (acks < wanted) logger.warn({ picture: name, acks, wanted }, 'a new picture is on too few disks')
     return { acks, wanted }
   }

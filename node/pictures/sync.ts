@@ -5,7 +5,7 @@
 import type { Backlog } from '../cluster/backlog.ts'
 import { Fault, isFault } from '../kit/faults.ts'
 import type { CatalogVersion, MemberId } from '../kit/ids.ts'
-import { Turns, every, everyTurn } from '../kit/waits.ts'
+import { Turns, Watermark, every, everyTurn, nextTurn } from '../kit/waits.ts'
 import type { PictureContext } from './context.ts'
 import type { KeptPicture } from './disk.ts'
 import { nextWindow } from './fetch-window.ts'
@@ -22,6 +22,8 @@ const retryIntervalMs = 2_000
 /** An operator may have copied a lost file back, or a member of an earlier release may have got it. */
 const retryAbsentIntervalMs = 600_000
 const listTimeoutMs = 2_000
+/** How long a comparison waits for the images that it found. Shorter than the timeout of the removal that asks for it. */
+const catchUpTimeoutMs = 1_000
 const checkFilesIntervalMs = 30_000
 /** A review reads the whole catalog, so a stream of changes causes at most one in this time. */
 const reviewIntervalMs = 5_000
@@ -48,6 +50,9 @@ export class ImageSync {
   /** The catalog version of the last review of `#absent`; null if `#absent` has grown since. */
   #reviewed: CatalogVersion | null = null
   #reviewedAtMs = Number.NEGATIVE_INFINITY
+  /** Counts the rounds that ended with nothing left to fetch. */
+  #completeRounds = 0
+  readonly #caughtUp: Watermark
   #loggedCount = 0
   #window = 1
   #isReportedBehind = false
@@ -61,6 +66,7 @@ export class ImageSync {
     this.#inventory = inventory
     this.#pictures = pictures
     this.#rounds = new Turns(context.clock, () => this.#runRound())
+    this.#caughtUp = new Watermark(context.clock, () => this.#completeRounds)
     context.presence.says(() => {
       this.#isReportedBehind = this.#isBehind()
       const imageCursor = inventory.cursor()
@@ -92,6 +98,7 @@ export class ImageSync {
       this.#want(image)
       wake()
     })
+    this.#inventory.added.on((name) => this.#absent.delete(name))
     presence.changed.on((_member, isAlive) => {
       if (isAlive) this.#retryAbsent()
       wake()
@@ -101,7 +108,11 @@ export class ImageSync {
       this.#retryAbsent()
       wake()
     })
-    catalogFeed.changed.on(wake)
+    catalogFeed.changed.on(() => {
+      // At once, so that an ordinary change does not make this node count as behind.
+      if (this.#scanned === catalogFeed.state().version - 1) this.#scanVersion(this.#scanned + 1)
+      wake()
+    })
     presence.heard.on((_message, from) => {
       if (this.#hasNews(from) || (this.#isReportedBehind && !this.#isBehind())) this.#rounds.soon()
     })
@@ -166,7 +177,9 @@ export class ImageSync {
       // An earlier release lists nothing. The catalog names those of its images that are in use.
       if (!isFault(error) || error.code !== 'invalid-request') throw error
     }
+    // Under steady uploads every listing finds something new, so a report made right after it would always be behind.
     this.#rounds.soon()
+    await this.#caughtUp.reached(this.#completeRounds + 1, catchUpTimeoutMs)
   }
 
   async #runRound(): Promise<void> {
@@ -177,7 +190,10 @@ export class ImageSync {
       await this.#scanCatalog()
       if (await this.#fetchWindow()) return this.#rounds.soon()
       if (this.#isReviewDue()) await this.#review()
-      if (this.#isReportedBehind && !this.#isBehind() && !clock.isStopped) presence.announce()
+      if (clock.isStopped || this.#isBehind()) return
+      this.#completeRounds += 1
+      this.#caughtUp.moved()
+      if (this.#isReportedBehind) presence.announce()
     } catch (error) {
       if (!clock.isStopped) logger.error({ error: String(error) }, 'images could not be synchronized')
     }
@@ -209,20 +225,25 @@ export class ImageSync {
     }
   }
 
+  /** Wants the images that one catalog version names. If the version is no longer stored, the whole catalog is due. */
+  #scanVersion(version: CatalogVersion): void {
+    const { logTime, stores } = this.#context
+    const text = stores.shop.versions.text(version)
+    for (const name of picturesIn(text ?? '')) this.#want({ name, neededAtMs: logTime.nowMs() })
+    this.#scanned = text === null ? null : version
+  }
+
   async #scanCatalog(): Promise<void> {
-    const { catalogFeed, clock, logTime, stores } = this.#context
-    const { version } = catalogFeed.state()
-    const want = (name: PictureName): void => this.#want({ name, neededAtMs: logTime.nowMs() })
-    while (this.#scanned !== null && this.#scanned < version) {
-      const next: CatalogVersion = this.#scanned + 1
-      const text = stores.shop.versions.text(next)
-      for (const name of picturesIn(text ?? '')) want(name)
-      this.#scanned = text === null ? null : next
-      if (next < version) await new Promise<void>((resolve) => clock.defer(resolve))
+    const { catalogFeed, clock, logTime } = this.#context
+    while (this.#scanned !== null && this.#scanned < catalogFeed.state().version) {
+      this.#scanVersion(this.#scanned + 1)
+      await nextTurn(clock)
     }
+    const { version } = catalogFeed.state()
     if (this.#scanned === version) return
     const replacements = this.#replacements
-    for await (const { name } of findReferences(this.#context)) want(name)
+    for await (const { name } of findReferences(this.#context))
+      this.#want({ name, neededAtMs: logTime.nowMs() })
     if (replacements === this.#replacements) this.#scanned = version
   }
 
@@ -280,7 +301,7 @@ export class ImageSync {
     }
     const areAllAlive = this.#livePeers().length >= members.list().length - 1
     for (const name of this.#absent.keys())
-      if (this.#inventory.has(name) || (areAllAlive && !referenced.has(name))) this.#absent.delete(name)
+      if (areAllAlive && !referenced.has(name)) this.#absent.delete(name)
     this.#reviewed = version
     this.#reviewedAtMs = clock.monotonicMs()
     if (areAllAlive && referenced.size > 0 && referenced.size !== this.#loggedCount)

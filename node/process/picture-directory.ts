@@ -1,7 +1,7 @@
 /** The pictures of a node, one file each, in a directory beside its databases. */
 import { randomUUID } from 'node:crypto'
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { open, readdir, rm, stat, utimes } from 'node:fs/promises'
+import { open, opendir, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../kit/faults.ts'
 import type { KeptPicture, PictureDisk } from '../pictures/disk.ts'
@@ -12,6 +12,8 @@ import { ownerOnly, writeWhole } from './whole-file.ts'
 
 /** Of files that are being written. */
 const partEnding = '.part'
+/** Directory entries that one turn of the event loop handles. */
+const entriesPerRead = 1_000
 
 function isCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code))
@@ -78,15 +80,15 @@ export class PictureDirectory implements PictureDisk {
 
   /** The time of a file is when it was needed last. */
   async *list(): AsyncGenerator<KeptPicture> {
-    for (const entry of await this.names()) {
+    for await (const entry of this.names()) {
       const { success, data: name } = pictureNameSchema.safeParse(entry)
       const stats = success ? await unlessMissing(stat(join(this.#path, entry))) : null
       if (name !== undefined && stats !== null) yield { name, neededAtMs: stats.mtimeMs }
     }
   }
 
-  async names(): Promise<ReadonlySet<string>> {
-    return new Set(await readdir(this.#path))
+  async *names(): AsyncGenerator<string> {
+    for await (const { name } of await opendir(this.#path, { bufferSize: entriesPerRead })) yield name
   }
 
   async markNeeded(name: PictureName, atMs: number): Promise<void> {

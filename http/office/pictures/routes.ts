@@ -25,7 +25,7 @@ export const pictureUploadRoutes: readonly Endpoint[] = [
     bodyTypes: pictureTypes,
     isUpload: true,
     answers: { 201: pictureDocument },
-    problems: ['disk-full'],
+    problems: ['disk-full', 'no-primary'],
     handler: async ({ shop, context }) => {
       await requireBody(context)
       requireType(context, pictureTypes)

@@ -2,13 +2,17 @@
 import { expect, test } from 'vitest'
 import { checkBackup } from '../../../node/backup/file.ts'
 import { dayMs } from '../../../node/kit/ids.ts'
+import { every } from '../../../node/kit/waits.ts'
+import type { PictureContext } from '../../../node/pictures/context.ts'
 import { nextWindow } from '../../../node/pictures/fetch-window.ts'
+import { ImageInventory } from '../../../node/pictures/inventory.ts'
 import { addressOf } from '../../../node/pictures/picture.ts'
 import type { PictureName } from '../../../node/pictures/picture.ts'
 import { describe as describeBackup } from '../../../node/process/restore.ts'
 import { readerOf } from '../../../node/state/snapshots/format.ts'
 import { slowDownImages } from '../../sim/faults/losses.ts'
 import type { Host } from '../../sim/machines/host.ts'
+import { PictureMemory } from '../../sim/machines/picture-memory.ts'
 import { takeBackup } from '../../worlds/back-ups.ts'
 import { stockedCluster } from '../../worlds/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
@@ -109,6 +113,82 @@ test('a removal is refused with the progress until the other members have the im
   expect(added.pictures.files.size).toBe(60)
   await cluster.waitFor('it knows', () => first.parts.members.isRemoved(first.id))
   await expect(upload(cluster, first, 1)).rejects.toMatchObject({ code: 'no-primary' })
+})
+
+test('steady uploads keep neither the status from being well nor a removal from ending', async () => {
+  const cluster = await stockedCluster(4)
+  const [first, second] = cluster.hosts as Three
+  for (const host of cluster.hosts) slowDownImages(host, 20)
+  every(first.running.clock, 100, () => {
+    first.api.pictures.add([{ ...size, bytes: cluster.random.bytes(32) }]).catch(() => undefined)
+  })
+  await cluster.runFor(2_000)
+  await waitUntilWell(cluster)
+  first.isRemoved = true
+  await expect(cluster.run(second.api.cluster.removeMember(first.name))).resolves.toBeUndefined()
+})
+
+test.each([1, 2])(
+  'no upload that a member acknowledges during its removal is lost (--cart-acks %i)',
+  async (cartAcks) => {
+    const cluster = await stockedCluster(4, { settings: { cartAcks } })
+    const [first, leaving] = cluster.hosts as Three
+    const acknowledged: PictureName[] = []
+    slowDownImages(leaving, 20)
+    every(leaving.running.clock, 10, () => {
+      leaving.api.pictures.add([{ ...size, bytes: cluster.random.bytes(32) }]).then(
+        ({ name }) => acknowledged.push(name),
+        () => undefined,
+      )
+    })
+    await cluster.runFor(50)
+    leaving.isRemoved = true
+    await cluster.run(first.api.cluster.removeMember(leaving.name))
+    await cluster.runFor(20_000)
+    expect(acknowledged).not.toEqual([])
+    expect(acknowledged.filter((name) => !first.pictures.files.has(name))).toEqual([])
+  },
+)
+
+test('a catalog change without new images leaves a node settled', async () => {
+  const cluster = await stockedCluster(1)
+  const first = cluster.host('n1')
+  await waitUntilWell(cluster)
+  const seen: boolean[] = []
+  first.parts.catalogFeed.changed.on(() => seen.push(first.api.cluster.view().settled))
+  await refer(cluster, [])
+  expect(seen).toEqual([true])
+})
+
+test('a single node is well again as soon as its lost image is uploaded again', async () => {
+  const cluster = await stockedCluster(1)
+  const first = cluster.host('n1')
+  const sizes = [{ ...size, bytes: cluster.random.bytes(32) }]
+  const { name } = await cluster.run(first.api.pictures.add(sizes))
+  await refer(cluster, [name])
+  first.pictures.files.clear()
+  await cluster.waitFor('it shows', () => readStatus(first) === 'Some data is on no live member (images: 1).')
+  await cluster.run(first.api.pictures.add(sizes))
+  expect(await cluster.until(() => readStatus(first) === 'All is well.')).toBe(true)
+})
+
+test('the check for deleted files takes many short turns', async () => {
+  const pictureDisk = new PictureMemory()
+  for (let index = 0; index < 10_000; index += 1)
+    pictureDisk.files.set(String(index) as PictureName, { file: new Uint8Array(), neededAtMs: 0 })
+  const lostByTurn = [0]
+  const defer = (work: () => void): void => {
+    lostByTurn.unshift(0)
+    work()
+  }
+  const context = { pictureDisk, clock: { defer }, logger: { warn: () => undefined } }
+  const inventory = new ImageInventory(context as unknown as PictureContext)
+  inventory.lost.on(() => (lostByTurn[0] = (lostByTurn[0] ?? 0) + 1))
+  await inventory.load()
+  pictureDisk.files.clear()
+  await inventory.checkFiles()
+  expect(inventory.count).toBe(0)
+  expect(Math.max(...lostByTurn)).toBeLessThanOrEqual(2_000)
 })
 
 test('a removal finds image files that were deleted under the other members a moment ago', async () => {

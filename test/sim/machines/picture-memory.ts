@@ -20,8 +20,8 @@ export class PictureMemory implements PictureDisk {
     yield* Array.from(this.files, ([name, { neededAtMs }]) => ({ name, neededAtMs }))
   }
 
-  async names(): Promise<ReadonlySet<string>> {
-    return new Set(this.files.keys())
+  async *names(): AsyncGenerator<string> {
+    yield* this.files.keys()
   }
 
   async markNeeded(name: PictureName, atMs: number): Promise<void> {

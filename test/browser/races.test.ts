@@ -63,6 +63,11 @@ async function expectShown(page: Page, selector: string, expected: readonly stri
   await expect.poll(read, { timeout: stepTimeoutMs }).toEqual(expected)
 }
 
+/** Waits until the expression is true. `page.waitForFunction` fails at its second attempt, because the security policy forbids `eval`. */
+async function expectTrue(page: Page, expression: string): Promise<void> {
+  await expect.poll(() => page.evaluate(expression), { timeout: stepTimeoutMs }).toBe(true)
+}
+
 const choice = '.price, .option :checked'
 const list = 'select[name=sort], .card-title'
 const cart = '.cart [type=number], #total'
@@ -100,7 +105,7 @@ describe('options', needs(chromium), () => {
     await choose(page, 'M', 'L', 'XL')
     await page.fill('[name=quantity]', '3')
     await page.locator('[name=quantity]').blur()
-    await page.waitForFunction(`getComputedStyle(document.querySelector('.price')).opacity === '0'`)
+    await expectTrue(page, `getComputedStyle(document.querySelector('.price')).opacity === '0'`)
     release()
     await expectShown(page, `${choice}, [name=quantity]`, ['$40.00', 'White', 'XL', '3'])
     expect(page.url()).toMatch(/sku=White-XL$/)
@@ -133,7 +138,7 @@ describe('options', needs(chromium), () => {
     const page = await open('/products/tee')
     const release = await hold(page, /cart\/items/)
     await page.press('#add', 'Enter')
-    await page.waitForFunction(`getComputedStyle(document.querySelector('#add')).cursor === 'progress'`)
+    await expectTrue(page, `getComputedStyle(document.querySelector('#add')).cursor === 'progress'`)
     await page.press('#add', 'Enter')
     await choose(page, 'XL')
     await page.press('#add', 'Enter')
@@ -220,7 +225,7 @@ describe('lists', needs(chromium), () => {
     const before = await page.evaluate<number>('scrollY')
     expect(await page.evaluate(`scrollBy({ top: 150, behavior: 'instant' }), scrollY`)).toBe(before + 150)
     await Promise.all([page.waitForEvent('load'), page.evaluate('setTimeout(() => history.back())')])
-    await page.waitForFunction(`scrollY < ${before + 75}`)
+    await expectTrue(page, `scrollY < ${before + 75}`)
   })
 
   test('Enter searches for what was typed last, and does not open a suggestion for the text before', async () => {

@@ -25,6 +25,7 @@ type LeaseHint = {
   readonly voters: readonly MemberId[]
   readonly learners: readonly MemberId[]
   readonly configIndex: LogIndex
+  readonly configTerm: Term | undefined
   readonly heardAtMs: number
 }
 
@@ -90,7 +91,7 @@ export class Announcer {
     const { shop, selfId, transport, consensus, members, logTime } = this.#options
     if (!members.selfIsMember()) return
     const { version, digest } = shop.versions.current()
-    const { index, config } = shop.applied()
+    const { index, term, config } = shop.applied()
     const message: Omit<GossipMessage<'lease'>, 'logTimeMs'> = {
       term: consensus.raft.term,
       primary: selfId,
@@ -103,6 +104,7 @@ export class Announcer {
       voters: [...config.voters],
       learners: [...config.learners],
       configIndex: index,
+      configTerm: term,
     }
     // State first, then the clock, then the word.
     if (!consensus.isPrimary()) return
@@ -128,8 +130,8 @@ export class Announcer {
   }
 
   #take(message: GossipMessage<'lease'>): void {
-    const { primary, term, voters, learners, configIndex } = message
+    const { primary, term, voters, learners, configIndex, configTerm } = message
     const heardAtMs = this.#options.clock.monotonicMs()
-    this.#hint = { primary, term, voters, learners, configIndex, heardAtMs }
+    this.#hint = { primary, term, voters, learners, configIndex, configTerm, heardAtMs }
   }
 }

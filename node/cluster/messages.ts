@@ -111,6 +111,8 @@ export const clusterTopics = {
     learners: z.array(memberIdSchema).max(9),
     /** Log index of that configuration. */
     configIndex: index,
+    /** Term of the committed entry at `configIndex`; releases before 0.6 do not send it. */
+    configTerm: index.optional(),
     logTimeMs,
   }),
   presence: z.object({

@@ -1,3 +1,4 @@
+import type { Announcer } from '../cluster/announcements.ts'
 import type { Voting } from '../cluster/primary.ts'
 import type { Environment } from '../kit/environment.ts'
 import { isFault } from '../kit/faults.ts'
@@ -8,7 +9,7 @@ import type { Stores } from './databases.ts'
 import type { Snapshots } from './snapshots/transfer.ts'
 
 const pollIntervalMs = 2_000
-/** Lets the outbox and the carts drop what they hold, and gathers the erasures of this time into one purge. */
+/** Lets the outbox and the carts drop what they hold. It also spaces purges out, however many people erase themselves. */
 const delayMs = 10_000
 /** Between two steps of 4 MiB. */
 const stepPauseMs = 100
@@ -17,7 +18,8 @@ const overdueMs = 600_000
 
 type PurgerOptions = Environment & {
   readonly stores: Stores
-  readonly consensus: Pick<Consensus, 'config' | 'input'>
+  readonly consensus: Pick<Consensus, 'input'>
+  readonly announcer: Pick<Announcer, 'hint'>
   readonly voting: Pick<Voting, 'followsLog' | 'primary' | 'voters'>
   readonly snapshots: Pick<Snapshots, 'holdsCatalog' | 'pullCatalog'>
 }
@@ -75,7 +77,7 @@ export class Purger {
     if (voting.followsLog()) return Math.min(stores.log.snapshotIndex(), stores.shop.applied().index) >= index
     // A voter that waits for a full snapshot still answers for its log.
     if (voting.voters().includes(selfId)) return false
-    this.#compactFormerLog(index)
+    if (!this.#compactFormerLog(index)) return false
     if (stores.shop.applied().index === 0) return true
     // A former voter still has orders and accounts, and applies no erasure to them.
     const primary = voting.primary()
@@ -83,17 +85,25 @@ export class Purger {
     return false
   }
 
-  /** Drops a former voter's entries before the erasure. It will never apply them, and votes by its last entry as before. */
-  #compactFormerLog(erasedIndex: LogIndex): void {
-    const { stores, consensus } = this.#options
-    // Its own entry at that index may be one that was never committed.
-    const isApplied = stores.shop.applied().index >= erasedIndex
-    const index = Math.min(stores.log.lastIndex(), isApplied ? erasedIndex : erasedIndex - 1)
-    const term = stores.log.termAt(index)
-    if (term === undefined || index <= stores.log.snapshotIndex()) return
-    const { config } = consensus
-    stores.log.compact(index, term, config)
+  /**
+   * Starts a former voter's log at the committed entry that the primary announced last, as a snapshot would (Raft, section 7).
+   * Its own last entry won't do, because that may never have been committed. It needs no rows for the dropped entries: it follows
+   * the log again only after a full snapshot.
+   *
+   * @returns whether the log holds no entry through `erasedIndex`.
+   */
+  #compactFormerLog(erasedIndex: LogIndex): boolean {
+    const { stores, consensus, announcer } = this.#options
+    const { log } = stores
+    if (log.snapshotIndex() >= Math.min(erasedIndex, log.lastIndex())) return true
+    const hint = announcer.hint()
+    if (hint?.configTerm === undefined || hint.configIndex < erasedIndex) return false
+    const { configIndex: index, configTerm: term, voters, learners } = hint
+    const config = { voters, learners }
+    if (log.termAt(index) === term) log.compact(index, term, config)
+    else log.resetTo(index, term, config)
     consensus.input({ kind: 'snapshot-installed', index, term, config })
+    return true
   }
 
   async #wait(waitMs: number): Promise<void> {

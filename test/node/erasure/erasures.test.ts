@@ -105,6 +105,32 @@ test('a former voter drops its old rows and log, and can vote again', async () =
   await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
 })
 
+test('a former primary does not take its last entry, which was never committed, for the start of its log', async () => {
+  const cluster = await stockedCluster(4)
+  const former = cluster.primary as Host
+  const others = cluster.hosts.filter((host) => host !== former)
+  const user = (await cluster.run(former.api.users.register({ email, password }))).user.id
+  const lostTerm = former.parts.consensus.raft.term
+  cluster.network.partition([[former.id], others.map(({ id }) => id)])
+  former.api.users.logOffEverywhere(user).catch(() => undefined)
+  await cluster.waitFor('another one leads', () => others.some(({ parts }) => parts.consensus.isPrimary()))
+  former.kill()
+  const { api } = cluster.primary as Host
+  await cluster.run(api.cluster.patchMember(former.name, { eligible: false }))
+  await cluster.waitFor(
+    'it votes no more',
+    () => cluster.voters().length > 0 && !cluster.voters().includes(former.name),
+  )
+  await cluster.run(api.users.deleteAccount({ user, password }))
+  cluster.network.heal()
+  await cluster.bringBack(former)
+  await expectPurged(cluster)
+  expect(former.stores.log.snapshotTerm()).toBeGreaterThan(lostTerm)
+  await cluster.run(api.cluster.patchMember(former.name, { eligible: true }))
+  await cluster.join()
+  await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
+})
+
 test('the cart of another account keeps no address: not of a refused order, nor of one that had to wait', async () => {
   const customer = await newCustomer(2)
   const { cluster, home } = customer

@@ -156,27 +156,20 @@ export class Watch implements Observer {
 
   logCut(host: Host): void {
     this.#count('logs cut')
-    if (!this.#isFormerVoterPurging(host)) this.#checkFlushed(host)
+    this.#checkFlushed(host)
   }
 
-  /** A member without a vote and without the log's rows may drop entries up to an erasure, which is committed. */
-  #isFormerVoterPurging(host: Host): boolean {
-    const { id, life } = host
-    if (life === null) return false
-    const { log, shop, local } = life.stores
-    const isVoter = shop.feed() === 'log' || host.parts.voting.voters().includes(id)
-    const erasedIndex = Math.max(local.endedSessions.erasedIndex(), shop.accounts.erasedIndex())
-    return !isVoter && log.snapshotIndex() <= erasedIndex
-  }
-
-  /** Entries cut from the log must be in rows that survive a power cut. */
-  #checkFlushed({ name, life }: Host): void {
+  /** Entries cut from the log must be in rows that survive a power cut. A non-voter has no such rows, and cuts at a committed entry. */
+  #checkFlushed(host: Host): void {
+    const { id, name, life } = host
     if (life === null) return
-    const { disk, stores } = life
-    const cutIndex = stores.log.snapshotIndex()
-    if (cutIndex > disk.flushedIndex)
+    const { log, shop } = life.stores
+    const cutIndex = log.snapshotIndex()
+    const isVoter = shop.feed() === 'log' || host.parts.voting.voters().includes(id)
+    if (!isVoter && this.#committed.get(cutIndex)?.entry.term === log.snapshotTerm()) return
+    if (cutIndex > life.disk.flushedIndex)
       this.#cluster.violation(
-        `P2: ${name} cut its log through ${cutIndex}, but its rows are on disk through ${disk.flushedIndex}`,
+        `P2: ${name} cut its log through ${cutIndex}, but its rows are on disk through ${life.disk.flushedIndex}`,
       )
   }
 

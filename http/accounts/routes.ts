@@ -29,8 +29,8 @@ import { sessionDocumentOf } from '../kit/views.ts'
 import { addressRoutes } from './address-routes.ts'
 
 /**
- * Runs a way into an account with the guest whose session came with the request, and then revokes that session. It ends only
- * after the account has the guest's cart and orders, so a retry either still has the guest or needs none.
+ * Runs a login, registration or password reset with the guest whose session came with the request, and then revokes that session.
+ * By then the merge of the guest's cart and orders is done or scheduled, so a retry needs no guest.
  */
 async function replacingGuest(
   shop: Shop,

@@ -2,6 +2,7 @@ import { InvariantError, assert } from '../kit/faults.ts'
 import type { ClusterId, LifeId, LogIndex, MemberId, Term } from '../kit/ids.ts'
 import type { HardState, LogEntry, LogReader, RaftConfig } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
+import { zeroFreePages } from '../sqlite/free-pages.ts'
 import type { Schema } from '../sqlite/open.ts'
 import { LogTail, entrySizeBytes } from './tail.ts'
 import type { KnownLife, Life, Succession } from './lives.ts'
@@ -57,6 +58,7 @@ export const logSchema: Schema = {
     ALTER TABLE node ADD COLUMN superseded TEXT;
     ALTER TABLE node ADD COLUMN successions TEXT NOT NULL DEFAULT '[]';
     `,
+    zeroFreePages,
   ],
 }
 

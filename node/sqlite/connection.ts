@@ -142,7 +142,9 @@ export class Connection {
     return this.#guard(() => {
       if (this.#refusal !== null) throw this.#refusal
       const { changes } = this.#statement(sql).run(...values)
-      if (!this.#database.inTransaction) this.#verifyDurable()
+      if (this.#database.inTransaction) return changes
+      this.#verifyDurable()
+      this.#wiper.noteCommit()
       return changes
     })
   }
@@ -162,6 +164,7 @@ export class Connection {
       const result = (isFlushed ? this.#transaction.immediate(work) : this.#withoutFlush(work)) as T
       if (this.#database.memory || this.#database.inTransaction) return result
       if (isFlushed) this.#verifyDurable()
+      this.#wiper.noteCommit()
       this.#checkpoint()
       return result
     } catch (error) {
@@ -218,14 +221,16 @@ export class Connection {
    */
   async wipe(pause: () => Promise<void>): Promise<void> {
     if (this.#database.memory) return
-    for (let page: number | null = 1; page !== null;) {
-      await pause()
-      const first: number = page
-      page = this.#guard(() => {
-        // The wiper opens the file by its path.
-        this.#verifyDurable()
-        return this.#wiper.step(this.#database, first)
-      })
+    const step = (): boolean => {
+      // The wiper opens the file by its path.
+      this.#verifyDurable()
+      return this.#wiper.step(this.#database)
+    }
+    try {
+      do await pause()
+      while (!this.#guard(step))
+    } finally {
+      this.#wiper.endPass()
     }
     await this.#wiper.flushed()
   }

@@ -1,13 +1,17 @@
 import { closeSync, fdatasync, openSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type Database from 'better-sqlite3'
+import { assert } from '../kit/faults.ts'
 import type { Checkpoints } from './checkpoints.ts'
+import { WriteAheadLogReader } from './wal-reader.ts'
 import { zeroUnusedBytes } from './unused-bytes.ts'
 
 const synchronize = promisify(fdatasync)
 
 /** 4 MiB, which take a few milliseconds. */
 const pagesPerStep = 1_024
+/** An overflow page begins with a page number. Below this (128 GiB), its first byte is no type of b-tree page. */
+const pagesMax = 2 ** 25
 
 /** Moves the write-ahead log into the file and truncates it. Returns false, without waiting, if somebody reads from it. */
 export function truncateWriteAheadLog(database: Database.Database): boolean {
@@ -27,34 +31,60 @@ export class Wiper {
   readonly #checkpoints: Checkpoints
   /** Stays open as long as the database: closing any descriptor of a file releases all locks that the process has on it. */
   #descriptor: number | null = null
+  /** Null between two passes. */
+  #log: WriteAheadLogReader | null = null
+  #wipedThrough = 0
+  /** Pages that were written after the pass had wiped them. SQLite renumbers pages when it balances a tree, with all their bytes. */
+  readonly #rewritten = new Set<number>()
 
   constructor(file: string, checkpoints: Checkpoints) {
     this.#file = file
     this.#checkpoints = checkpoints
   }
 
+  /** Call it after every commit, because the next one may restart the write-ahead log. */
+  noteCommit(): void {
+    for (const page of this.#log?.readNewPageNumbers() ?? [])
+      if (page <= this.#wipedThrough) this.#rewritten.add(page)
+  }
+
   /**
-   * Wipes some pages from page `first` on. Call it between transactions.
+   * Wipes the next pages of a pass over the file, or none if the file is busy. Call it between transactions.
    *
-   * @returns the page to go on with, which is `first` if the file is busy; null after the last page.
+   * @returns whether the pass is complete.
    */
-  step(database: Database.Database, first: number): number | null {
-    if (!this.#checkpoints.isIdle) return first
-    const [log] = database.pragma('wal_checkpoint(NOOP)') as { log: number; checkpointed: number }[]
-    if (log !== undefined && log.log - log.checkpointed > pagesPerStep) {
-      this.#checkpoints.begin()
-      return first
-    }
-    if (!truncateWriteAheadLog(database)) return first
-    const file = {
-      descriptor: (this.#descriptor ??= openSync(this.#file, 'r+')),
-      pageSizeBytes: Number(database.pragma('page_size', { simple: true })),
-      pageCount: Number(database.pragma('page_count', { simple: true })),
-    }
-    const last = Math.min(first + pagesPerStep - 1, file.pageCount)
+  step(database: Database.Database): boolean {
+    if (!this.#emptyWriteAheadLog(database)) return false
+    const pageCount = Number(database.pragma('page_count', { simple: true }))
+    assert(pageCount < pagesMax, 'overflow pages can be told from b-tree pages')
+    const pageSizeBytes = Number(database.pragma('page_size', { simple: true }))
+    const descriptor = (this.#descriptor ??= openSync(this.#file, 'r+'))
+    this.#log ??= new WriteAheadLogReader(`${this.#file}-wal`)
+    const pages = this.#rewritten.values().take(pagesPerStep).toArray()
+    for (const page of pages) this.#rewritten.delete(page)
+    const last = Math.min(this.#wipedThrough + pagesPerStep, pageCount)
+    for (let page = this.#wipedThrough + 1; page <= last; page += 1) pages.push(page)
+    this.#wipedThrough = last
     // SQLite would write the old bytes of a cached page back with its next change.
-    if (first <= last && zeroUnusedBytes(file, first, last)) database.pragma('shrink_memory')
-    return last < file.pageCount ? last + 1 : null
+    if (zeroUnusedBytes({ descriptor, pageSizeBytes }, pages)) database.pragma('shrink_memory')
+    return last === pageCount && this.#rewritten.size === 0
+  }
+
+  #emptyWriteAheadLog(database: Database.Database): boolean {
+    if (!this.#checkpoints.isIdle) return false
+    const [log] = database.pragma('wal_checkpoint(NOOP)') as { log: number; checkpointed: number }[]
+    if (log === undefined || log.log - log.checkpointed <= pagesPerStep)
+      return truncateWriteAheadLog(database)
+    this.#checkpoints.begin()
+    return false
+  }
+
+  /** Makes the next step begin at the first page. */
+  endPass(): void {
+    this.#log?.close()
+    this.#log = null
+    this.#wipedThrough = 0
+    this.#rewritten.clear()
   }
 
   /** Resolves once the zeros are on disk. */
@@ -64,6 +94,7 @@ export class Wiper {
 
   /** Call it after the database was closed. */
   close(): void {
+    this.endPass()
     if (this.#descriptor !== null) closeSync(this.#descriptor)
     this.#descriptor = null
   }

@@ -1,3 +1,4 @@
+import { zeroFreePages } from '../sqlite/free-pages.ts'
 import type { Schema } from '../sqlite/open.ts'
 
 /** `local.db`: carts, records of homes, the order outbox, ended sessions. */
@@ -95,5 +96,6 @@ export const localSchema: Schema = {
     ALTER TABLE sessions DROP COLUMN previous_members;
     DELETE FROM meta WHERE key = 'placements';
     `,
+    zeroFreePages,
   ],
 }

@@ -1,3 +1,4 @@
+import { zeroFreePages } from '../sqlite/free-pages.ts'
 import type { Schema } from '../sqlite/open.ts'
 
 /** Some 80 bytes each: a month of a shop with 60,000 events a day. */
@@ -325,6 +326,7 @@ export const shopSchema: Schema = {
       CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL, after_index INTEGER NOT NULL) WITHOUT ROWID;
       `,
     },
+    zeroFreePages,
   ],
 }
 

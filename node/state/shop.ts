@@ -18,7 +18,7 @@ import { SnapshotThreads } from './snapshots/thread.ts'
 /** Names of temporary files beside `shop.db`. A start removes the ones that a crash left. */
 export const snapshotFilePrefix = 'shop.db.snapshot-'
 export const incomingFilePrefix = 'shop.db.incoming-'
-const setAsidePattern = /\.db\.(damaged|replaced)-\d+/
+const setAsidePattern = /\.db\.(damaged-\d+|replaced-\d+|rescued-new)/
 
 /** `shop.db`, and whole copies of it. */
 export class ShopDatabase extends ShopTables {
@@ -73,7 +73,7 @@ export class ShopDatabase extends ShopTables {
     await this.connection.wipe(pause)
   }
 
-  /** Deletes the databases that were set aside. Nothing can be erased inside them. */
+  /** Deletes the databases that were set aside, and what an interrupted rescue left. Nothing can be erased inside them. */
   async removeSetAsideFiles(): Promise<void> {
     if (this.#directory === null) return
     for (const name of await readdir(this.#directory))

@@ -107,6 +107,8 @@ export function makeCopy(job: MakeJob, freeBytes = freeBytesAt): MadeCopy {
     try {
       // The temporary file needs no fsync, whose writes the log's own would have to wait for.
       shop.pragma('synchronous = OFF')
+      // The copy inherits this. A page that it frees would otherwise keep rows that a later erasure does not reach.
+      shop.pragma('secure_delete = ON')
       if (job.snapshot === 'catalog') copyPublicRows(shop, file).close()
       else shop.prepare('VACUUM INTO ?').run(file)
     } finally {

@@ -1,0 +1,40 @@
+import { OpenFile } from './files.ts'
+
+const headerSizeBytes = 32
+const frameHeaderSizeBytes = 24
+
+/** Follows the frames of a write-ahead log (https://sqlite.org/fileformat2.html, section 4.1). */
+export class WriteAheadLogReader {
+  readonly #file: OpenFile
+  /** Changes whenever the log restarts. */
+  #salt: Buffer = Buffer.alloc(0)
+  /** The end of the last commit that was read. */
+  #offset = headerSizeBytes
+
+  constructor(path: string) {
+    this.#file = new OpenFile(path)
+  }
+
+  /** Returns the pages that were written since the last call, or since the log restarted if that is later. */
+  readNewPageNumbers(): number[] {
+    const header = this.#file.read(0, headerSizeBytes)
+    if (header.length < headerSizeBytes) return []
+    const salt = header.subarray(16, 24)
+    if (!salt.equals(this.#salt)) this.#offset = headerSizeBytes
+    this.#salt = salt
+    const frameSizeBytes = frameHeaderSizeBytes + header.readUInt32BE(8)
+    const pages: number[] = []
+    for (let offset = this.#offset; ; offset += frameSizeBytes) {
+      const frame = this.#file.read(offset, frameHeaderSizeBytes)
+      if (!frame.subarray(8, 16).equals(salt)) return pages
+      pages.push(frame.readUInt32BE(0))
+      // Frames after the last commit were rolled back, and will be overwritten.
+      const isCommit = frame.readUInt32BE(4) !== 0
+      if (isCommit) this.#offset = offset + frameSizeBytes
+    }
+  }
+
+  close(): void {
+    this.#file.close()
+  }
+}

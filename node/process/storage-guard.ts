@@ -37,6 +37,7 @@ const rebuildMemoryMs = 30 * 60_000
 const remedies = {
   lost: 'Restart the node once its log says that this loses nothing.',
   damaged: 'Replace the node (docs/operating.md, “A lost disk”).',
+  rebuilt: 'If this is the only voter and it does not get ready, restore a backup (docs/operating.md).',
   unrepaired: 'See docs/operating.md, “Damage that is not repaired”.',
 }
 
@@ -86,7 +87,7 @@ export class StorageGuard {
     if (!shopWasRebuilt) return
     this.#rebuiltAtMs = this.#clock.monotonicMs()
     this.#logger.error(
-      {},
+      { remedy: remedies.rebuilt },
       'shop.db was damaged or missing; it is rebuilt from the log or from another member',
     )
   }

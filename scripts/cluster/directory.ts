@@ -233,7 +233,9 @@ export function placesOf(directory: string, record: ClusterRecord): NodePlace[] 
 
 /** True when the node has any of its databases, and so an identity of its own. */
 export function hasData(place: NodePlace): boolean {
-  return ['log.db', 'shop.db', 'local.db'].some((file) => existsSync(join(place.directory, file)))
+  // A node whose databases were deleted while it ran has saved copies, which its next start uses.
+  const files = ['log.db', 'shop.db', 'local.db'].flatMap((file) => [file, `${file}.rescued`])
+  return files.some((file) => existsSync(join(place.directory, file)))
 }
 
 /**

@@ -209,8 +209,11 @@ describe("a node's arguments", () => {
     const begun = { ...record, initialised: true }
     expect(() => flags(2, begun)).toThrow(/the cluster is lost/)
     mkdirSync(join(directory, 'n1'))
-    writeFileSync(join(directory, 'n1', 'local.db'), '')
-    expect(flags(2, begun)).toBe(first)
+    for (const file of ['local.db.rescued', 'local.db']) {
+      writeFileSync(join(directory, 'n1', file), '')
+      expect(flags(2, begun)).toBe(first)
+      rmSync(join(directory, 'n1', file))
+    }
   })
 })
 

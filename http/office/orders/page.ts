@@ -104,7 +104,6 @@ function customerCard(shop: Shop, order: OrderRecord): Html {
   const all = queryText({ user, sort: 'newest' })
   return html`<section class="box">
     <h2>Customer</h2>
-    ${order.erasure === undefined ? '' : html`<p class="notice">${erasureNotice}</p>`}
     <address>${addressHtml(shop, order)}</address>
     ${email === undefined ? '' : html`<p><a href="mailto:${email}">${email}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}
@@ -168,6 +167,7 @@ function orderView(shop: Shop, found: OrderFound, message: string | null = null,
     </header>
     ${staleNotice(found)} ${alert(message)}
     ${reason === undefined ? '' : html`<p class="notice">${refusals[reason]} The items are back in the cart.</p>`}
+    ${order.erasure === undefined ? '' : html`<p class="notice">${erasureNotice}</p>`}
     <div class="columns">
       <div>${itemsTable(shop, order)} ${historyHtml(shop, order)}</div>
       <div>${toDo} ${customerCard(shop, order)}</div>

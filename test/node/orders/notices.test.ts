@@ -110,6 +110,10 @@ test.each(['voter', 'non-voter'])(
   async (role) => {
     const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voter' })
     const customer = await withLamp(cluster)
+    // The home may have been the whole server set while the cluster formed, and its death would leave the cart incomplete.
+    await cluster.waitFor('earlier server sets are forgotten', () =>
+      cluster.hosts.every(({ stores }) => stores.shop.members.placements().length === 1),
+    )
     const home = await cluster.homeOf(customer.user, customer.home)
     if (role === 'voter') await cluster.lead(home)
     const others = customer.homes.filter((host) => host !== home)

@@ -135,7 +135,8 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
     const flipped = Buffer.concat([...unpack(readerOf([good]))])
     flipped.write('X', flipped.indexOf('"handle":"lamp"') + 12)
     const rotten = Buffer.from(good)
-    rotten[good.length >> 1] = (rotten[good.length >> 1] ?? 0) ^ 0x40
+    // A bit of the last block's checksum. Some other bits don't matter: a run of zeros can be copied from several offsets.
+    rotten[good.length - 5] = (rotten[good.length - 5] ?? 0) ^ 0x40
     const bad: [string, Uint8Array][] = [
       ['empty', new Uint8Array(0)],
       ['torn', good.subarray(0, good.length - 4_096)],

@@ -7,7 +7,7 @@ import { metered } from './guard/metering.ts'
 import { routeCosts } from './guard/route-costs.ts'
 import type { Route } from './kit/metrics.ts'
 import { inTrace, newTrace, traceOf } from './kit/trace.ts'
-import { atVersion } from './kit/versions.ts'
+import { afterListsPrepared, atVersion } from './kit/versions.ts'
 import type { Shop } from './shop.ts'
 import { packed } from './kit/compression.ts'
 
@@ -25,7 +25,10 @@ export function serve(
   const { app, metrics } = shop
   const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
   const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
-  const respond = atVersion(shop, cost === 'free' ? handler : metered(shop, cost, handler))
+  const charged = cost === 'free' ? handler : metered(shop, cost, handler)
+  // Staff have no budget, and their pages list products too.
+  const mayList = cost === 'free' ? route.path.includes('/admin') : cost.budget === 'search'
+  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, charged) : charged)
   app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: Passage }>) => {
     context.env.route = route
     return respond(context)

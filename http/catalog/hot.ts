@@ -104,9 +104,10 @@ export class HotAnswers {
 
   /** Null also when the client has used up its budget, or has to wait for its turn: the route sees to both. */
   #fresh(request: IncomingMessage, url: string): Answer | null {
-    const { limiter, clients, searches } = this.#shop
+    const { limiter, clients, searches, replica } = this.#shop
     const budget = url.startsWith(productPath) ? 'shop' : 'search'
     const client = { address: clients.addressOf(request) }
+    if (replica.catalog.preparingLists() !== null) return null
     if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
     const made = limiter.measure(budget, client, () => searches.runNow(() => this.#make(url)))
     limiter.chargeResponse(budget, client, made?.body.length ?? 0)

@@ -40,6 +40,11 @@ export function atVersion(shop: Shop, handler: Handler): Handler {
   }
 }
 
+/** Delays a handler that may list products while many are being read into memory. */
+export function afterListsPrepared({ replica }: Shop, handler: Handler): Handler {
+  return (context) => replica.catalog.preparingLists()?.then(() => handler(context)) ?? handler(context)
+}
+
 /** Fault `behind`. */
 export async function requireVersion(shop: Shop, version: number): Promise<void> {
   if (await reaches(shop, version)) return

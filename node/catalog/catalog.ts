@@ -77,6 +77,7 @@ type CatalogOptions = {
 /** Reads this node's copy of the catalog, and changes the catalog through the log. */
 export class Catalog {
   readonly #options: CatalogOptions
+  #preparing: Promise<void> | null = null
 
   constructor(options: CatalogOptions) {
     this.#options = options
@@ -100,7 +101,24 @@ export class Catalog {
 
   /** In steps: reading 100,000 products at once would hold up everything else for half a second. */
   #prepareLists(): void {
-    if (this.#options.shop.lists.prepare()) this.#options.clock.defer(() => this.#prepareLists())
+    const { clock, shop } = this.#options
+    if (this.#preparing !== null || !shop.lists.prepare()) return
+    this.#preparing = new Promise((resolve) => {
+      const step = (): void => {
+        if (shop.lists.prepare()) return clock.defer(step)
+        this.#preparing = null
+        resolve()
+      }
+      clock.defer(step)
+    })
+  }
+
+  /**
+   * Returns a promise while many products are being read into memory, and null otherwise. A caller of `products`, `facets`,
+   * `categories` or `activeHandles` awaits it first, because these would read the rest in one turn of the event loop.
+   */
+  preparingLists(): Promise<void> | null {
+    return this.#preparing
   }
 
   version(): number {

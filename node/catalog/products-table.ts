@@ -10,8 +10,6 @@ import { LruMap } from '../kit/lru.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { searchRow, titleKey } from './words.ts'
 
-/** When more rows were written, all are read anew. */
-const touchedMax = 5_000
 /** Variants in memory: a few megabytes. */
 const skusMax = 10_000
 /** Rows of one page of `texts`: few enough to leave the event loop free between pages. */
@@ -25,7 +23,7 @@ export class ProductTable {
   readonly #connection: Connection
   /** Counts up whenever product rows may have changed; caches of lists are valid for one generation. */
   generation = 0
-  /** Rows written since `search/columns.ts` looked last; null when there are too many. */
+  /** Rows written since `search/columns.ts` read them; null until it begins to read. */
   #touched: Set<number> | null = null
   /** Each view of a cart asks for its variants. Empty after every change of a product. */
   readonly #skus = new LruMap<Sku, SkuInfo | null>(skusMax)
@@ -69,17 +67,22 @@ export class ProductTable {
     )
   }
 
-  /** Ids of rows that were written, or may have been, since the last call; null for all of them. */
-  takeTouched(): ReadonlySet<number> | null {
-    const touched = this.#touched
+  /** Records the rows that are written from now on, for `takeTouched`. */
+  trackTouched(): void {
     this.#touched = new Set()
-    return touched
+  }
+
+  /** Returns up to `limit` ids of rows that were written, or may have been, and forgets them. */
+  takeTouched(limit: number): ReadonlySet<number> {
+    const taken = new Set(this.#touched?.values().take(limit))
+    for (const id of taken) this.#touched?.delete(id)
+    return taken
   }
 
   /** Called when all rows of the product are written. */
   #touch(id: number): void {
     this.#changed()
-    if (this.#touched?.add(id).size === touchedMax) this.#touched = null
+    this.#touched?.add(id)
   }
 
   /** The product's JSON is stored as it is: the caller gives it in canonical form. `before`: what it replaces. */

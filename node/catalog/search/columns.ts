@@ -5,7 +5,7 @@ import { plain } from '../words.ts'
 import { Glossary } from './glossary.ts'
 import { ProductOrder, compareNumbers, compareTexts } from './order.ts'
 
-/** Rows read in one step when all are read: some 10 ms. */
+/** Rows read in one step: some 10 ms. */
 const stepRows = 2_500
 /** Characters of all texts that are kept, at one or two bytes each. */
 const textsLengthMax = 16 * 1024 * 1024
@@ -119,13 +119,22 @@ export class ProductColumns {
 
   /** Makes the columns show the rows as they are now. */
   refresh(): void {
-    while (this.prepare()) continue
+    while (this.#step()) continue
     // A transaction may roll back rows that were read here, so all are read again after it.
     if (this.#connection.database.inTransaction) this.#database = null
   }
 
-  /** Does a part of the work of `refresh`. False when nothing is left to do. */
+  /** Does a part of the work of `refresh`, or of a rebuild that drops unused words. False when nothing is left to do. */
   prepare(): boolean {
+    if (this.#readTo === null && this.glossary.words.length > this.#wordsMax) {
+      // Cached results hold numbers of the glossary.
+      this.#products.generation += 1
+      this.#begin()
+    }
+    return this.#step()
+  }
+
+  #step(): boolean {
     if (this.#database !== this.#connection.database) this.#begin()
     if (this.#readTo !== null) {
       const sql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
@@ -136,13 +145,10 @@ export class ProductColumns {
       return true
     }
     if (this.generation === this.#products.generation) return false
-    const touched = this.#products.takeTouched()
-    if (touched === null || this.glossary.words.length > this.#wordsMax) {
-      this.#begin()
-      return true
-    }
+    const touched = this.#products.takeTouched(stepRows)
     const rows = this.#connection.all<Row>(`${rowSql} WHERE ${isGiven}`, JSON.stringify([...touched]))
     this.#show(touched, rows)
+    if (touched.size === stepRows) return true
     this.generation = this.#products.generation
     return false
   }
@@ -169,7 +175,7 @@ export class ProductColumns {
   /** Forgets everything, so that all rows are read. Those that are written meanwhile are read again. */
   #begin(): void {
     this.#database = this.#connection.database
-    this.#products.takeTouched()
+    this.#products.trackTouched()
     this.#readTo = 0
     this.generation = -1
     this.end = 0

@@ -176,6 +176,13 @@ test('a large catalog is read in steps, and changes between them count', () => {
   const query = { sort: 'title', limit: 1_000 } as const
   expect(walk(shop, query).items).toEqual(obvious(stores, query))
   expect(shop.lists.prepare()).toBe(false)
+
+  // Many changes are read in steps too, without reading the other products again.
+  shop.transaction(({ products }) => {
+    for (let number = 0; number < 5_100; number += 1) products.delete(handle(`p${number * 2}`))
+  })
+  expect([1, 2, 3].map(() => shop.lists.prepare())).toEqual([true, true, false])
+  expect(walk(shop, query).items).toEqual(obvious(stores, query))
 })
 
 test('products that an earlier version stored are found by all they have', () => {

@@ -54,7 +54,7 @@ export function toOrder(row: OrderRow): OrderRecord {
   return order
 }
 
-/** Returns the filters of a query that have an index, the usually most selective one first. */
+/** Returns the filters of a query that have an index. */
 function toFilters(connection: Connection, { number, user, open, payment, status }: FilterQuery): Filter[] {
   const filters: Filter[] = []
   const add = (index: string, expression: string, key: Value, more: Partial<Filter> = {}): void =>
@@ -156,7 +156,16 @@ function findCandidates(connection: Connection, filters: readonly Filter[], quer
   if (isByTime(query)) return scanByTime(connection, filters, { ...query, limit })
   const after =
     query.cursor === undefined ? undefined : decodeCursor(listName(query), 'number', query.cursor).key
-  return scanByLogIndex(connection, filters[0], { limit, after, oldest: query.oldest })
+  const { oldest = false } = query
+  // Any filter's index has all matches. The scan that gets furthest is that of the most selective filter.
+  const reach = (scan: readonly LogIndex[]): number => (scan[limit - 1] ?? 0) * (oldest ? 1 : -1)
+  let best: LogIndex[] | null = null
+  for (const filter of filters.length === 0 ? [undefined] : filters) {
+    const scan = scanByLogIndex(connection, filter, { limit, after, oldest })
+    if (scan.length < limit) return scan
+    if (best === null || reach(scan) > reach(best)) best = scan
+  }
+  return best ?? []
 }
 
 function encodeCursorAfter(connection: Connection, query: Query, index: LogIndex): string {

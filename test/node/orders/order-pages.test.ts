@@ -110,8 +110,8 @@ test('a read examines a bounded number of orders, however few of them match', ()
   const filters: Filter[] = [
     { status: 'shipped', from: at(1), to: at(10), oldest: true },
     { status: 'shipped', user, payment: 'paid', from: at(0) },
-    { status: 'refunded', user },
-    { status: 'refunded', payment: 'paid', oldest: true },
+    { status: 'shipped', user },
+    { status: 'shipped', payment: 'paid', oldest: true },
   ]
   for (const filter of filters) {
     const found: string[] = []
@@ -124,16 +124,31 @@ test('a read examines a bounded number of orders, however few of them match', ()
   }
 })
 
+test('a list with several filters walks the index of the most selective one', () => {
+  const { shop } = memoryStores()
+  const count = ordersExaminedMax * 4 + 100
+  // No order passes both filters. The payment's index would take four reads.
+  insertOrders(shop, count, (number) => ({
+    ...createOrder(number),
+    ...(number % 4 === 0 ? { status: 'refunded', payment: 'refunded' } : { status: 'paid', payment: 'paid' }),
+  }))
+  for (const order of [{}, { oldest: true }] as const) {
+    const pages = walk(shop, { status: 'refunded', payment: 'paid', limit: 10, ...order })
+    expect([...pages]).toEqual([[], []])
+  }
+})
+
 test('a page is filled from several reads, at a voter and at a non-voter', async () => {
   const cluster = await stockedCluster(2, { eligible: 1 })
   const { shop } = cluster.host('n1').stores
-  const isRare = (number: number): boolean => number % (ordersExaminedMax + 1) === 1
+  const isRare = (number: number): boolean => number % (ordersExaminedMax * 2 + 1) === 1
+  // Each filter passes half of the orders, and only the rare ones pass both.
   const create = (number: number): OrderRecord => ({
     ...createOrder(number),
-    user,
-    status: isRare(number) ? 'refunded' : 'shipped',
+    user: isRare(number) || number % 2 === 0 ? user : otherUser,
+    status: isRare(number) || number % 2 === 1 ? 'refunded' : 'shipped',
   })
-  const all = insertOrders(shop, ordersExaminedMax * 2 + 100, create)
+  const all = insertOrders(shop, ordersExaminedMax * 4 + 100, create)
   const filter = { user, status: 'refunded' } as const
   for (const { api } of cluster.hosts) {
     const first = await cluster.run(api.orders.list({ ...filter, limit: 2 }))

@@ -2,6 +2,7 @@
 import type { Environment } from '../kit/environment.ts'
 import { isFault } from '../kit/faults.ts'
 import { Lag } from '../kit/lag.ts'
+import { nextTurn } from '../kit/waits.ts'
 import type { LogIndex, MemberId } from '../kit/ids.ts'
 import type { CancelTimer } from '../kit/clock.ts'
 import type { LogClient } from './client.ts'
@@ -99,6 +100,8 @@ export class NoticeFeed<Page extends NoticePage> {
       const page = await this.#page(this.#notices.watermark())
       if (page === null) return false
       if (!this.#context.clock.isStopped) await this.#notices.take(page)
+      // Reading a page from the own rows and storing it may both be synchronous.
+      if (this.isBehind()) await nextTurn(this.#context.clock)
     }
     return true
   }

@@ -5,7 +5,7 @@ import type { CartDocument, CartEdit, CartLine, OrderIntent, OrderOutcome } from
 import { hasEffect } from './repeats.ts'
 import { checkForSale } from './rules.ts'
 import { disksWith } from './delivery/rules.ts'
-import type { MemberId, OrderId, UserId } from '../kit/ids.ts'
+import type { MemberId, OrderId, Tag, UserId } from '../kit/ids.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './context.ts'
 import { notHome } from '../homes/failure-rules.ts'
@@ -345,8 +345,15 @@ export class CartService {
     const isComplete = await takeover.pull(user)
     const visible = this.peek(user)?.checkout().tags ?? []
     for (const { order, tags } of await findSales(this.#context, visible, untilMs - clock.monotonicMs()))
-      await this.settle(user, order, { status: 'placed', tags })
+      await this.#markSold(user, order, tags)
     return isComplete
+  }
+
+  /** Unlike `settle`, assumes nothing of the other copies: the order may be another user's, whose notice does not reach this cart. */
+  async #markSold(user: UserId, order: OrderId, tags: readonly Tag[]): Promise<void> {
+    const outcome = { status: 'placed', tags } as const
+    const { changed } = await this.#shelf.update(user, (cart) => settleCart(cart, order, outcome, false))
+    if (changed) this.#changedHere(user)
   }
 
   /** Sends a cart that was just fetched to the live members, like a change of its own. */

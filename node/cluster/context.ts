@@ -22,7 +22,7 @@ export type Context<Stores> = Environment & {
   /** Everything that other nodes know too expires by this clock, not by the wall clock. */
   readonly logTime: LogTime
   readonly hasher: PasswordHasher
-  readonly transport: Pick<Transport, 'publish'>
+  readonly transport: Pick<Transport, 'connected' | 'publish'>
   readonly stores: Stores
   readonly members: Pick<
     Members,

@@ -91,22 +91,19 @@ function bestHome(belief: HomeBelief, recorded: MemberId | null): MemberId | nul
 
 /** With so many answers of a set, one of them has every change that `acks` of its members acknowledged (S − W + 1). */
 function answersNeeded(setSize: number, acks: number): number {
-  return Math.max(1, setSize - acks + 1)
+  return Math.min(setSize, Math.max(1, setSize - acks + 1))
 }
 
 /**
- * True when no acknowledged change can be missing. `groups`: the current set and those before it. A removed member can't
- * answer, so without it all others of its set may have to.
+ * Checks the read quorum: in the current server set and each earlier one (`groups`), S − `acks` + 1 of the S members must have
+ * responded (Dynamo, section 4.5). Removed members count toward S, because they may not have handed off their carts yet.
  */
 export function isTakeoverComplete(
   groups: readonly (readonly MemberId[])[],
   answered: ReadonlySet<MemberId>,
   acks: number,
-  isMember: (member: MemberId) => boolean,
 ): boolean {
-  return groups.every((group) => {
-    const left = group.filter((member) => isMember(member) || answered.has(member))
-    const needed = Math.min(answersNeeded(group.length, acks), left.length)
-    return left.filter((member) => answered.has(member)).length >= needed
-  })
+  return groups.every(
+    (group) => group.filter((member) => answered.has(member)).length >= answersNeeded(group.length, acks),
+  )
 }

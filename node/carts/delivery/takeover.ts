@@ -41,10 +41,18 @@ export class Takeover {
     ]
     const others = (): MemberId[] =>
       [...new Set(groups().flat())].filter((member) => member !== selfId && isMember(member))
-    const isComplete = (): boolean => isTakeoverComplete(groups(), answered, settings.cartAcks, isMember)
+    const isComplete = (): boolean => isTakeoverComplete(groups(), answered, settings.cartAcks)
     await this.#collect(user, others, answered, isComplete)
-    // A node that was away may not know the members that have the newest copies.
-    return members.isCurrent() && isComplete()
+    return this.#knowsMembers() && isComplete()
+  }
+
+  /** A node that was down, or is in a minority, may have missed a membership change that moved the cart to other members. */
+  #knowsMembers(): boolean {
+    const { log, members, transport } = this.#context
+    if (!members.isCurrent()) return false
+    if (log.primary() !== null) return true
+    const peers = transport.connected().filter(({ id }) => members.get(id) !== null)
+    return 2 * (peers.length + 1) >= members.list().length
   }
 
   #collect(

@@ -71,6 +71,41 @@ test('a new home that missed a change of the members does not call its old cart 
   expect(await cluster.run(behind.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
 })
 
+test('a minority that missed a membership change does not call its old cart complete', async () => {
+  cluster = await stockedCluster(5, { hasOwnVoters: true })
+  const [home, , , stale, other] = cluster.hosts as [Host, Host, Host, Host, Host]
+  await cluster.waitFor('earlier server sets are forgotten', () =>
+    cluster.hosts.every(({ parts }) => parts.members.placements().length === 1),
+  )
+  for (const host of [stale, other]) host.kill()
+  const newcomer = await cluster.join()
+  const guests = Array.from({ length: 20 }, () => cluster.guestOf(newcomer.name, home.name, stale.name))
+  const user = guests.find((one) => home.parts.homes.earlierSets(one)[0]?.includes(other.id)) as UserId
+  expect((await cluster.add(user, home)).acks).toBe(2)
+  for (const host of cluster.up) host.kill()
+  for (const host of [stale, other]) host.start()
+  await cluster.waitFor('they have exchanged their member lists', () => stale.parts.members.isCurrent())
+  const next = await cluster.homeOf(user, stale)
+  expect(await cluster.run(next.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+})
+
+test('a cart is not complete while only removed members have its last change', async () => {
+  cluster = await stockedCluster(5, { hasOwnVoters: true })
+  const [last, home, second] = [cluster.host('n1'), cluster.host('n4'), cluster.host('n5')]
+  const user = cluster.guestOf(home.name, second.name, last.name)
+  await cluster.run(home.parts.homes.take(user, { epoch: 1, home: home.id }))
+  // The removals need the links, so only the carts are held back.
+  last.parts.homes.isInSet = () => false
+  expect((await cluster.add(user, home)).acks).toBe(2)
+  for (const holder of [home, second]) holder.kill()
+  await cluster.run(
+    Promise.all([home, second].map(({ name }) => last.api.cluster.removeMember(name, true, true))),
+  )
+  Reflect.deleteProperty(last.parts.homes, 'isInSet')
+  const next = await cluster.homeOf(user, last)
+  expect(await cluster.run(next.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+})
+
 describe('earlier sets', () => {
   /** Of a user whose set was n2, n3 and n4, of which the first two are replaced, one after the other. */
   async function replaced(whileDown: readonly string[]): Promise<UserId> {
@@ -108,6 +143,8 @@ describe('earlier sets', () => {
     expect(await cluster.run(home.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
     cluster.host('n4').start()
     expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
+    // The home checks its incomplete carts once a second.
+    await cluster.runFor(1_500)
     const now = await cluster.homeOf(user, cluster.host('n1'))
     expect(await cluster.run(now.parts.carts.view(user))).toMatchObject({ complete: true, total: 1_000 })
   })

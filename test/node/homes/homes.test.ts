@@ -107,20 +107,16 @@ describe('the decision', () => {
 })
 
 describe('a takeover is complete', () => {
-  const complete = (groups: MemberId[][], answered: MemberId[], members = [a, b, c, d]): boolean =>
-    isTakeoverComplete(groups, new Set(answered), 2, (member) => members.includes(member))
+  const complete = (groups: MemberId[][], answered: MemberId[]): boolean =>
+    isTakeoverComplete(groups, new Set(answered), 2)
 
   test('with S − W + 1 answers of each set', () => {
     expect(complete([[a, b, c]], [a])).toBe(false)
     expect(complete([[a, b, c]], [a, b])).toBe(true)
     expect(complete([[a, b]], [a])).toBe(true)
+    expect(complete([[a], []], [a])).toBe(true)
     expect(complete([[a, b, c], [d]], [a, b])).toBe(false)
     expect(complete([[a, b, c], [d]], [a, b, d])).toBe(true)
-  })
-
-  test('with all that are left, when others were removed for good', () => {
-    expect(complete([[a, b, c]], [c], [c])).toBe(true)
-    expect(complete([[a, b, c]], [c], [b, c])).toBe(false)
   })
 })
 

@@ -13,11 +13,11 @@ export class Customer {
   readonly voters: readonly Host[]
   readonly user: UserId
 
-  constructor(cluster: SimulatedCluster, homes: number) {
+  constructor(cluster: SimulatedCluster, homes: number, user = cluster.guest()) {
     this.cluster = cluster
     this.homes = cluster.hosts.slice(0, homes)
     this.voters = cluster.hosts.slice(homes)
-    this.user = cluster.guest()
+    this.user = user
   }
 
   get home(): Host {

@@ -125,3 +125,22 @@ test.each(['voter', 'non-voter'])(
     expect([view.items, view.complete]).toEqual([[], true])
   },
 )
+
+test('a member that was down gets the sold entries that a takeover found in a merged guest cart', async () => {
+  const cluster = await stockedCluster(3)
+  const guest = await withLamp(cluster)
+  const owner = new Customer(cluster, 3, cluster.account())
+  await cluster.run(owner.home.parts.carts.absorbGuest(guest.user, owner.user))
+  expect((await owner.place('key-1')).order.status).toBe('placed')
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
+  // Until every member knows that the others have the cart.
+  await cluster.runFor(10_000)
+  expect(cluster.quantities(guest.user)).toEqual([1, 1, 1])
+  const home = await cluster.homeOf(guest.user, guest.home)
+  home.kill()
+  const view = await cluster.run((cluster.up[0] as Host).api.carts.view(guest.user))
+  expect(view.items).toEqual([])
+  await cluster.runFor(10_000)
+  home.start()
+  await cluster.waitFor('all copies agree', () => cluster.quantities(guest.user).join() === '0,0,0')
+})

@@ -26,7 +26,14 @@ describe('problems', () => {
       'needs-confirmation',
       'email-taken',
     ])
-    expect(byStatus.get(503)).toEqual(['no-primary', 'no-home', 'behind', 'overloaded', 'disk-full'])
+    expect(byStatus.get(503)).toEqual([
+      'no-primary',
+      'no-home',
+      'behind',
+      'overloaded',
+      'disk-full',
+      'storage-failed',
+    ])
     expect([problemKinds['outcome-unknown'].status, problemKinds['key-reused'].status]).toEqual([504, 422])
   })
 

@@ -152,6 +152,21 @@ export class ClusterClient {
     return await this.#answer(path, { ...asked, isStream: true })
   }
 
+  /**
+   * Starts the download of a file with the administrator token.
+   *
+   * @throws Failure if no node responds, or if it refuses.
+   */
+  async download(
+    path: string,
+    timeoutMs: number,
+  ): Promise<{ headers: Headers; pieces: AsyncIterable<Uint8Array> }> {
+    const { body, headers } = await this.get(path, { headers: this.adminHeaders(), timeoutMs })
+    if (body === null) throw new Failure('the node sent no file')
+    // Locks the body. Node.js cancels an unlocked one when its Response is garbage collected, and it then reads as empty.
+    return { headers, pieces: body.values() }
+  }
+
   async #answer(path: string, asked: Asked): Promise<Response> {
     for (const _ of this.#urls) {
       const answer = await ask(`${this.url}${path}`, asked)

@@ -18,11 +18,10 @@ export const verb = defineVerb({
     const client = ClusterClient.of(flags)
     // The token goes to no other program.
     await client.view()
-    const { body } = await client.get('/api/admin/backup', { headers: client.adminHeaders(), timeoutMs })
-    if (body === null) throw new Failure('the node sent no file')
+    const { pieces } = await client.download('/api/admin/backup', timeoutMs)
     const { restoreBackup } = await import('../../node/main.ts')
     let facts: string[] = []
-    await saveFile(path, body, (partial) => {
+    await saveFile(path, pieces, (partial) => {
       facts = restoreBackup(partial, null)
     })
     const gap = facts.find((fact) => fact.startsWith('incomplete:'))

@@ -1,6 +1,5 @@
 import { UsageError } from '../../node/process/command-line.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
-import { Failure } from '../failure.ts'
 import { printFile, saveFile } from '../files.ts'
 import { defineVerb } from '../verb.ts'
 
@@ -29,13 +28,12 @@ export const verb = defineVerb({
     // The token goes to no other program.
     await client.view()
     const path = `${paths[what as keyof typeof paths]}?format=${flags.format}`
-    const answer = await client.get(path, { headers: client.adminHeaders(), timeoutMs })
-    if (answer.body === null) throw new Failure('the node sent no file')
-    const isStale = answer.headers.has('souk-stale')
+    const { headers, pieces } = await client.download(path, timeoutMs)
+    const isStale = headers.has('souk-stale')
     if (isStale)
       process.stderr.write('souk: no majority of the voters answers, so the newest orders may be missing\n')
-    if (flags.to === null) return await printFile(answer.body)
-    await saveFile(flags.to, answer.body)
+    if (flags.to === null) return await printFile(pieces)
+    await saveFile(flags.to, pieces)
     return { json: { file: flags.to, stale: isStale }, text: `${flags.to} has the ${what}.` }
   },
 })

@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Failure } from '../../command/failure.ts'
 import type { Answer } from '../../command/verb.ts'
@@ -16,6 +17,8 @@ import type { Shop } from '../worlds/shop.ts'
 import { patienceMs } from '../worlds/simulated-cluster.ts'
 import { souk as program } from '../worlds/souk.ts'
 import { replace, variant } from '../worlds/store-world.ts'
+import { ClusterClient } from '../../command/client.ts'
+import { processHeap } from '../../node/process/memory.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'souk-verbs-'))
 const file = (name: string): string => join(directory, name)
@@ -141,6 +144,19 @@ test('a file that breaks off gets no name, and the last good one stays', async (
   await expect(saveFile(file('orders.csv'), broken())).rejects.toThrow('the connection broke')
   expect(readFileSync(file('orders.csv'), 'utf8')).toBe('good')
   expect(existsSync(file('orders.csv.part'))).toBe(false)
+})
+
+test('a download is whole although garbage is collected before it is read', async () => {
+  const client = new ClusterClient(url, file('token'))
+  const { pieces } = await client.download('/api/admin/backup', patienceMs)
+  // Finalizers run in a turn after the collection.
+  for (let round = 0; round < 2; round += 1) {
+    await setImmediate()
+    processHeap().collect()
+    await setImmediate()
+  }
+  await saveFile(file('collected.backup'), pieces)
+  expect((await souk('restore', file('collected.backup'))).text).toContain('orders: ')
 })
 
 test('input that would have no effect is refused or named', async () => {

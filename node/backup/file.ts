@@ -26,7 +26,7 @@ export type Part = { readonly kind: PartKind; readonly bytes: Uint8Array }
 const count = z.int().min(0)
 
 /** The summary of a back-up, for people. */
-const summarySchema = shopContentsSchema.extend({
+export const summarySchema = shopContentsSchema.extend({
   /** Of the cluster that it was taken from. */
   cluster: clusterIdSchema,
   /** Its members, so that a restored shop notices when they still run. Backups of 0.5 name none. */

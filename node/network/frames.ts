@@ -22,7 +22,7 @@ export type PeerFault = z.infer<typeof peerFaultSchema>
 /** The handler of its kind parses the rest. */
 export type RawRequest = { readonly kind: string }
 
-const relayFrameSchema = z.object({
+export const relayFrameSchema = z.object({
   kind: z.literal('relay'),
   from: memberIdSchema,
   to: memberIdSchema,

@@ -24,7 +24,7 @@ import { webhookCommands } from '../webhooks/commands.ts'
 import type { ShopTables } from './shop-tables.ts'
 import { stateCommands } from './state-decide.ts'
 
-const rules: CommandRules<CommandKind, ShopTables> = {
+export const rules: CommandRules<CommandKind, ShopTables> = {
   ...clusterCommands,
   ...preferenceCommands,
   ...catalogCommands,

@@ -1,0 +1,100 @@
+/**
+ * Golden tests of the wire, log and disk formats. A rename must never change these files. After an intended change, run
+ * `npm run vitest -- test/formats --update`, and check in the diff that the previous release can still read the result.
+ */
+import { hash } from 'node:crypto'
+import { describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { beaconSchema } from '../../node/backup/beacons.ts'
+import { summarySchema } from '../../node/backup/file.ts'
+import { envelopeSchema } from '../../node/log/commands.ts'
+import { commandResultSchema } from '../../node/log/outcome.ts'
+import { logSchema } from '../../node/log/store.ts'
+import { requests, topics } from '../../node/messages.ts'
+import { peerFaultSchema, relayFrameSchema } from '../../node/network/frames.ts'
+import { helloSchema, proofSchema } from '../../node/network/hello.ts'
+import { raftMessageSchema } from '../../node/network/raft-messages.ts'
+import { rules } from '../../node/state/commands.ts'
+import { localSchema } from '../../node/state/local-schema.ts'
+import { shopSchema } from '../../node/state/shop-schema.ts'
+
+/** Returns the JSON Schema of the accepted input, without the descriptions. */
+function toJsonSchema(schema: z.ZodType): unknown {
+  const { $schema: _, ...jsonSchema } = z.toJSONSchema(schema, {
+    io: 'input',
+    unrepresentable: 'any',
+    override: ({ jsonSchema: part }) => {
+      delete part.description
+      if (part.maximum === Number.MAX_SAFE_INTEGER) delete part.maximum
+    },
+  })
+  return jsonSchema
+}
+
+/** Sorts the keys of an object, because their order in a schema does not affect what it accepts. */
+function sortKeys(key: string, value: unknown): unknown {
+  if (key === 'required' && Array.isArray(value)) return (value as string[]).toSorted()
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+/** Compares the entries with `golden/NAME.txt`, which has one sorted line per entry. */
+async function expectGolden(name: string, entries: readonly (readonly [string, unknown])[]): Promise<void> {
+  const lines = entries.map(([key, value]) => `${key} ${JSON.stringify(value, sortKeys)}\n`)
+  await expect(lines.toSorted().join('')).toMatchFileSnapshot(`golden/${name}.txt`)
+}
+
+function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unknown][] {
+  return Object.entries(schemas).map(([name, schema]) => [name, toJsonSchema(schema)])
+}
+
+describe('formats', () => {
+  it('keeps the requests and responses of all RPCs', async () => {
+    const entries = Object.entries(requests).flatMap(([kind, { asked, answer }]) =>
+      toEntries({ [`${kind} request`]: asked, [`${kind} response`]: answer }),
+    )
+    await expectGolden('rpcs', entries)
+  })
+
+  it('keeps the gossip messages', async () => {
+    await expectGolden('topics', toEntries(topics))
+  })
+
+  it('keeps the frames', async () => {
+    const frames = {
+      proof: proofSchema,
+      hello: helloSchema,
+      error: peerFaultSchema,
+      relay: relayFrameSchema,
+      raft: raftMessageSchema,
+    }
+    await expectGolden('frames', toEntries(frames))
+  })
+
+  it('keeps the commands of the log, and their feature levels', async () => {
+    const bodies = Object.entries(rules).map(
+      ([kind, { level, body }]) => [kind, { level, body: toJsonSchema(body) }] as const,
+    )
+    const shared = toEntries({ '(envelope)': envelopeSchema, '(result)': commandResultSchema })
+    await expectGolden('commands', [...shared, ...bodies])
+  })
+
+  it('keeps the files of a backup directory', async () => {
+    await expectGolden('backup', toEntries({ summary: summarySchema, beacon: beaconSchema }))
+  })
+
+  it('keeps the released migrations, apart from comments and white space', async () => {
+    const entries = [logSchema, shopSchema, localSchema].flatMap(({ title, applicationId, migrations }) =>
+      migrations.map((step, index) => {
+        const sql = typeof step === 'string' ? step : step.additive
+        const digest = hash('sha256', sql.replaceAll(/--.*/g, '').replaceAll(/\s+/g, ' ').trim())
+        const version = String(index + 1).padStart(2, '0')
+        return [
+          `${title} ${version}`,
+          { applicationId, isAdditive: typeof step !== 'string', digest },
+        ] as const
+      }),
+    )
+    await expectGolden('migrations', entries)
+  })
+})

@@ -9,7 +9,7 @@ import { tier } from './test/harness/settings.ts'
  */
 const external = process.argv.includes('--coverage') ? [] : [/(?<!\.test|harness\/setup)\.ts$/]
 
-/** See test/README.md for the tiers, and test/harness/projects.ts for what runs beside what. */
+/** See test/README.md for the tiers and projects. */
 export default defineConfig({
   test: {
     pool: 'forks',
@@ -18,7 +18,7 @@ export default defineConfig({
     reporters: [new Reporter()],
     silent: 'passed-only',
     coverage: {
-      include: ['{command,crdt,http,node}/**/*.ts'],
+      include: ['{cli,crdt,http,node}/**/*.ts'],
       reporter: ['text-summary', 'html'],
     },
     projects: selectProjects(tier).map(({ name, files, group, workers, isIsolated, timeoutMs }) => ({

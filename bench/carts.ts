@@ -3,31 +3,31 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
   addLamp,
-  arrive,
+  createGuests,
   benchmark,
   load,
   onCluster,
-  pidsOf,
-  processorMs,
+  getPids,
+  cpuTimeMs,
   putLamp,
   repeat,
   startServer,
-} from './kit.ts'
-import type { Guest, Load } from './kit.ts'
+} from './harness.ts'
+import type { Guest, Load } from './harness.ts'
 import { median } from './report.ts'
 import type { Report } from './report.ts'
 
-/** The bare server must be a fair one: 0.8 times the slowest '1 row a commit' that a quiet machine like this reached. */
-const bareAim = { least: 0.8 * 3_700 }
-/** Processor time that the way from the node that was asked to the home may take. */
-const passedOnAim = { below: 0.25 }
+/** Sanity check of the baseline: 80% of the slowest '1 row a commit' measured on an idle machine of this type. */
+const baselineTarget = { least: 0.8 * 3_700 }
+/** The CPU time that forwarding a request to the home server may add. */
+const forwardingTarget = { below: 0.25 }
 
-/** `home`: the guest's home is asked. `other`: the node after it, which passes the addition on. */
-type Way = 'home' | 'other'
-type Round = { readonly [W in Way]: Load & { readonly costMs: number } } & { readonly bare: Load }
+/** `home`: requests go to the guest's home server. `other`: they go to the next node, which forwards them. */
+type Route = 'home' | 'other'
+type Round = { readonly [W in Route]: Load & { readonly costMs: number } } & { readonly bare: Load }
 type Options = { additions: number; shoppers: number; connections: number; runs: number }
 
-/** Many carts with a few entries each, as shops have them. The client and all nodes share the processor. */
+/** Measures additions to many small carts. The client and all nodes share the CPU. */
 async function measure(
   { additions: count, shoppers, connections, runs }: Options,
   acks: number,
@@ -35,25 +35,25 @@ async function measure(
 ): Promise<Round[]> {
   return await onCluster({ nodes: 3, env: { SOUK_CART_ACKS: `${acks}` } }, async (cluster, names) => {
     await putLamp(cluster)
-    const pids = await pidsOf(cluster)
+    const pids = await getPids(cluster)
     const urls = names.map((name) => cluster.url(name))
     let number = 0
-    const round = async (way: Way, guests: readonly Guest[]) => {
-      const beforeMs = processorMs(pids)
+    const round = async (way: Route, guests: readonly Guest[]) => {
+      const beforeMs = cpuTimeMs(pids)
       const added = await load(connections, { count }, async () => {
         number += 1
         const guest = guests[number % guests.length] as Guest
         const at = urls[(urls.indexOf(guest.home) + (way === 'home' ? 0 : 1)) % urls.length]
         await addLamp(guest, number + Math.floor(number / guests.length), at)
       })
-      return { ...added, costMs: (processorMs(pids) - beforeMs) / count }
+      return { ...added, costMs: (cpuTimeMs(pids) - beforeMs) / count }
     }
-    const atHome = await arrive(cluster, names, shoppers)
-    const elsewhere = await arrive(cluster, names, shoppers)
+    const atHome = await createGuests(cluster, names, shoppers)
+    const elsewhere = await createGuests(cluster, names, shoppers)
     const nobody = { authorization: 'Bearer nobody', home: bareBase }
     const rounds = await repeat(runs + 1, async (run) => {
       const bare = await load(connections, { count }, () => addLamp(nobody, (number += 1)))
-      // Each way is the first one in every other run.
+      // Alternate the order to cancel out its effect.
       const first = run % 2 === 0 ? await round('home', atHome) : null
       const other = await round('other', elsewhere)
       return { bare, home: first ?? (await round('home', atHome)), other }
@@ -74,7 +74,7 @@ function add(report: Report, disks: string, rounds: readonly Round[]): void {
   report.addLoads(`passed on by another node, on ${disks}`, other, { baseline })
   report.add(`processor time of all nodes for one on ${disks}, at home`, 'ms', costsMs(home))
   report.add(`processor time of all nodes for one on ${disks}, passed on`, 'ms', costsMs(other))
-  report.add(`more for one that is passed on, on ${disks}`, 'ms', more, { aim: passedOnAim })
+  report.add(`more for one that is passed on, on ${disks}`, 'ms', more, { aim: forwardingTarget })
 }
 
 export const carts = benchmark({
@@ -91,7 +91,7 @@ export const carts = benchmark({
       bareLoads.push(...rounds.map((round) => round.bare))
       add(report, acks === 1 ? 'one disk' : `${acks} disks`, rounds)
     }
-    report.addLoads('bare server, one row on one disk', bareLoads, { aim: bareAim })
+    report.addLoads('bare server, one row on one disk', bareLoads, { aim: baselineTarget })
     bare.stop()
     rmSync(directory, { recursive: true, force: true })
   },

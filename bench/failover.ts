@@ -1,25 +1,25 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TestCluster } from '../test/worlds/real-cluster.ts'
+import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
 import { ApiShopper } from '../test/processes/shopper.ts'
-import { benchmark, onCluster, putLamp, repeat, skus } from './kit.ts'
-import type { Benchmark } from './kit.ts'
+import { benchmark, onCluster, putLamp, repeat, skus } from './harness.ts'
+import type { Benchmark } from './harness.ts'
 
-const askEveryMs = 20
-const askTimeoutMs = 500
+const retryIntervalMs = 20
+const attemptTimeoutMs = 500
 const giveUpMs = 20_000
 
 export type Signal = 'SIGKILL' | 'SIGSTOP'
 
-/** A killed primary is proved gone by its port; a stopped one only by its silence. */
+/** A killed primary is detected at once by its closed port, a stopped one only by timeout. */
 const aims = {
   SIGKILL: { medianBelowMs: 150, worstBelowMs: 500 },
   SIGSTOP: { medianBelowMs: 1_300, worstBelowMs: 2_000 },
 }
 
-/** Does the task when the node has just been killed or stopped, and brings the node back. */
-export async function without<T>(
+/** Kills or stops a node, runs the task, and brings the node back. */
+export async function withNodeDown<T>(
   cluster: TestCluster,
   node: string,
   signal: Signal,
@@ -27,26 +27,26 @@ export async function without<T>(
 ): Promise<T> {
   process.kill(cluster.pid(node), signal)
   const result = await task()
-  await cluster.verb(signal === 'SIGSTOP' ? 'resume' : 'start', node)
+  await cluster.command(signal === 'SIGSTOP' ? 'resume' : 'start', node)
   return result
 }
 
-/** Tries to place the order at one node until it answers 201; resolves with the time that took. */
+/** Retries the order at one node until it responds with 201. Returns the elapsed milliseconds. */
 async function timeToOrder(shopper: ApiShopper, node: string): Promise<number> {
   const startedMs = performance.now()
   const order = { method: 'POST', json: { hash: '*' }, key: randomUUID() }
   while (performance.now() - startedMs < giveUpMs) {
     const answer = await Promise.race([
       shopper.at(node, '/api/orders', order).catch(() => null),
-      sleep(askTimeoutMs, null),
+      sleep(attemptTimeoutMs, null),
     ])
     if (answer?.status === 201) return performance.now() - startedMs
-    await sleep(askEveryMs)
+    await sleep(retryIntervalMs)
   }
   throw new Error(`no order within ${giveUpMs} ms`)
 }
 
-/** With something in the cart, and a home that is not the primary: only the failover is measured. */
+/** Returns a shopper with a filled cart whose home server is not the primary, so that only the failover is measured. */
 async function shopperAwayFrom(primary: string, api: ApiClient): Promise<ApiShopper> {
   for (;;) {
     const shopper = await ApiShopper.arrive(api)
@@ -70,7 +70,7 @@ export function failoverAfter(signal: Signal): Benchmark {
           const primary = status.primary ?? 'nobody'
           const others = status.nodes.map(({ node }) => node).filter((node) => node !== primary)
           const shopper = await shopperAwayFrom(primary, new ApiClient(cluster, others, true))
-          return await without(cluster, primary, signal, () => timeToOrder(shopper, others[0] as string))
+          return await withNodeDown(cluster, primary, signal, () => timeToOrder(shopper, others[0] as string))
         })
       })
       const { medianBelowMs, worstBelowMs } = aims[signal]

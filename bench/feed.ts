@@ -1,13 +1,13 @@
-import { addLamp, arrive, benchmark, expect, load, onCluster, putLamp, repeat } from './kit.ts'
-import type { Guest } from './kit.ts'
+import { addLamp, createGuests, benchmark, expect, load, onCluster, putLamp, repeat } from './harness.ts'
+import type { Guest } from './harness.ts'
 
 const connections = 32
-/** As a program reads that was away for long. */
+/** A large page, as an integration uses to catch up. */
 const pageSize = 1_000
 
 type Page = { readonly items: readonly unknown[]; readonly next: string; readonly more: boolean }
 
-/** One program reads the feed of one node from the first order to the last, again and again. */
+/** Measures one client that repeatedly reads a node's whole event feed. */
 export const feed = benchmark({
   title: 'The feed of one node, read page by page',
   options: { orders: 10_000, runs: 5 },
@@ -21,7 +21,7 @@ export const feed = benchmark({
         const path = `/api/admin/events?types=order&limit=${pageSize}${after === '' ? '' : `&after=${after}`}`
         return JSON.parse((await expect(200, base, path, { headers: cluster.adminHeaders() })).body) as Page
       }
-      const guests = await arrive(cluster, names, orders)
+      const guests = await createGuests(cluster, names, orders)
       let number = 0
       await load(connections, { count: orders }, async () => {
         const guest = guests[number] as Guest

@@ -1,18 +1,18 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { seededRandom } from '../test/sim/machines/random.ts'
-import type { TestCluster } from '../test/worlds/real-cluster.ts'
+import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
 import { ApiShopper } from '../test/processes/shopper.ts'
-import { benchmark, getJson, onCluster, watch } from './kit.ts'
+import { benchmark, getJson, onCluster, watch } from './harness.ts'
 import { quantile } from './report.ts'
 
-const pagesAVisit = 3
-const additionsAVisit = 2
+const pagesPerVisit = 3
+const additionsPerVisit = 2
 const changeEveryMs = 100
 const timeoutMs = 10_000
-/** An election moves the term for good, so that none is missed between two looks. */
-const lookEveryMs = 1_000
+/** Terms only increase, so polling misses no election. */
+const pollIntervalMs = 1_000
 
 export const kinds = ['read', 'addition', 'order', 'price change'] as const
 export type Kind = (typeof kinds)[number]
@@ -20,8 +20,8 @@ export type Sample = { readonly kind: Kind; readonly tookMs: number; readonly ou
 type Item = { handle: string; variants: { sku: string | null }[] }
 
 /**
- * A shop in use: shoppers who browse, fill carts and order through random nodes, with a pause after each
- * request, and an administrator who changes products.
+ * Generates a mixed workload: shoppers browse, fill carts and order through random nodes, with think time, while an admin
+ * changes products.
  */
 export async function visit(
   cluster: TestCluster,
@@ -45,17 +45,17 @@ export async function visit(
     take({ kind, tookMs: performance.now() - startedMs, outcome })
     if (options.pauseMs > 0) await sleep(options.pauseMs)
   }
-  /** One visit after the other, each of a new guest. */
+  /** Runs visits in sequence, each as a new guest. */
   const shop = async (): Promise<void> => {
     while (performance.now() < endsAtMs) {
       const shopper = await ApiShopper.arrive(api)
       const post = (path: string, json: object) =>
         shopper.at(random.pick(nodes), path, { method: 'POST', json, key: randomUUID() })
-      for (let page = 0; page < pagesAVisit; page += 1) {
+      for (let page = 0; page < pagesPerVisit; page += 1) {
         const search = random.pick(['a', 'co', 'ta', 'br'])
         await timed('read', shopper.at(random.pick(nodes), `/api/products?limit=24&q=${search}`))
       }
-      for (let addition = 0; addition < additionsAVisit; addition += 1)
+      for (let addition = 0; addition < additionsPerVisit; addition += 1)
         await timed('addition', post('/api/cart/items', { sku: random.pick(skus), quantity: 1 }))
       await timed('order', post('/api/orders', { hash: '*' }))
     }
@@ -81,7 +81,7 @@ export async function visit(
   await Promise.all([change(), ...Array.from({ length: options.shoppers }, shop)])
 }
 
-/** All that the cluster can take: nobody may lose the lease over it. The clients share the processor, which makes it harder. */
+/** Saturates the cluster and checks that the primary keeps its lease, even though the clients compete for the CPU. */
 export const fullLoad = benchmark({
   title: 'Full load for minutes',
   options: { nodes: 5, minutes: 10, shoppers: 32 },
@@ -91,7 +91,7 @@ export const fullLoad = benchmark({
     await onCluster({ nodes, sample: true }, async (cluster, names) => {
       const samples: Sample[] = []
       const terms: number[] = []
-      const look = watch(lookEveryMs, async () => {
+      const look = watch(pollIntervalMs, async () => {
         const views = names.map((name) => getJson<{ term: number }>(cluster.url(name, '/api/cluster')))
         terms.push(Math.max(...(await Promise.all(views)).map(({ term }) => term)))
       })

@@ -2,27 +2,27 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { MemberId } from '../node/kit/ids.ts'
-import { freePort, secret } from '../test/node/network/real-world.ts'
-import { benchmark, repeat, start } from './kit.ts'
-import type { Done, Opening, Work } from './processes/log-node.ts'
+import type { MemberId } from '../node/util/ids.ts'
+import { freePort, secret } from '../test/node/core/network/real-world.ts'
+import { benchmark, repeat, start } from './harness.ts'
+import type { WorkloadResult, LogNodeOptions, Workload } from './processes/log-node.ts'
 import { median } from './report.ts'
-import type { Aim, Report } from './report.ts'
+import type { Target, Report } from './report.ts'
 
-/** V8 compiles what ran some thousand times: a node that has just started takes twice as long for a command. */
-const warmUps: readonly Work[] = [
+/** JIT warm-up: a node that has just started takes twice as long per command. */
+const warmUps: readonly Workload[] = [
   { inFlight: 128, seconds: 3 },
   { inFlight: 1, seconds: 3 },
 ]
-const aims: { readonly [inFlight: number]: Aim } = { 32: { least: 20_000 }, 128: { least: 30_000 } }
+const aims: { readonly [inFlight: number]: Target } = { 32: { least: 20_000 }, 128: { least: 30_000 } }
 
-/** Three new processes, which do one work after the other. */
-async function measure(isBare: boolean, works: readonly Work[]): Promise<Done[]> {
+/** Starts three processes and runs the workloads in sequence. */
+async function measure(isBare: boolean, works: readonly Workload[]): Promise<WorkloadResult[]> {
   const directory = mkdtempSync(join(tmpdir(), 'souk-bench-'))
   const key = secret()
   const nodes = await repeat(3, async (place) => {
     const p2p = `127.0.0.1:${await freePort()}`
-    const opening: Opening = { directory: join(directory, `n${place}`), p2p, secret: key, isBare }
+    const opening: LogNodeOptions = { directory: join(directory, `n${place}`), p2p, secret: key, isBare }
     const { child, said: id } = await start<MemberId>('log-node.ts', JSON.stringify(opening))
     return { child, id, p2p }
   })
@@ -34,10 +34,10 @@ async function measure(isBare: boolean, works: readonly Work[]): Promise<Done[]>
     }),
   )
   const done = await repeat(works.length, async (place) => {
-    primary.send(works[place] as Work)
-    return ((await once(primary, 'message')) as [Done])[0]
+    primary.send(works[place] as Workload)
+    return ((await once(primary, 'message')) as [WorkloadResult])[0]
   })
-  // All at once: a primary that loses the others fails.
+  // Stop all at once, because a primary that loses its followers fails.
   const exits = nodes.map(({ child }) => once(child, 'exit'))
   for (const { child } of nodes) child.disconnect()
   await Promise.all(exits)
@@ -45,7 +45,7 @@ async function measure(isBare: boolean, works: readonly Work[]): Promise<Done[]>
   return done
 }
 
-function add(report: Report, isBare: boolean, { inFlight }: Work, runs: readonly Done[]): void {
+function add(report: Report, isBare: boolean, { inFlight }: Workload, runs: readonly WorkloadResult[]): void {
   const what = `${isBare ? 'committed' : 'committed and applied'}, ${inFlight} in flight`
   const p99Ms = runs.map((done) => done.p99Ms)
   const p50Ms = runs.map((done) => done.p50Ms)
@@ -57,8 +57,8 @@ function add(report: Report, isBare: boolean, { inFlight }: Work, runs: readonly
 }
 
 /**
- * Each process has its own log.db. A command counts when a majority has it on disk and the primary handed it to applying
- * ("committed": tables that hold nothing), and for information when it is in shop.db too ("applied").
+ * Measures log throughput with one log.db per process. "committed" counts commands that a quorum has fsynced, with a no-op
+ * state machine. "applied" also writes them to shop.db.
  */
 export const log = benchmark({
   title: 'Commands through the log: three processes, 600 bytes, synchronous=FULL',
@@ -70,7 +70,7 @@ export const log = benchmark({
     for (const isBare of [true, false]) {
       const rounds = await repeat(runs, () => measure(isBare, works))
       for (const [place, work] of works.entries()) {
-        const done = rounds.map((round) => round[place] as Done)
+        const done = rounds.map((round) => round[place] as WorkloadResult)
         if (place >= warmUps.length) add(report, isBare, work, done)
       }
     }

@@ -1,6 +1,6 @@
 /**
- * `npm run bench` runs all benchmarks, one after the other, and writes one table, one JSON file and one chart of all, and the
- * most telling rows into docs/measurements.md. Exit code 1 when one failed, or missed an aim.
+ * `npm run bench` runs all benchmarks in sequence, writes a table, a JSON file and a chart, and updates the headline rows
+ * in docs/measurements.md. Exits with 1 if a benchmark fails or misses a target.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -10,10 +10,10 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { profileVariable } from './kit.ts'
-import type { Options } from './kit.ts'
-import { plan, withNew } from './plan.ts'
-import { chartOf, isMet, markdownOf, median, withHeadlines } from './report.ts'
+import { profileVariable } from './harness.ts'
+import type { Options } from './harness.ts'
+import { plan, mergeResults } from './plan.ts'
+import { renderChart, isMet, renderMarkdown, median, withHeadlines } from './report.ts'
 import type { Machine, Report, Result, Run } from './report.ts'
 
 const usage = `npm run bench -- [NAME…] [--quick] [--out DIR] [--profile DIR] [--continue] [options of the benchmarks]
@@ -25,20 +25,20 @@ const usage = `npm run bench -- [NAME…] [--quick] [--out DIR] [--profile DIR] 
 
 benchmarks, and what their options are without you:
 ${Object.entries(plan)
-  .map(([name, { options }]) => `  ${name} ${written(options)}`)
+  .map(([name, { options }]) => `  ${name} ${formatOptions(options)}`)
   .join('\n')}`
 
-/** Long enough to see a neighbour at work. */
-const busyLookMs = 3_000
+/** How long to sample the CPU load of other processes. */
+const loadSampleMs = 3_000
 
-function written(options: Options): string {
+function formatOptions(options: Options): string {
   return Object.entries(options)
     .map(([name, value]) => `--${name} ${String(value)}`)
     .join(' ')
 }
 
-/** The options of a benchmark, with what was given on the command line in place of its defaults. */
-function optionsOf(name: string, given: { readonly [option: string]: unknown }): Options {
+/** Returns a benchmark's default options, overridden by the command line. */
+function resolveOptions(name: string, given: { readonly [option: string]: unknown }): Options {
   const { options, quick } = plan[name] as (typeof plan)[string]
   const entries = Object.entries({ ...options, ...(given['quick'] === true ? quick : {}) })
   return Object.fromEntries(
@@ -52,10 +52,10 @@ function optionsOf(name: string, given: { readonly [option: string]: unknown }):
   ) as Options
 }
 
-/** This machine, and the cores that others keep busy now. */
+/** Describes this machine and its current background load. */
 async function machine(): Promise<Machine> {
   const before = cpus()
-  await sleep(busyLookMs)
+  await sleep(loadSampleMs)
   const busyMs = cpus().map(({ times }, core) => {
     const { user, nice, sys, irq } = before[core]?.times ?? times
     return times.user - user + times.nice - nice + times.sys - sys + times.irq - irq
@@ -70,12 +70,12 @@ async function machine(): Promise<Machine> {
     memoryGib: Math.round(totalmem() / 2 ** 30),
     system: `${platform()} ${release()}`,
     versions: { node: process.versions.node, ...Object.fromEntries(versions) },
-    load: busyMs.reduce((sum, each) => sum + each, 0) / busyLookMs,
+    load: busyMs.reduce((sum, each) => sum + each, 0) / loadSampleMs,
   }
 }
 
-/** Runs a benchmark in a process of its own. Rejects when it fails, or takes far too long. */
-async function resultOf(bench: string, options: Options): Promise<Result> {
+/** Runs a benchmark in its own process. Rejects if it fails or times out. */
+async function runBenchmark(bench: string, options: Options): Promise<Result> {
   const { title, minutesMax } = plan[bench] as (typeof plan)[string]
   const on = await machine()
   const child = fork(fileURLToPath(new URL('processes/alone.ts', import.meta.url)), [
@@ -96,15 +96,15 @@ async function resultOf(bench: string, options: Options): Promise<Result> {
     date: new Date().toISOString(),
     machine: on,
     measures: measures.map((measure) => ({ ...measure, median: median(measure.runs), met: isMet(measure) })),
-    notes: [`${written(options)}.`, ...notes],
+    notes: [`${formatOptions(options)}.`, ...notes],
   }
 }
 
-/** After each benchmark, so that a run that is cut off leaves what it has. */
+/** Writes the reports. Called after each benchmark, so that an interrupted run keeps its results. */
 function write(out: string, run: Run): void {
-  writeFileSync(join(out, 'bench.md'), markdownOf(run))
+  writeFileSync(join(out, 'bench.md'), renderMarkdown(run))
   writeFileSync(join(out, 'bench.json'), `${JSON.stringify(run, null, 2)}\n`)
-  writeFileSync(join(out, 'bench.svg'), chartOf(run))
+  writeFileSync(join(out, 'bench.svg'), renderChart(run))
 }
 
 const own = {
@@ -147,13 +147,13 @@ for (const name of positionals.length > 0 ? positionals : missing) {
   console.error(`--- ${name}`)
   const failures = run.failures.filter(({ bench }) => bench !== name)
   try {
-    const result = await resultOf(name, optionsOf(name, values))
-    run = { ...run, results: withNew(run.results, name, [result]), failures }
-    console.log(markdownOf({ ...run, results: [result], failures: [] }))
+    const result = await runBenchmark(name, resolveOptions(name, values))
+    run = { ...run, results: mergeResults(run.results, name, [result]), failures }
+    console.log(renderMarkdown({ ...run, results: [result], failures: [] }))
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
     console.error(`${name} failed: ${reason}`)
-    const results = withNew(run.results, name, [])
+    const results = mergeResults(run.results, name, [])
     run = { ...run, results, failures: [...failures, { bench: name, reason }] }
   }
   write(out, run)

@@ -1,20 +1,20 @@
 import {
   addLamp,
-  arrive,
+  createGuests,
   benchmark,
   expect,
   load,
   onCluster,
-  pidsOf,
-  processorMs,
+  getPids,
+  cpuTimeMs,
   putLamp,
   repeat,
-} from './kit.ts'
-import type { Guest } from './kit.ts'
+} from './harness.ts'
+import type { Guest } from './harness.ts'
 
 const contact = { hash: '*', contact: { name: 'Ada' }, note: 'ring twice' }
 
-/** Carts are filled first; only orders are measured. The clients share the processor with the nodes. */
+/** Measures order placement from prefilled carts. The clients share the CPU with the nodes. */
 export const orders = benchmark({
   title: 'Orders from filled carts, 3 nodes, 2 of 3 disks',
   options: { runs: 3, orders: 4_000, connections: 32 },
@@ -23,18 +23,18 @@ export const orders = benchmark({
   async run(report, { runs, orders: count, connections }) {
     const measured = await onCluster({ nodes: 3 }, async (cluster, names) => {
       await putLamp(cluster)
-      const pids = await pidsOf(cluster)
+      const pids = await getPids(cluster)
       const order = async ({ authorization, home }: Guest): Promise<void> => {
         const headers = { authorization, 'idempotency-key': 'order' }
         await expect(201, home, '/api/orders', { method: 'POST', headers, json: contact })
       }
       return await repeat(runs + 1, async () => {
-        const buyers = await arrive(cluster, names, count)
+        const buyers = await createGuests(cluster, names, count)
         const waiting = [...buyers]
         await load(connections, { count }, () => addLamp(waiting.pop() as Guest, waiting.length))
-        const beforeMs = processorMs(pids)
+        const beforeMs = cpuTimeMs(pids)
         const placed = await load(connections, { count }, () => order(buyers.pop() as Guest))
-        return { ...placed, costMs: (processorMs(pids) - beforeMs) / count }
+        return { ...placed, costMs: (cpuTimeMs(pids) - beforeMs) / count }
       })
     })
     // The first run warms up.

@@ -1,42 +1,42 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TestCluster } from '../test/worlds/real-cluster.ts'
+import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import {
   addition,
-  arrive,
-  ask,
+  createGuests,
+  sendRequest,
   benchmark,
   getJson,
-  headerOf,
+  getHeader,
   load,
   onCluster,
   openConnections,
   putLamp,
   repeat,
   watch,
-} from './kit.ts'
-import type { Guest } from './kit.ts'
+} from './harness.ts'
+import type { Guest } from './harness.ts'
 import { median, quantile } from './report.ts'
 import type { Report } from './report.ts'
 
-/** A share of its best work that a node must still do. */
-const workShareLeast = 0.8
-/** Clients on a busy machine may not manage to ask for all that they should. */
-const offeredShareLeast = 0.9
-/** A pause of the machine may cost a few requests. */
+/** The fraction of its peak goodput that an overloaded node must sustain. */
+const goodputShareMin = 0.8
+/** The fraction of the intended load that the clients must manage to offer. */
+const offeredShareMin = 0.9
+/** A stall of the machine may cause a few rejections. */
 const refusedShareMax = 0.01
-/** Of those who ask without waiting for answers: what is due while all connections wait is late, which counts as waiting. */
+/** The connection pool of the open-loop clients. Time spent waiting for a connection counts as latency. */
 const openLoopConnections = 1_000
 const watchEveryMs = 50
-/** Searches are for what is cheaper than this, which is everything, and no two are the same. */
+/** Searches filter by a unique price above this value, so they match everything and are never cached. */
 const priceFar = 10_000_000
 
-/** Pages that many ask for cost little more than a refusal; what takes a node's time is told by itself. */
+/** Each kind is reported separately, because a cached page costs little more than a rejection. */
 const kinds = ['page', 'search', 'addition'] as const
 type Kind = (typeof kinds)[number]
 type Sample = { readonly kind: Kind; readonly answer: 'done' | 'refused' | 'other'; readonly tookMs: number }
 type Round = { readonly samples: readonly Sample[]; readonly seconds: number }
 
-/** Shoppers of one node: 3 of 8 want a page that many ask for, 3 of 8 a search of their own, 2 of 8 put something into the cart. */
+/** The workload for one node: 3/8 cached pages, 3/8 unique searches and 2/8 cart additions. */
 class Shoppers {
   readonly #base: string
   readonly #guests: readonly Guest[]
@@ -55,30 +55,33 @@ class Shoppers {
     const kind: Kind = number % 4 === 0 ? 'addition' : number % 8 < 4 ? 'page' : 'search'
     const guest = this.#guests[number % this.#guests.length] as Guest
     const asked = {
-      page: () => ask(this.#base, `/api/products/${this.#handles[number % this.#handles.length]}`),
+      page: () => sendRequest(this.#base, `/api/products/${this.#handles[number % this.#handles.length]}`),
       search: () =>
-        ask(this.#base, `/api/products?limit=24&q=${'aeiot'[number % 5]}&maxPrice=${priceFar + number}`),
-      addition: () => ask(this.#base, '/api/cart/items', addition(guest, number)),
+        sendRequest(
+          this.#base,
+          `/api/products?limit=24&q=${'aeiot'[number % 5]}&maxPrice=${priceFar + number}`,
+        ),
+      addition: () => sendRequest(this.#base, '/api/cart/items', addition(guest, number)),
     }[kind]()
     const answer = await asked.then(
       (given) => {
         if (given.status === 200) return 'done'
-        return given.status === 503 && headerOf(given, 'retry-after') !== undefined ? 'refused' : 'other'
+        return given.status === 503 && getHeader(given, 'retry-after') !== undefined ? 'refused' : 'other'
       },
       () => 'other' as const,
     )
     this.#samples.push({ kind, answer, tookMs: performance.now() - dueMs })
   }
 
-  /** Each asks again when it has an answer, so that no more is asked for than the node does. */
-  async wait(connections: number, seconds: number): Promise<Round> {
+  /** Closed loop: each connection sends its next request when the last one completes. */
+  async runClosedLoop(connections: number, seconds: number): Promise<Round> {
     this.#samples = []
     const done = await load(connections, { seconds }, () => this.#ask(performance.now()))
     return { samples: this.#samples, seconds: done.seconds }
   }
 
-  /** So many requests a second, whatever becomes of those before. */
-  async insist(perSecond: number, seconds: number): Promise<Round> {
+  /** Open loop: sends `perSecond` requests per second regardless of responses. */
+  async runOpenLoop(perSecond: number, seconds: number): Promise<Round> {
     await openConnections(this.#base, openLoopConnections)
     this.#samples = []
     const startedMs = performance.now()
@@ -93,44 +96,48 @@ class Shoppers {
   }
 }
 
-const of = ({ samples }: Round, answer: Sample['answer'], kind?: Kind): readonly Sample[] =>
+const selectSamples = ({ samples }: Round, answer: Sample['answer'], kind?: Kind): readonly Sample[] =>
   samples.filter((sample) => sample.answer === answer && (kind === undefined || sample.kind === kind))
 
-/** As a load, so that it can be reported. */
-function loadOf(round: Round, answer: Sample['answer'], kind?: Kind): { perSecond: number; p99Ms: number } {
-  const samples = of(round, answer, kind)
+/** Summarizes the matching samples as throughput and p99 latency. */
+function computeLoad(
+  round: Round,
+  answer: Sample['answer'],
+  kind?: Kind,
+): { perSecond: number; p99Ms: number } {
+  const samples = selectSamples(round, answer, kind)
   const tookMs = samples.map((sample) => sample.tookMs)
   return { perSecond: samples.length / round.seconds, p99Ms: quantile(tookMs, 0.99) }
 }
 
-const bestOf = (rounds: readonly Round[], kind?: Kind): number =>
-  median(rounds.map((round) => loadOf(round, 'done', kind).perSecond))
+const computePeak = (rounds: readonly Round[], kind?: Kind): number =>
+  median(rounds.map((round) => computeLoad(round, 'done', kind).perSecond))
 
-/** Work of all kinds, and of each by itself, or a node could do nothing but what is cheap. `best` gives the aims. */
+/** Reports goodput in total and per kind, so that serving only cheap requests cannot pass. `best` sets the targets. */
 function addWork(report: Report, what: string, rounds: readonly Round[], best?: readonly Round[]): void {
   const aim = (kind?: Kind) =>
-    best === undefined ? undefined : { least: workShareLeast * bestOf(best, kind) }
-  const work = rounds.map((round) => loadOf(round, 'done'))
+    best === undefined ? undefined : { least: goodputShareMin * computePeak(best, kind) }
+  const work = rounds.map((round) => computeLoad(round, 'done'))
   report.addLoads(what, work, { aim: aim() })
   for (const kind of kinds) {
-    const runs = rounds.map((round) => loadOf(round, 'done', kind).perSecond)
+    const runs = rounds.map((round) => computeLoad(round, 'done', kind).perSecond)
     report.add(`of it: ${kind}`, 'a second', runs, { aim: aim(kind) })
   }
 }
 
-/** The number of connections at which most is done and as good as nothing refused: that is what the node can take. */
+/** Finds the node's capacity: the concurrency with the highest goodput and almost no rejections. */
 async function bestConnections(
   report: Report,
   shoppers: Shoppers,
   { connections: steps, seconds }: { connections: readonly number[]; seconds: number },
 ): Promise<number> {
   // The first run warms up.
-  await shoppers.wait(steps[0] as number, seconds)
+  await shoppers.runClosedLoop(steps[0] as number, seconds)
   const tried = await repeat(steps.length, async (step) => {
     const connections = steps[step] as number
-    const round = await shoppers.wait(connections, seconds)
-    const refusedShare = of(round, 'refused').length / round.samples.length
-    const { perSecond } = loadOf(round, 'done')
+    const round = await shoppers.runClosedLoop(connections, seconds)
+    const refusedShare = selectSamples(round, 'refused').length / round.samples.length
+    const { perSecond } = computeLoad(round, 'done')
     const refused = `${(100 * refusedShare).toFixed(1)} % refused`
     report.note(`${connections} connections: ${Math.round(perSecond)} a second, ${refused}.`)
     return { connections, perSecond, refusedShare }
@@ -141,8 +148,8 @@ async function bestConnections(
   return best.connections
 }
 
-/** Health and the view of the cluster are answered whatever happens; who looks after a node comes with a new connection. */
-function lookAfter(cluster: TestCluster): () => Promise<number[]> {
+/** Polls the health and status endpoints on new connections, as monitoring does. They must respond under any load. */
+function startMonitoring(cluster: TestCluster): () => Promise<number[]> {
   return watch(watchEveryMs, async (number) => {
     const url = cluster.url('n1', number % 2 === 0 ? '/healthz' : '/api/cluster')
     const response = await fetch(url, { headers: { connection: 'close' } })
@@ -153,19 +160,19 @@ function lookAfter(cluster: TestCluster): () => Promise<number[]> {
 
 function addOverload(report: Report, times: number, loaded: readonly Round[], best: readonly Round[]): void {
   const offered = loaded.map(({ samples, seconds }) => samples.length / seconds)
-  const least = offeredShareLeast * times * bestOf(best)
+  const least = offeredShareMin * times * computePeak(best)
   report.add(`asked for, at ${times} times that`, 'a second', offered, { aim: { least } })
   addWork(report, 'work done meanwhile', loaded, best)
-  // A shopper who waits longer has gone, and the work was done in vain.
-  const waitsMs = loaded.map((round) => loadOf(round, 'done').p99Ms)
+  // A slower response is useless, because the shopper has left.
+  const waitsMs = loaded.map((round) => computeLoad(round, 'done').p99Ms)
   report.add('wait for what is done, 99th percentile', 'ms', waitsMs, { aim: { below: 1_000 } })
-  const refused = loaded.map((round) => loadOf(round, 'refused'))
+  const refused = loaded.map((round) => computeLoad(round, 'refused'))
   report.addLoads('refused: 503 with Retry-After', refused)
-  const others = loaded.map((round) => of(round, 'other').length)
+  const others = loaded.map((round) => selectSamples(round, 'other').length)
   report.add('answered in another way, or not at all', '', others, { aim: { below: 1 } })
 }
 
-/** One node, which is all that a refusal concerns; the clients take the other core. */
+/** Measures load shedding on one node. The clients use the other core. */
 export const overload = benchmark({
   title: 'One node, asked for several times what it can do',
   options: { times: 5, seconds: 10, runs: 5, connections: [8, 16, 32, 64, 128, 256], shoppers: 2_000 },
@@ -177,13 +184,13 @@ export const overload = benchmark({
       const { items } = await getJson<{ items: { handle: string }[] }>(`${url}/api/products?limit=200`)
       const handles = items.map(({ handle }) => handle)
       await putLamp(cluster)
-      const shoppers = new Shoppers(url, await arrive(cluster, ['n1'], count), handles)
+      const shoppers = new Shoppers(url, await createGuests(cluster, ['n1'], count), handles)
       const connections = await bestConnections(report, shoppers, { connections: steps, seconds })
       const best: Round[] = []
       const rounds = await repeat(runs, async () => {
-        best.push(await shoppers.wait(connections, seconds))
-        const stop = lookAfter(cluster)
-        const loaded = await shoppers.insist(times * bestOf(best), seconds)
+        best.push(await shoppers.runClosedLoop(connections, seconds))
+        const stop = startMonitoring(cluster)
+        const loaded = await shoppers.runOpenLoop(times * computePeak(best), seconds)
         return { loaded, healthMs: await stop() }
       })
       addWork(report, `best work, at ${connections} connections`, best)

@@ -1,4 +1,4 @@
-/** All benchmarks in the order of a whole run: cheap ones first, the longest last. */
+/** All benchmarks in the order in which they run, shortest first. */
 import { broadcast } from './catalog/broadcast.ts'
 import { cartMemory } from './cart-memory.ts'
 import { carts } from './carts.ts'
@@ -6,12 +6,12 @@ import { catalog } from './catalog/reads.ts'
 import { failoverAfter } from './failover.ts'
 import { importing } from './catalog/import.ts'
 import { feed } from './feed.ts'
-import type { Benchmark } from './kit.ts'
+import type { Benchmark } from './harness.ts'
 import { fullLoad } from './load.ts'
 import { log } from './log.ts'
 import { orders } from './orders.ts'
 import { overload } from './overload.ts'
-import { rest } from './rest.ts'
+import { idle } from './idle.ts'
 import { scaling } from './scaling.ts'
 import { search } from './catalog/search.ts'
 import { snapshot } from './snapshot.ts'
@@ -37,14 +37,14 @@ export const plan: { readonly [name: string]: Benchmark } = {
   import: importing,
   snapshot,
   overload,
-  rest,
+  rest: idle,
   scaling,
   load: fullLoad,
   soak,
 }
 
-/** The results with what a benchmark found now in the place of what it had, in the order of the plan. */
-export function withNew(results: readonly Result[], bench: string, found: readonly Result[]): Result[] {
+/** Replaces the results of `bench` with `found`, keeping the order of the plan. */
+export function mergeResults(results: readonly Result[], bench: string, found: readonly Result[]): Result[] {
   const names = Object.keys(plan)
   const others = results.filter((result) => result.bench !== bench)
   return [...others, ...found].sort((a, b) => names.indexOf(a.bench) - names.indexOf(b.bench))

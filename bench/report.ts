@@ -1,6 +1,6 @@
-/** The results of benchmarks, and the documents made of them: one table, one chart, and the rows that docs/measurements.md shows. */
+/** Benchmark results, and their rendering as a table, a chart and the rows of docs/measurements.md. */
 
-/** Nearest rank: the smallest value that at least `share` of all values don't exceed. NaN when there are none. */
+/** Returns the nearest-rank quantile for `share` between 0 and 1, or NaN if there are no values. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? Number.NaN
@@ -10,24 +10,24 @@ export function median(values: readonly number[]): number {
   return quantile(values, 0.5)
 }
 
-export type Aim = { readonly least: number } | { readonly below: number }
+export type Target = { readonly least: number } | { readonly below: number }
 
 type Extras = {
   /** The 99th percentile of each run's latencies, in milliseconds. */
   readonly p99Ms?: readonly number[]
-  readonly aim?: Aim | undefined
-  /** Figure of the bare server in the same session; its ratio is reported. */
+  readonly aim?: Target | undefined
+  /** The baseline server's figure from the same session, reported as a ratio. */
   readonly baseline?: number
 }
 
-/** One measured thing. `runs` has one figure per run; what is reported is their median. */
+/** One measurement. `runs` has a figure per run, and their median is reported. */
 export type Measure = Extras & {
   readonly what: string
   readonly unit: string
   readonly runs: readonly number[]
 }
 
-/** Takes the figures of one benchmark while it runs. */
+/** Collects the measurements of one benchmark. */
 export class Report {
   readonly measures: Measure[] = []
   readonly notes: string[] = []
@@ -36,7 +36,7 @@ export class Report {
     this.measures.push({ what, unit, runs, ...extras })
   }
 
-  /** Work a second, with the 99th percentile of its latencies beside it. */
+  /** Adds a throughput measurement with its p99 latency. */
   addLoads(
     what: string,
     loads: readonly { readonly perSecond: number; readonly p99Ms: number }[],
@@ -58,14 +58,14 @@ export type Machine = {
   readonly memoryGib: number
   readonly system: string
   readonly versions: { readonly [name: string]: string }
-  /** Cores that others kept busy just before. */
+  /** The number of cores that other processes kept busy just before the run. */
   readonly load: number
 }
 
 export type Result = {
   readonly bench: string
   readonly title: string
-  /** When it ended, RFC 3339. */
+  /** The end time (RFC 3339). */
   readonly date: string
   readonly machine: Machine
   readonly measures: readonly Measure[]
@@ -73,23 +73,23 @@ export type Result = {
 }
 
 export type Run = {
-  /** When it began, RFC 3339. */
+  /** The start time (RFC 3339). */
   readonly date: string
-  /** The short pass: it shows that everything works, and nothing else. */
+  /** Whether this was a smoke run, whose figures are meaningless. */
   readonly isQuick: boolean
   readonly results: readonly Result[]
   readonly failures: readonly { readonly bench: string; readonly reason: string }[]
 }
 
-/** undefined when there is no aim. */
+/** Returns whether the median meets the target, or undefined if there is none. */
 export function isMet({ aim, runs }: Measure): boolean | undefined {
   if (aim === undefined) return undefined
   const value = median(runs)
   return 'least' in aim ? value >= aim.least : value < aim.below
 }
 
-function figure(value: number | null): string {
-  // In JSON a figure that there is none of is null.
+function formatFigure(value: number | null): string {
+  // JSON turns NaN into null.
   if (value === null || Number.isNaN(value)) return '—'
   if (value === 0) return '0'
   return value >= 100 ? Math.round(value).toLocaleString('en') : value.toFixed(2)
@@ -98,31 +98,31 @@ function figure(value: number | null): string {
 const columns = ['benchmark', 'what', 'median', 'p99', 'runs', 'aim', 'met', 'to the bare server']
 const runsColumn = columns.indexOf('runs')
 
-function cellsOf(bench: string, measure: Measure): string[] {
+function toCells(bench: string, measure: Measure): string[] {
   const { what, unit, runs, p99Ms, aim, baseline } = measure
   const met = isMet(measure)
   return [
     bench,
     what,
-    `${figure(median(runs))} ${unit}`.trimEnd(),
-    p99Ms === undefined ? '' : `${figure(median(p99Ms))} ms`,
-    `${figure(Math.min(...runs))} – ${figure(Math.max(...runs))}`,
-    aim === undefined ? '' : 'least' in aim ? `≥ ${figure(aim.least)}` : `< ${figure(aim.below)}`,
+    `${formatFigure(median(runs))} ${unit}`.trimEnd(),
+    p99Ms === undefined ? '' : `${formatFigure(median(p99Ms))} ms`,
+    `${formatFigure(Math.min(...runs))} – ${formatFigure(Math.max(...runs))}`,
+    aim === undefined ? '' : 'least' in aim ? `≥ ${formatFigure(aim.least)}` : `< ${formatFigure(aim.below)}`,
     met === undefined ? '' : met ? 'yes' : '**no**',
-    baseline === undefined ? '' : `${(median(runs) / baseline).toFixed(2)} × of ${figure(baseline)}`,
+    baseline === undefined ? '' : `${(median(runs) / baseline).toFixed(2)} × of ${formatFigure(baseline)}`,
   ]
 }
 
-function tableOf(rows: readonly (readonly string[])[]): string[] {
+function renderTable(rows: readonly (readonly string[])[]): string[] {
   const [head = [], ...others] = rows.map((cells) => `| ${cells.join(' | ')} |`)
   return [String(head), `|${'---|'.repeat(rows[0]?.length ?? 0)}`, ...others]
 }
 
-/** Above this share of each core somebody else was at work, and the figures say little. */
+/** Above this background load per core, the figures are unreliable. */
 const idleLoadMax = 0.25
 
-/** One line when all ran on the same machine with the same versions, else a line for each of them. */
-function machinesOf(results: readonly Result[]): string[] {
+/** Returns one line for each distinct combination of machine and versions. */
+function describeMachines(results: readonly Result[]): string[] {
   const lines = Map.groupBy(results, ({ machine }) => {
     const { processor, cores, memoryGib, system, versions } = machine
     const named = Object.entries(versions).map(([name, version]) => `${name} ${version}`)
@@ -132,16 +132,16 @@ function machinesOf(results: readonly Result[]): string[] {
   return [...lines].map(([line, of]) => `- ${of.map(({ bench }) => bench).join(', ')}: ${line}`)
 }
 
-/** From when to when, in days: a run that was cut off may have gone on later. */
-function datesOf({ date, results }: Run): string {
+/** Formats the date range, which spans several days if the run was resumed. */
+function formatDateRange({ date, results }: Run): string {
   const days = [date, ...results.map((result) => result.date)].map((each) => each.slice(0, 10)).sort()
   return days[0] === days.at(-1) ? date : `${days[0]} to ${days.at(-1)}`
 }
 
-export function markdownOf(run: Run): string {
+export function renderMarkdown(run: Run): string {
   const { isQuick, results, failures } = run
   const busy = results.filter(({ machine }) => machine.load / machine.cores > idleLoadMax)
-  const rows = results.flatMap(({ bench, measures }) => measures.map((measure) => cellsOf(bench, measure)))
+  const rows = results.flatMap(({ bench, measures }) => measures.map((measure) => toCells(bench, measure)))
   const failed = failures.map(({ bench, reason }) => [
     bench,
     `**failed: ${reason}**`,
@@ -153,16 +153,16 @@ export function markdownOf(run: Run): string {
   const paragraphs = [
     ['# Benchmarks'],
     [
-      `\`npm run bench\`, ${datesOf(run)}. Medians of several runs, with the least and the greatest of them beside.`,
+      `\`npm run bench\`, ${formatDateRange(run)}. Medians of several runs, with the least and the greatest of them beside.`,
     ],
     isQuick
       ? ['**A quick pass, which shows that everything works: none of these figures can be quoted.**']
       : [],
-    machinesOf(results),
+    describeMachines(results),
     busy.length > 0
       ? [`**The machine was not idle for: ${busy.map(({ bench }) => bench).join(', ')}.**`]
       : [],
-    tableOf([columns, ...rows, ...failed]),
+    renderTable([columns, ...rows, ...failed]),
     ['![Share of each aim that was reached](bench.svg)'],
     notes,
   ]
@@ -170,7 +170,7 @@ export function markdownOf(run: Run): string {
   return `${written.join('\n\n')}\n`
 }
 
-/** The measures that say most to somebody who chooses a shop, by how they begin. */
+/** The measurements shown in docs/measurements.md, by name prefix. */
 const headlines: readonly (readonly [bench: string, starts: readonly string[]])[] = [
   [
     'catalog',
@@ -197,27 +197,27 @@ const headlines: readonly (readonly [bench: string, starts: readonly string[]])[
 const begin = '<!-- bench: begin, written by npm run bench -->'
 const end = '<!-- bench: end -->'
 
-/** The document with the rows between its marks replaced, so that nobody copies a figure by hand. Throws when it has no marks. */
+/** Returns the document with the rows between its markers regenerated. Throws if the markers are missing. */
 export function withHeadlines(measurements: string, results: readonly Result[]): string {
   const [from, to] = [measurements.indexOf(begin), measurements.indexOf(end)]
   if (from < 0 || to < from) throw new Error(`the document has no "${begin}" and "${end}"`)
   const rows = headlines.flatMap(([bench, starts]) => {
     const measures = results.filter((result) => result.bench === bench).flatMap((result) => result.measures)
     const shown = starts.map((start) => measures.find(({ what }) => what.startsWith(start)))
-    return shown.filter((measure) => measure !== undefined).map((measure) => cellsOf(bench, measure))
+    return shown.filter((measure) => measure !== undefined).map((measure) => toCells(bench, measure))
   })
   const verdicts = results.flatMap(({ measures }) => measures.map(isMet)).filter((met) => met !== undefined)
   const summary = `${verdicts.filter(Boolean).length} of ${verdicts.length} aims were met; of the table:`
-  const table = tableOf([columns, ...rows].map((cells) => cells.toSpliced(runsColumn, 1)))
+  const table = renderTable([columns, ...rows].map((cells) => cells.toSpliced(runsColumn, 1)))
   return `${measurements.slice(0, from)}${begin}\n\n${summary}\n\n${table.join('\n')}\n\n${measurements.slice(to)}`
 }
 
-/** How many times its aim a measure reached: 1 is the aim, more is better. Null without an aim or a figure. */
-export function shareOfAim({ aim, runs }: Pick<Measure, 'aim' | 'runs'>): number | null {
+/** Returns the result relative to its target: 1 meets it, more is better. Null without a target or a figure. */
+export function computeTargetRatio({ aim, runs }: Pick<Measure, 'aim' | 'runs'>): number | null {
   const value: number | null = median(runs)
   if (aim === undefined || value === null || Number.isNaN(value)) return null
   if ('least' in aim) return aim.least === 0 ? Infinity : value / aim.least
-  // A growth below zero, or a count of zero, is as good as it can be.
+  // Zero or negative values meet any upper bound.
   return value <= 0 ? Infinity : aim.below / value
 }
 
@@ -225,7 +225,7 @@ const rowPx = 20
 const topPx = 46
 const linePx = 650
 const widthPx = 880
-/** Twice the aim is as far from the line as half of it. Bars end at eight times. */
+/** The scale is logarithmic, and clamped at a factor of eight. */
 const doublingPx = 60
 const doublingsMax = 3
 
@@ -238,15 +238,15 @@ function bar(label: string, share: number, row: number): string {
   return [
     `<text x="${linePx - doublingsMax * doublingPx - 8}" y="${y + 13}" text-anchor="end">${text}</text>`,
     `<rect x="${x}" y="${y + 3}" width="${length}" height="${rowPx - 7}" fill="${colour}"/>`,
-    `<text x="${linePx + doublingsMax * doublingPx + 4}" y="${y + 13}">${Number.isFinite(share) ? `${figure(share)} ×` : ''}</text>`,
+    `<text x="${linePx + doublingsMax * doublingPx + 4}" y="${y + 13}">${Number.isFinite(share) ? `${formatFigure(share)} ×` : ''}</text>`,
   ].join('')
 }
 
-/** The chart of how much of each aim was reached: bars to the right of the line are better than the aim. */
-export function chartOf({ isQuick, results }: Run): string {
+/** Renders an SVG chart of the results relative to their targets. Bars right of the line exceed the target. */
+export function renderChart({ isQuick, results }: Run): string {
   const bars = results
     .flatMap(({ bench, measures }) => measures.map((measure) => ({ bench, measure })))
-    .map(({ bench, measure }) => ({ label: `${bench}: ${measure.what}`, share: shareOfAim(measure) }))
+    .map(({ bench, measure }) => ({ label: `${bench}: ${measure.what}`, share: computeTargetRatio(measure) }))
     .flatMap(({ label, share }) => (share === null ? [] : [{ label, share }]))
     .map(({ label, share }, row) => bar(label, share, row))
   const heightPx = topPx + bars.length * rowPx + 16

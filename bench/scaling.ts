@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../test/worlds/real-cluster.ts'
-import type { TestCluster } from '../test/worlds/real-cluster.ts'
+import { until } from '../test/fixtures/real-cluster.ts'
+import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import { changeProduct, warmUpChanges } from './catalog/broadcast.ts'
 import {
   benchmark,
@@ -9,11 +9,11 @@ import {
   load,
   metric,
   onCluster,
-  pidsOf,
-  processorMs,
+  getPids,
+  cpuTimeMs,
   repeat,
   residentMib,
-} from './kit.ts'
+} from './harness.ts'
 import { median, quantile } from './report.ts'
 import type { Report } from './report.ts'
 
@@ -36,7 +36,7 @@ async function isSettled(url: string): Promise<boolean> {
   return ready.ok && (await getJson<{ settled: boolean }>(`${url}/api/cluster`)).settled
 }
 
-/** Kilobytes of gossip that all nodes send while the task is done, with what they pass on. */
+/** Measures the kilobytes of gossip that all nodes send during `task`, including forwarded messages. */
 async function gossipDuring<T>(urls: readonly string[], task: () => Promise<T>) {
   const sent = async (): Promise<number> => {
     const bytes = urls.map((url) => metric(url, 'souk_gossip_sent_bytes_total'))
@@ -48,8 +48,8 @@ async function gossipDuring<T>(urls: readonly string[], task: () => Promise<T>) 
   return { result, seconds, kilobytes: (await sent()) - before }
 }
 
-/** Products and lists by category in turn, as many shoppers ask for them. */
-async function pathsOf(url: string): Promise<string[]> {
+/** Returns a mix of product and category URLs. */
+async function collectPaths(url: string): Promise<string[]> {
   const products = await getJson<{ items: { handle: string }[] }>(`${url}/api/products?limit=200`)
   const categories = await getJson<{ items: { name: string }[] }>(`${url}/api/categories`)
   return products.items.flatMap(({ handle }, place) => {
@@ -58,21 +58,21 @@ async function pathsOf(url: string): Promise<string[]> {
   })
 }
 
-/** `calm`: seconds in which nodes collect the garbage of their start, before they are watched. */
+/** `calm` is the number of seconds that nodes get to collect their startup garbage before the measurement. */
 type Times = { readonly calm: number; readonly seconds: number; readonly changes: number }
 
 async function measure(cluster: TestCluster, urls: readonly string[], { seconds, changes }: Times) {
-  const pids = await pidsOf(cluster)
+  const pids = await getPids(cluster)
   const idle = await gossipDuring(urls, async () => {
-    const beforeMs = processorMs(pids)
+    const beforeMs = cpuTimeMs(pids)
     await sleep(seconds * 1_000)
-    return processorMs(pids) - beforeMs
+    return cpuTimeMs(pids) - beforeMs
   })
   const resident = [...pids.values()].map(residentMib).reduce((sum, one) => sum + one, 0)
   await changeProduct(cluster, warmUpChanges)
   const changing = await gossipDuring(urls, () => changeProduct(cluster, changes))
   const idleGossip = idle.kilobytes / idle.seconds
-  const paths = await pathsOf(urls[0] as string)
+  const paths = await collectPaths(urls[0] as string)
   let number = 0
   const read = async (worker: number): Promise<void> => {
     const url = urls[worker % urls.length] as string
@@ -142,7 +142,7 @@ function add(report: Report, nodes: number, rounds: readonly Round[]): void {
   )
 }
 
-/** All nodes and the clients share this machine: from some nodes on, reads tell of it, and the rest of what a node costs it. */
+/** Measures the cost of larger clusters. All nodes share this machine, so its CPU soon limits the read throughput. */
 export const scaling = benchmark({
   title: 'More nodes: what they bring and cost',
   options: { nodes: [3, 10, 25], runs: 3, calm: 40, seconds: 10, changes: 100 },

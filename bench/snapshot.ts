@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../test/worlds/real-cluster.ts'
-import type { TestCluster } from '../test/worlds/real-cluster.ts'
-import { benchmark, fillCatalog, getJson, onCluster, repeat, watch } from './kit.ts'
+import { until } from '../test/fixtures/real-cluster.ts'
+import type { TestCluster } from '../test/fixtures/real-cluster.ts'
+import { benchmark, fillCatalog, getJson, onCluster, repeat, watch } from './harness.ts'
 import type { Report } from './report.ts'
 
-/** Connections, caches and voters come to rest between two rounds. */
+/** The pause between rounds, for connections, caches and voters to settle. */
 const restMs = 2_000
-/** Shoppers at the other nodes meanwhile: each asks for a list so often. */
+/** The interval of list requests to the other nodes during the transfer. */
 const readEveryMs = 50
 
 type View = {
@@ -16,7 +16,7 @@ type View = {
 }
 type Round = { readyS: number; longestListMs: number; elections: number }
 
-/** Starts the nodes; how long until they are ready and have the catalog, and what that cost the others. */
+/** Starts the nodes, and measures the time until they serve the catalog and the impact on the other nodes. */
 async function round(
   cluster: TestCluster,
   started: readonly string[],
@@ -70,17 +70,17 @@ export const snapshot = benchmark({
   async run(report, { products, runs }) {
     await onCluster({ nodes: 1 }, async (cluster) => {
       await fillCatalog(cluster, products)
-      const two = await round(cluster, ['n2', 'n3'], ['n1'], () => cluster.verb('up', '3'))
+      const two = await round(cluster, ['n2', 'n3'], ['n1'], () => cluster.command('up', '3'))
       add(report, 'two new nodes at once', [two])
-      const fourth = await round(cluster, ['n4'], ['n1', 'n2', 'n3'], () => cluster.verb('add'))
+      const fourth = await round(cluster, ['n4'], ['n1', 'n2', 'n3'], () => cluster.command('add'))
       add(report, 'a fourth node', [fourth])
-      await cluster.verb('remove', 'n4')
+      await cluster.command('remove', 'n4')
       const wiped = await repeat(runs, async () => {
         const { primary } = await cluster.status()
         const [node, other] = primary === 'n3' ? ['n2', 'n3'] : ['n3', 'n2']
-        await cluster.verb('wipe', node as string)
+        await cluster.command('wipe', node as string)
         return await round(cluster, [node as string], ['n1', other as string], () =>
-          cluster.verb('start', node as string),
+          cluster.command('start', node as string),
         )
       })
       add(report, 'a wiped voter', wiped)

@@ -3,31 +3,31 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import Database from 'better-sqlite3'
-import type { TestCluster } from '../test/worlds/real-cluster.ts'
-import { benchmark, metric, onCluster, pidsOf, residentMib } from './kit.ts'
+import type { TestCluster } from '../test/fixtures/real-cluster.ts'
+import { benchmark, metric, onCluster, getPids, residentMib } from './harness.ts'
 import { kinds, visit } from './load.ts'
 import type { Kind, Sample } from './load.ts'
 import { quantile } from './report.ts'
-import type { Aim, Report } from './report.ts'
+import type { Target, Report } from './report.ts'
 
-/** Load, but no overload: what is flat under a queue says nothing. */
+/** Think time that keeps the cluster below saturation, where queueing would mask trends. */
 const pauseMs = 50
-/** In which caches fill, and the log reaches the length from which on it is cut. */
+/** The part of the run in which caches fill and the log grows to its compaction threshold. */
 const warmUpShare = 1 / 3
 const databases = ['shop.db', 'log.db', 'local.db']
-/** Grow with orders, products and shoppers; all others have a bound. */
+/** These databases grow with orders, products and shoppers. Everything else is bounded. */
 const growing = ['shop.db', 'local.db']
-/** Flat enough: less than the runtime's own ups and downs between two collections. */
-const flat: Aim = { below: 10 }
-/** The heap is seen at any moment between two collections, and latencies depend on what else the machine does. */
-const noisy: Aim = { below: 25 }
-/** A minute has some hundred requests of a kind; its 99th percentile is that of a handful. */
-const tail: Aim = { below: 50 }
-/** Visits differ: so much two halves of a run may, without anything that piles up. */
-const halves: Aim = { below: 1.15 }
+/** Growth in percent below the normal variation between two garbage collections. */
+const flat: Target = { below: 10 }
+/** For heap samples, which depend on GC timing, and latencies, which depend on background load. */
+const noisy: Target = { below: 25 }
+/** For p99 latencies, which rest on a handful of samples per minute. */
+const tail: Target = { below: 50 }
+/** The ratio between the two halves of a run that random variation can explain. */
+const halves: Target = { below: 1.15 }
 
 type Latency = { readonly kind: Kind; readonly p50Ms: number; readonly p99Ms: number }
-/** `sizes`: MiB in memory and in each file, by name. */
+/** `sizes` has the MiB of memory and of each file, by name. */
 type State = { readonly orders: number; readonly sizes: { readonly [what: string]: number } }
 type Moment = {
   readonly hours: number
@@ -36,8 +36,8 @@ type Moment = {
 }
 type Point = { readonly x: number; readonly y: number }
 
-/** A line through points (least squares), and what it rises by from the first to the last, in percent of the mean. */
-export function trendOf(points: readonly Point[]): { slope: number; mean: number; growthPercent: number } {
+/** Fits a least-squares line. `growthPercent` is its rise from the first point to the last, relative to the mean. */
+export function fitTrend(points: readonly Point[]): { slope: number; mean: number; growthPercent: number } {
   const count = points.length
   const meanX = points.reduce((sum, { x }) => sum + x, 0) / count
   const mean = points.reduce((sum, { y }) => sum + y, 0) / count
@@ -49,7 +49,7 @@ export function trendOf(points: readonly Point[]): { slope: number; mean: number
   return { slope, mean, growthPercent: rise === 0 ? 0 : (100 * rise) / mean }
 }
 
-/** With the pages that are still in the WAL: the file itself grows in steps, at checkpoints. */
+/** Includes the pages in the WAL, because the file itself grows only at checkpoints. */
 function databaseMib(path: string): number {
   const database = new Database(path, { readonly: true })
   const pages = Number(database.pragma('page_count', { simple: true }))
@@ -58,7 +58,7 @@ function databaseMib(path: string): number {
   return (pages * pageBytes) / 2 ** 20
 }
 
-async function stateOf(cluster: TestCluster, node: string, pid: number): Promise<State> {
+async function readState(cluster: TestCluster, node: string, pid: number): Promise<State> {
   const base = cluster.url(node)
   const files = databases.flatMap((file) => {
     const path = join(cluster.directory, node, file)
@@ -74,7 +74,7 @@ async function stateOf(cluster: TestCluster, node: string, pid: number): Promise
   }
 }
 
-function latenciesOf(samples: readonly Sample[]): Latency[] {
+function computeLatencies(samples: readonly Sample[]): Latency[] {
   return [...Map.groupBy(samples, ({ kind }) => kind)].map(([kind, of]) => {
     const tookMs = of.map((sample) => sample.tookMs)
     return { kind, p50Ms: quantile(tookMs, 0.5), p99Ms: quantile(tookMs, 0.99) }
@@ -84,7 +84,7 @@ function latenciesOf(samples: readonly Sample[]): Latency[] {
 function addSizes(report: Report, moments: readonly Moment[], nodes: readonly string[], what: string): void {
   const pointsOf = (node: string): Point[] =>
     moments.map((moment) => ({ x: moment.hours, y: moment.nodes[node]?.sizes[what] ?? NaN }))
-  const trends = nodes.map((node) => trendOf(pointsOf(node)))
+  const trends = nodes.map((node) => fitTrend(pointsOf(node)))
   const means = trends.map(({ mean }) => mean)
   const slopes = trends.map(({ slope }) => slope)
   const most = Math.max(...trends.map(({ growthPercent }) => growthPercent))
@@ -94,7 +94,7 @@ function addSizes(report: Report, moments: readonly Moment[], nodes: readonly st
   report.add(`${what}: growth in this time, at the most`, '%', [most], { aim })
 }
 
-/** Orders and carts may take space on the disk, but an order must not cost more at the end than at the beginning. */
+/** Reports disk usage per order, which must not grow during the run. */
 function addBytesPerOrder(
   report: Report,
   moments: readonly Moment[],
@@ -103,7 +103,7 @@ function addBytesPerOrder(
 ) {
   const bytesIn = (part: readonly Moment[], node: string): number => {
     const states = part.flatMap((moment) => moment.nodes[node] ?? [])
-    return trendOf(states.map(({ orders, sizes }) => ({ x: orders, y: (sizes[file] ?? NaN) * 2 ** 20 })))
+    return fitTrend(states.map(({ orders, sizes }) => ({ x: orders, y: (sizes[file] ?? NaN) * 2 ** 20 })))
       .slope
   }
   const middle = Math.floor(moments.length / 2)
@@ -120,7 +120,7 @@ function addLatencies(report: Report, moments: readonly Moment[], kind: Kind): v
     latencies.filter((latency) => latency.kind === kind).map((latency) => ({ hours, ...latency })),
   )
   const growth = (of: 'p50Ms' | 'p99Ms'): number[] => [
-    trendOf(seen.map((latency) => ({ x: latency.hours, y: latency[of] }))).growthPercent,
+    fitTrend(seen.map((latency) => ({ x: latency.hours, y: latency[of] }))).growthPercent,
   ]
   const p99Ms = seen.map((latency) => latency.p99Ms)
   const p50Ms = seen.map((latency) => latency.p50Ms)
@@ -129,21 +129,21 @@ function addLatencies(report: Report, moments: readonly Moment[], kind: Kind): v
   report.add(`${kind}, p99: growth in this time`, '%', growth('p99Ms'), { aim: tail })
 }
 
-/** Looks at the cluster every so many seconds until the time is over, and writes the series to `bench/results/soak.jsonl`. */
+/** Samples the cluster periodically until the time is up, and writes the series to `bench/results/soak.jsonl`. */
 async function watchNodes(
   cluster: TestCluster,
   { minutes, every }: { minutes: number; every: number },
   samples: Sample[],
 ): Promise<Moment[]> {
-  const pids = await pidsOf(cluster)
+  const pids = await getPids(cluster)
   const moments: Moment[] = []
   const startedMs = performance.now()
   for (let dueS = every; dueS <= minutes * 60; dueS += every) {
     await sleep(Math.max(0, startedMs + dueS * 1_000 - performance.now()))
-    const states = [...pids].map(async ([node, pid]) => [node, await stateOf(cluster, node, pid)] as const)
+    const states = [...pids].map(async ([node, pid]) => [node, await readState(cluster, node, pid)] as const)
     const nodes = Object.fromEntries(await Promise.all(states))
     const hours = (performance.now() - startedMs) / 3_600_000
-    moments.push({ hours, nodes, latencies: latenciesOf(samples.splice(0)) })
+    moments.push({ hours, nodes, latencies: computeLatencies(samples.splice(0)) })
   }
   const directory = fileURLToPath(new URL('results', import.meta.url))
   mkdirSync(directory, { recursive: true })

@@ -1,18 +1,18 @@
-import { RealWorld } from '../test/node/network/real-world.ts'
-import { mesh } from '../test/node/network/transport-world.ts'
-import type { TestNode } from '../test/node/network/transport-world.ts'
-import { benchmark, load, repeat } from './kit.ts'
+import { Libp2pFixture } from '../test/node/core/network/real-world.ts'
+import { mesh } from '../test/node/core/network/transport-world.ts'
+import type { TestNode } from '../test/node/core/network/transport-world.ts'
+import { benchmark, load, repeat } from './harness.ts'
 
 const timeoutMs = 10_000
 
-/** Both nodes are in one process. */
+/** Measures RPCs between two nodes in one process. */
 export const streams = benchmark({
   title: 'Requests between two nodes over one stream',
   options: { runs: 3, seconds: 3, 'in-flight': [1, 8, 32, 128, 512] },
   quick: { runs: 1, seconds: 1, 'in-flight': [1, 32] },
   minutesMax: 15,
   async run(report, { runs, seconds, 'in-flight': inFlights }) {
-    const world = new RealWorld()
+    const world = new Libp2pFixture()
     const [one, other] = (await mesh(world, 2)) as [TestNode, TestNode]
     other.handlers.answer = async () => ({ bytes: 'x'.repeat(150) })
     const request = { kind: 'snapshot-read', snapshot: 'bench', offset: 0, sizeBytesMax: 1_024 } as const

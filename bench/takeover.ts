@@ -1,24 +1,24 @@
-import { until } from '../test/worlds/real-cluster.ts'
+import { until } from '../test/fixtures/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
 import { allAlive } from '../test/processes/cluster-state.ts'
 import { ApiShopper } from '../test/processes/shopper.ts'
-import type { CartAnswer } from '../test/processes/shopper.ts'
-import { without } from './failover.ts'
+import type { CartBody } from '../test/processes/shopper.ts'
+import { withNodeDown } from './failover.ts'
 import type { Signal } from './failover.ts'
-import { benchmark, onCluster, putLamp, repeat, skus } from './kit.ts'
-import type { Benchmark } from './kit.ts'
+import { benchmark, onCluster, putLamp, repeat, skus } from './harness.ts'
+import type { Benchmark } from './harness.ts'
 import { quantile } from './report.ts'
 
 const quantity = 3
-/** A killed home is proved gone by its port; a stopped one only by its silence. */
+/** A killed home server is detected at once by its closed port, a stopped one only by timeout. */
 const aims = { SIGKILL: [{ below: 100 }, { below: 300 }], SIGSTOP: [undefined, { below: 1_500 }] } as const
 
-/** Milliseconds from now to the answer with the cart, from another home than before. The node is asked once. */
+/** Returns the milliseconds until a single request returns the cart from a new home server. */
 async function timeToCart(shopper: ApiShopper, node: string, before: string): Promise<number> {
   const startedMs = performance.now()
   const { status, json, text } = await shopper.at(node, '/api/cart')
   const tookMs = performance.now() - startedMs
-  const { home, items, complete } = json as CartAnswer
+  const { home, items, complete } = json as CartBody
   if (status !== 200 || home.node === before) throw new Error(`${status}: ${text}`)
   if (items[0]?.quantity !== quantity) throw new Error(`served without what was acknowledged: ${complete}`)
   return tookMs
@@ -35,13 +35,13 @@ export function takeoverAfter(signal: Signal): Benchmark {
         await putLamp(cluster)
         const api = new ApiClient(cluster, names, true)
         return await repeat(runs, async () => {
-          // The next round must find a whole cluster.
+          // Each round must start on a healthy cluster.
           await until('all nodes know each other', () => allAlive(cluster, names))
           const shopper = await ApiShopper.arrive(api)
           await shopper.add(skus[0] as string, quantity)
           const { home } = await shopper.cart()
           const other = names.find((name) => name !== home.node) as string
-          return await without(cluster, home.node, signal, () => timeToCart(shopper, other, home.node))
+          return await withNodeDown(cluster, home.node, signal, () => timeToCart(shopper, other, home.node))
         })
       })
       const [halfAim, mostAim] = aims[signal]

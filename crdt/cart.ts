@@ -1,16 +1,19 @@
-/** Pure. The caller passes a fresh random 32-bit `clientId` whenever it opens a document, and a `lineage` to begin one. */
+/**
+ * The cart CRDT is deterministic: callers supply all randomness. Pass a fresh random 32-bit `clientId` each time a document
+ * is opened, and a random `lineage` to create or compact one.
+ */
 import * as Y from 'yjs'
-import { Fault, assert } from '../node/kit/faults.ts'
-import type { OrderId, Tag, UserId } from '../node/kit/ids.ts'
-import { decisionFacts, editFacts, soldFacts } from './changes.ts'
-import { claimedLineage, decodeFrame, encodeFrame } from './encoding.ts'
+import { SoukError, assert } from '../node/util/errors.ts'
+import type { OrderId, Tag, UserId } from '../node/util/ids.ts'
+import { createOutcomeOperations, createEditOperations, createSoldOperations } from './changes.ts'
+import { peekLineage, decodeFrame, encodeFrame } from './encoding.ts'
 import type { Frame } from './encoding.ts'
-import { forwardedFact, intentFact } from './facts.ts'
-import type { Entry, Fact } from './facts.ts'
-import { hashAfter, linesOf } from './knowledge.ts'
-import { absorbFacts, isFolded, rebaseFacts } from './lineages.ts'
+import { forwardedOperation, intentOperation } from './operations.ts'
+import type { CartEntry, Operation } from './operations.ts'
+import { hashAfter, toLines } from './operation-set.ts'
+import { findMissingOperations, isCoveredBySummary, rebaseFacts } from './compaction.ts'
 import { addedSizeBytes, emptyState, encodeFull, openState, record, tooLarge, winsOver } from './state.ts'
-import type { State } from './state.ts'
+import type { DocumentState } from './state.ts'
 import {
   append,
   applyToScratch,
@@ -18,14 +21,14 @@ import {
   checkUpdate,
   hasAll,
   isAppending,
-  keptClientId,
+  chooseClientId,
 } from './updates.ts'
 import type { CheckedUpdate } from './updates.ts'
 import {
   cartDocumentSizeBytesMax,
   cartEditSizeBytesMax,
-  rebaseGrowthFactor,
-  rebaseSizeBytesMin,
+  compactionGrowthFactor,
+  compactionSizeBytesMin,
 } from './types.ts'
 import type {
   CartContents,
@@ -54,21 +57,22 @@ export { cartDocumentSizeBytesMax, cartEntriesMax, quantityMax } from './types.t
 export { titleLengthMax } from './intents.ts'
 export { newLineage, requestKey, writerId } from './hash.ts'
 
-const nothingNew: MergeResult = { kind: 'merged', changed: false, lineageChanged: false, additions: [] }
+const unchanged: MergeResult = { kind: 'merged', changed: false, lineageChanged: false, additions: [] }
 
 /**
- * The content hash after a shopper's edit of content `before`, without the document. Null when the delta is something else,
- * such as an intent, that whoever keeps the cart must see. Faults: `invalid-request`, `too-large`.
+ * Computes the content hash after a delta from the hash `before`, without loading the document. Returns null if the delta
+ * is not a plain edit (an order intent, for example), which needs the loaded document.
+ * @throws `invalid-request`, `too-large`
  */
-export function editedHash(before: string, delta: Uint8Array): string | null {
+export function computeHashAfterEdit(before: string, delta: Uint8Array): string | null {
   const frame = decodeFrame(delta)
-  const { facts, hasDeletions } = checkUpdate(frame.update)
+  const { operations: facts, hasDeletions } = checkUpdate(frame.update)
   const isEdit =
     frame.kind === 'delta' && !hasDeletions && facts.every(({ map }) => map === 'e' || map === 'x')
   return isEdit ? hashAfter(before, facts) : null
 }
 
-/** Whether a full state is as it was encoded, without opening it. */
+/** Returns whether the bytes are a full state with a valid checksum. Does not decode the Yjs update. */
 export function isIntact(state: Uint8Array): boolean {
   try {
     return decodeFrame(state).kind === 'full'
@@ -77,44 +81,44 @@ export function isIntact(state: Uint8Array): boolean {
   }
 }
 
-/** One user's cart on one node. Not shared between openings: load it again with a fresh `clientId`. */
+/** One replica of a user's shopping cart: an observed-remove set on Yjs (Shapiro et al., 2011). */
 export class CartDocument {
-  private state: State
-  /** Deltas since the last `takeDelta`; null when something came that no delta of this document tells. */
+  private state: DocumentState
+  /** Deltas since the last `takeDelta`. Null after a merge, whose changes these deltas do not contain. */
   private deltas: Uint8Array[] | null = []
 
-  private constructor(state: State) {
+  private constructor(state: DocumentState) {
     this.state = state
   }
 
-  /** A new, empty cart of generation 0. */
+  /** Creates an empty cart of generation 0. */
   static create(options: { clientId: number; lineage: string }): CartDocument {
     return new CartDocument(emptyState(options, 0))
   }
 
   /**
-   * Opens a full state, from disk or a peer. `edits`: deltas that continued its content, in their order. Faults:
-   * `invalid-request` (malformed, or a delta), `too-large`.
+   * Loads a full state and replays `edits`, the deltas written after it, in order.
+   * @throws `invalid-request` if `state` is malformed or a delta; `too-large`
    */
   static load(
     state: Uint8Array,
     { clientId, edits = [] }: { clientId: number; edits?: readonly Uint8Array[] },
   ): CartDocument {
     const frame = decodeFrame(state)
-    if (frame.kind !== 'full') throw new Fault('invalid-request', 'not a full cart document')
+    if (frame.kind !== 'full') throw new SoukError('invalid-request', 'not a full cart document')
     const document = new CartDocument(openState(frame, state.byteLength, clientId))
     for (const edit of edits) document.replay(edit)
     document.deltas = []
     return document
   }
 
-  /** The content was the same where the edit was made, but the structs of Yjs before it may be other ones. */
+  /** Replays a delta. Its author had the same content but maybe other Yjs structs; then its operations are rewritten. */
   private replay(edit: Uint8Array): void {
     const { lineage, update } = decodeFrame(edit)
     const checked = checkUpdate(update)
     const isNext = lineage === this.state.lineage && isAppending(this.state.doc, checked)
     if (isNext) this.mergeAppended(checked, this.state.sizeBytes + update.byteLength)
-    else record(this.state, checked.facts)
+    else record(this.state, checked.operations)
   }
 
   get generation(): number {
@@ -125,107 +129,108 @@ export class CartDocument {
     return this.state.lineage
   }
 
-  /** The full state with its header: what is stored, and what answers `need-full`. */
+  /** Encodes the full state, for storage or as the reply to `need-full`. */
   encode(): Uint8Array {
     return encodeFull(this.state)
   }
 
-  /** Encoded size; between an edit and the next `encode` an upper estimate. */
+  /** Returns the encoded size. Between an edit and the next `encode` it is an upper estimate. */
   sizeBytes(): number {
     return this.state.sizeBytes
   }
 
-  private delta(facts: readonly Fact[]): Uint8Array | null {
-    const update = record(this.state, facts)
+  private applyLocal(operations: readonly Operation[]): Uint8Array | null {
+    const update = record(this.state, operations)
     if (update === null) return null
-    const delta = this.frameOf(update)
+    const delta = this.encodeDelta(update)
     this.deltas?.push(delta)
     return delta
   }
 
-  private frameOf(update: Uint8Array): Uint8Array {
+  private encodeDelta(update: Uint8Array): Uint8Array {
     const { generation, lineage } = this.state
     return encodeFrame({ kind: 'delta', generation, lineage, restSizeBytes: 0, update })
   }
 
-  /** One delta with all that changed since the last call or the opening; null when only the whole document tells it. */
+  /**
+   * Returns one delta with all changes since the last call, or null if there are none or a merge requires the full state.
+   */
   takeDelta(): Uint8Array | null {
     const deltas = this.deltas
     this.deltas = []
     if (deltas === null || deltas.length <= 1) return deltas?.[0] ?? null
-    return this.frameOf(Y.mergeUpdates(deltas.map((delta) => decodeFrame(delta).update)))
+    return this.encodeDelta(Y.mergeUpdates(deltas.map((delta) => decodeFrame(delta).update)))
   }
 
   /**
-   * Applies a shopper's edit. The update is a delta to persist and send; null when nothing changed (a
-   * retry, or a removal of nothing). Faults: `key-reused`, `invalid-request`, `too-large` (cart is full).
-   * A fault changes nothing. After a failed write the caller throws this document away, loads it again and
-   * uses a fresh writer.
+   * Applies a shopper's edit. `update` is the delta to persist and replicate, or null for a no-op such as a retry. If
+   * persisting fails, the caller must reload the document and use a fresh writer id.
+   * @throws `key-reused`, `invalid-request`, or `too-large` if the cart is full; the document is then unchanged
    */
   edit(edit: CartEdit, writer: string, key?: RequestKey): { update: Uint8Array | null } {
-    const facts = editFacts(this.state.knowledge, edit, writer, key)
-    const isAddition = facts.some((fact) => fact.map === 'e')
-    if (isAddition && this.state.sizeBytes + addedSizeBytes(facts) > cartEditSizeBytesMax) {
-      throw new Fault('too-large', 'the cart is full')
+    const operations = createEditOperations(this.state.operations, edit, writer, key)
+    const isAddition = operations.some((fact) => fact.map === 'e')
+    if (isAddition && this.state.sizeBytes + addedSizeBytes(operations) > cartEditSizeBytesMax) {
+      throw new SoukError('too-large', 'the cart is full')
     }
-    return { update: this.delta(facts) }
+    return { update: this.applyLocal(operations) }
   }
 
   contents(): CartContents {
-    return this.state.knowledge.contents()
+    return this.state.operations.contents()
   }
 
   checkout(): Checkout {
-    return this.state.knowledge.checkout()
+    return this.state.operations.checkout()
   }
 
-  /** The carts that orders took from this one, until a rebase forgets them. */
+  /** Returns the cart entries that each order bought, since the last compaction. */
   ordered(): Checkout[] {
-    return this.state.knowledge.ordered()
+    return this.state.operations.ordered()
   }
 
-  /** Records an intent; it holds its tags until decided. The delta is null when it was there already. */
-  freeze(intent: OrderIntent): Uint8Array | null {
-    return this.delta([intentFact(intent)])
+  /** Records an order intent, which reserves its entries until the outcome is known. Returns null for a duplicate. */
+  addIntent(intent: OrderIntent): Uint8Array | null {
+    return this.applyLocal([intentOperation(intent)])
   }
 
   intents(): OrderIntent[] {
-    return this.state.knowledge.intents()
+    return this.state.operations.intents()
   }
 
-  /** Intents whose order the log has not decided, as far as this document knows. */
-  undecidedIntents(): OrderIntent[] {
-    return this.state.knowledge.undecidedIntents()
+  /** Returns the intents for which this document has no outcome yet. */
+  pendingIntents(): OrderIntent[] {
+    return this.state.operations.pendingIntents()
   }
 
-  /** The decision while this document records it; a rebase forgets it, because the log answers again. */
-  outcomeOf(id: OrderId): OrderOutcome | null {
-    const outcome = this.state.knowledge.outcomeOf(id)
+  /** Returns the order's outcome, or null if none is recorded. Compaction drops outcomes; the log still has them. */
+  getOutcome(id: OrderId): OrderOutcome | null {
+    const outcome = this.state.operations.getOutcome(id)
     if (outcome?.status !== 'placed') return outcome
-    return { status: 'placed', tags: this.state.knowledge.tagsSoldTo(id) }
+    return { status: 'placed', tags: this.state.operations.tagsSoldTo(id) }
   }
 
-  /** The order took entries of this cart. One that was decided at once leaves no other trace, and a rebase forgets this one. */
+  /** Returns whether the order bought entries of this cart since the last compaction. Works without a recorded intent. */
   hasSoldTo(id: OrderId): boolean {
-    return this.state.knowledge.tagsSoldTo(id).length > 0
+    return this.state.operations.tagsSoldTo(id).length > 0
   }
 
   /**
-   * Records the log's decision; null when it was there already. Copies of one content that do the same have one content again.
-   * The same holds for `markSold`.
+   * Records an order's outcome, or returns null for a duplicate. Deterministic, like `markSold`: equal replicas that record
+   * the same outcome end up with the same content hash.
    */
-  decide(id: OrderId, outcome: OrderOutcome): Uint8Array | null {
-    return this.delta(decisionFacts(this.state.knowledge, id, outcome))
+  recordOutcome(id: OrderId, outcome: OrderOutcome): Uint8Array | null {
+    return this.applyLocal(createOutcomeOperations(this.state.operations, id, outcome))
   }
 
-  /** A sold notice from the orders table; tags may be of entries that are not here yet. */
+  /** Marks tags as sold to an order. Their cart entries need not have arrived yet. */
   markSold(order: OrderId, tags: readonly Tag[]): Uint8Array | null {
-    return this.delta(soldFacts(this.state.knowledge, order, tags))
+    return this.applyLocal(createSoldOperations(this.state.operations, order, tags))
   }
 
   /**
-   * Checks a peer's delta or full state, then takes it. Faults: `invalid-request`, `too-large`. A fault and
-   * the answer `need-full` leave this document unchanged.
+   * Validates and merges a peer's delta or full state. An error or `need-full` leaves the document unchanged.
+   * @throws `invalid-request`, `too-large`
    */
   merge(incoming: Uint8Array): MergeResult {
     const frame = decodeFrame(incoming)
@@ -240,102 +245,107 @@ export class CartDocument {
     return this.mergeOtherLineage(openState(frame, sizeBytes, this.state.doc.clientID))
   }
 
-  /** True when an update that leads to content `hash` brings nothing new, so that it needs no check. */
-  hasAlready(hash: string, incoming: Uint8Array): boolean {
-    return this.contentHash() === hash && claimedLineage(incoming) === this.state.lineage
+  /**
+   * Returns whether this replica already has the content `hash` and the lineage of `incoming`, so the merge can be skipped.
+   */
+  isUpToDate(hash: string, incoming: Uint8Array): boolean {
+    return this.contentHash() === hash && peekLineage(incoming) === this.state.lineage
   }
 
   private mergeSameLineage(frame: Frame): MergeResult {
-    const { doc, knowledge, generation } = this.state
-    if (frame.generation !== generation) throw new Fault('invalid-request', 'a lineage has one generation')
+    const { doc, operations: knowledge, generation } = this.state
+    if (frame.generation !== generation)
+      throw new SoukError('invalid-request', 'a lineage has one generation')
     const checked = checkUpdate(frame.update)
     const isKnown = hasAll(doc, checked)
     if (isKnown && !checked.hasDeletions) {
-      checkPresent(doc, checked.facts)
-      return nothingNew
+      checkPresent(doc, checked.operations)
+      return unchanged
     }
     const estimate = this.state.sizeBytes + frame.update.byteLength
     const fits = frame.kind === 'delta' && estimate <= cartDocumentSizeBytesMax
-    const isNew = checked.facts.every(({ map, key }) => knowledge.valueOf(map, key) === undefined)
-    // Nearly every change of a shopper is of this kind, and a copy of the whole cart costs ten times as much.
+    const isNew = checked.operations.every(({ map, key }) => knowledge.getValue(map, key) === undefined)
+    // Fast path for nearly every edit: merging on a scratch copy of the cart costs ten times as much.
     if (fits && isNew && isAppending(doc, checked)) return this.mergeAppended(checked, estimate)
     const scratch = applyToScratch(doc, checked)
     if (scratch === null) {
       if (frame.kind === 'full')
-        throw new Fault('invalid-request', 'not a full cart document: something is missing')
+        throw new SoukError('invalid-request', 'not a full cart document: something is missing')
       return { kind: 'need-full' }
     }
-    checkPresent(scratch, checked.facts)
-    checkPresent(scratch, knowledge.everything())
-    if (isKnown) return nothingNew
-    // A full state repeats what is here, so only for a delta is the sum near enough to spare an encoding.
+    checkPresent(scratch, checked.operations)
+    checkPresent(scratch, knowledge.values())
+    if (isKnown) return unchanged
+    // A full state overlaps with this one, so the sum of sizes is a usable estimate only for a delta.
     const isExact = frame.kind === 'full' || estimate > cartDocumentSizeBytesMax
     const sizeBytes = isExact ? encodeFull({ ...this.state, doc: scratch }).byteLength : estimate
     if (sizeBytes > cartDocumentSizeBytesMax) throw tooLarge()
-    const before = knowledge.known()
-    scratch.clientID = keptClientId(scratch, doc)
-    for (const fact of checked.facts) knowledge.add(fact)
+    const before = knowledge.dotsAndTags()
+    scratch.clientID = chooseClientId(scratch, doc)
+    for (const fact of checked.operations) knowledge.add(fact)
     this.state = { ...this.state, doc: scratch, sizeBytes }
     return { kind: 'merged', changed: true, lineageChanged: false, additions: this.additionsSince(before) }
   }
 
   private mergeAppended(checked: CheckedUpdate, sizeBytes: number): MergeResult {
-    const { doc, knowledge } = this.state
-    const before = knowledge.known()
+    const { doc, operations: knowledge } = this.state
+    const before = knowledge.dotsAndTags()
     append(doc, checked)
-    for (const fact of checked.facts) knowledge.add(fact)
+    for (const fact of checked.operations) knowledge.add(fact)
     this.state.sizeBytes = sizeBytes
     return { kind: 'merged', changed: true, lineageChanged: false, additions: this.additionsSince(before) }
   }
 
-  private mergeOtherLineage(other: State): MergeResult {
+  private mergeOtherLineage(other: DocumentState): MergeResult {
     const ours = this.state
-    const before = ours.knowledge.known()
+    const before = ours.operations.dotsAndTags()
     if (winsOver(other, ours)) {
-      if (!isFolded(other.knowledge, other.lineage, ours.knowledge))
-        record(other, absorbFacts(other.knowledge, ours.knowledge, { forwarded: true }))
+      if (!isCoveredBySummary(other.operations, other.lineage, ours.operations))
+        record(other, findMissingOperations(other.operations, ours.operations, { forwarded: true }))
       this.state = other
       return { kind: 'merged', changed: true, lineageChanged: true, additions: this.additionsSince(before) }
     }
-    if (isFolded(ours.knowledge, ours.lineage, other.knowledge)) return nothingNew
-    const update = record(ours, absorbFacts(ours.knowledge, other.knowledge, { forwarded: true }))
+    if (isCoveredBySummary(ours.operations, ours.lineage, other.operations)) return unchanged
+    const update = record(ours, findMissingOperations(ours.operations, other.operations, { forwarded: true }))
     const additions = this.additionsSince(before)
     return { kind: 'merged', changed: update !== null, lineageChanged: false, additions }
   }
 
-  /** Visible entries whose dot and tag were not known before. */
+  /** Returns the lines of the visible entries whose dot and tag are not in `known`. */
   private additionsSince(known: ReadonlySet<string>): readonly CartLine[] {
-    const isNew = (entry: Entry): boolean => !known.has(entry.dot) && !known.has(entry.tag)
-    return linesOf(this.state.knowledge.visible().filter(isNew))
+    const isNew = (entry: CartEntry): boolean => !known.has(entry.dot) && !known.has(entry.tag)
+    return toLines(this.state.operations.visible().filter(isNew))
   }
 
-  /** Merges a guest's cart into this account's at log-on, tags unchanged. Repeat it when the guest's cart has grown. */
-  absorb(guest: CartDocument): Uint8Array | null {
-    return this.delta(absorbFacts(this.state.knowledge, guest.state.knowledge, { forwarded: false }))
+  /** Merges a guest's cart into this account's cart at login, keeping the tags. Idempotent, so it can be repeated. */
+  mergeGuest(guest: CartDocument): Uint8Array | null {
+    return this.applyLocal(
+      findMissingOperations(this.state.operations, guest.state.operations, { forwarded: false }),
+    )
   }
 
-  /** The account that this guest's cart went to; the smallest id if, by concurrent log-ons, there are several. */
+  /** The account that this guest's cart was merged into. After concurrent logins, the smallest id wins. */
   get forwardedTo(): UserId | null {
-    return [...this.state.knowledge.forwarded].sort()[0] ?? null
+    return [...this.state.operations.forwarded].sort()[0] ?? null
   }
 
   setForwardedTo(account: UserId): Uint8Array | null {
-    return this.delta([forwardedFact(account)])
+    return this.applyLocal([forwardedOperation(account)])
   }
 
-  needsRebase(): boolean {
+  needsCompaction(): boolean {
     const { sizeBytes, restSizeBytes } = this.state
-    // A large cart must become small again before it counts as full.
-    const roomSizeBytes = Math.max(rebaseSizeBytesMin, (cartEditSizeBytesMax - restSizeBytes) / 2)
-    const grownSizeBytes = Math.min(rebaseGrowthFactor * restSizeBytes, restSizeBytes + roomSizeBytes)
-    return sizeBytes > Math.max(rebaseSizeBytesMin, grownSizeBytes)
+    // Compact a large cart before it reaches the edit limit.
+    const headroomSizeBytes = Math.max(compactionSizeBytesMin, (cartEditSizeBytesMax - restSizeBytes) / 2)
+    const grownSizeBytes = Math.min(compactionGrowthFactor * restSizeBytes, restSizeBytes + headroomSizeBytes)
+    return sizeBytes > Math.max(compactionSizeBytesMin, grownSizeBytes)
   }
 
   /**
-   * A small document of the next generation with the same contents. `hour`: hours since 1970. `earlier`: content hashes
-   * that this document had before; replicas that still have such a content take the rebased one as it is.
+   * Returns a compacted document of the next generation with the same contents. `hour` counts from 1970. `earlier` lists
+   * previous content hashes: a replica that still has one of them adopts the result without merging.
    */
-  rebase(options: {
+  compact(options: {
     clientId: number
     lineage: string
     hour: number
@@ -343,7 +353,7 @@ export class CartDocument {
   }): CartDocument {
     assert(options.lineage !== this.state.lineage, 'a rebase begins a lineage of its own')
     const state = emptyState(options, this.state.generation + 1)
-    const { knowledge, lineage: before } = this.state
+    const { operations: knowledge, lineage: before } = this.state
     const { lineage, hour, earlier = [] } = options
     record(state, rebaseFacts(knowledge, { before, lineage, hour, earlier }))
     encodeFull(state)
@@ -351,8 +361,8 @@ export class CartDocument {
     return new CartDocument(state)
   }
 
-  /** Order-independent hash of the facts, 64 hex digits; equal on converged replicas. */
+  /** Returns an order-independent hash of all operations (64 hex digits), equal on converged replicas. */
   contentHash(): string {
-    return this.state.knowledge.contentHash()
+    return this.state.operations.contentHash()
   }
 }

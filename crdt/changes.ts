@@ -1,11 +1,11 @@
-/** The facts that a change adds to what is known. */
-import { Fault, assert } from '../node/kit/faults.ts'
-import { parseSku } from '../node/kit/ids.ts'
-import type { OrderId, Tag } from '../node/kit/ids.ts'
-import { decisionFact, entryFact, removedFact, soldFact } from './facts.ts'
-import type { Fact } from './facts.ts'
-import { operationHash } from './hash.ts'
-import type { Knowledge } from './knowledge.ts'
+/** Translates edits and order outcomes into CRDT operations. */
+import { SoukError, assert } from '../node/util/errors.ts'
+import { parseSku } from '../node/util/ids.ts'
+import type { OrderId, Tag } from '../node/util/ids.ts'
+import { outcomeOperation, entryOperation, tombstoneOperation, soldOperation } from './operations.ts'
+import type { Operation } from './operations.ts'
+import { hashEdit } from './hash.ts'
+import type { OperationSet } from './operation-set.ts'
 import { writerPattern } from './names.ts'
 import { cartEntriesMax, quantityMax } from './types.ts'
 import type { CartEdit, OrderOutcome, RequestKey } from './types.ts'
@@ -16,67 +16,83 @@ function checkEdit(edit: CartEdit): void {
   if (edit.kind === 'remove') return
   const smallest = edit.kind === 'add' ? 1 : 0
   if (!Number.isInteger(edit.quantity) || edit.quantity < smallest || edit.quantity > quantityMax) {
-    throw new Fault('invalid-request', `quantity must be a whole number from ${smallest} to ${quantityMax}`)
+    throw new SoukError(
+      'invalid-request',
+      `quantity must be a whole number from ${smallest} to ${quantityMax}`,
+    )
   }
 }
 
-/** Null when this request was seen already. One key stands for one operation. */
-function newTag(knowledge: Knowledge, edit: CartEdit, key: RequestKey): Tag | null {
-  assert(key.operationHash === operationHash(edit), 'a request key must have been made from its own edit')
-  const seen = knowledge.operationsOf(key.keyHash)
+/** Returns the tag for an edit with an idempotency key, or null for a retry. @throws `key-reused` */
+function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null {
+  assert(key.operationHash === hashEdit(edit), 'a request key must have been made from its own edit')
+  const seen = set.getEditHashes(key.keyHash)
   if (seen.has(key.operationHash)) return null
   if (seen.size > 0)
-    throw new Fault('key-reused', 'this Idempotency-Key was used for another change of the cart')
+    throw new SoukError('key-reused', 'this Idempotency-Key was used for another change of the cart')
   return `k:${key.keyHash}${key.operationHash}` as Tag
 }
 
-/** Removes the dot and the keyed tag of each entry seen, because a retry at another node has another dot. */
-function removals(knowledge: Knowledge, edit: CartEdit): Fact[] {
+/** Writes tombstones for both the dot and the tag of each observed entry: a retry on another node has another dot. */
+function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []
-  const seen = knowledge.live().filter((entry) => edit.kind === 'clear' || entry.sku === edit.sku)
-  return [...new Set(seen.flatMap((entry) => [entry.dot, entry.tag]))].map(removedFact)
+  const seen = set.live().filter((entry) => edit.kind === 'clear' || entry.sku === edit.sku)
+  return [...new Set(seen.flatMap((entry) => [entry.dot, entry.tag]))].map(tombstoneOperation)
 }
 
-/** Facts of a shopper's edit; none when it is a retry or changes nothing. Faults as `CartDocument.edit`. */
-export function editFacts(
-  knowledge: Knowledge,
+/** Returns the operations of a shopper's edit; none for a retry or a no-op. Throws like `CartDocument.edit`. */
+export function createEditOperations(
+  set: OperationSet,
   edit: CartEdit,
   writer: string,
   key: RequestKey | undefined,
-): Fact[] {
+): Operation[] {
   assert(writerPattern.test(writer), 'a writer is made by writerId')
   checkEdit(edit)
-  const tag = key === undefined ? undefined : newTag(knowledge, edit, key)
+  const tag = key === undefined ? undefined : newTag(set, edit, key)
   if (tag === null) return []
-  const facts = removals(knowledge, edit)
+  const operations = createTombstones(set, edit)
   if (edit.kind === 'add' || (edit.kind === 'set' && edit.quantity > 0)) {
-    if (knowledge.live().length >= cartEntriesMax) throw new Fault('too-large', 'the cart is full')
-    const dot = knowledge.nextDot(writer)
+    if (set.live().length >= cartEntriesMax) throw new SoukError('too-large', 'the cart is full')
+    const dot = set.nextDot(writer)
     const kind = edit.kind === 'add' ? 'a' : 's'
-    facts.push(entryFact({ dot, kind, sku: edit.sku, quantity: edit.quantity, tag: tag ?? (dot as Tag) }))
+    operations.push(
+      entryOperation({ dot, kind, sku: edit.sku, quantity: edit.quantity, tag: tag ?? (dot as Tag) }),
+    )
   } else if (tag !== undefined) {
-    facts.push(removedFact(tag))
+    operations.push(tombstoneOperation(tag))
   }
-  return facts
+  return operations
 }
 
 /**
- * Facts of the log's decision. Placed: the order's tags are sold, and every dot known to carry one is
- * removed. Refused: what the log named as sold already is sold; the rest reappears by itself.
+ * Returns the operations that record an order's outcome. If placed, its tags are marked sold and their dots removed. If
+ * refused, only tags that other orders bought are marked sold; the other entries become visible again.
  */
-export function decisionFacts(knowledge: Knowledge, order: OrderId, outcome: OrderOutcome): Fact[] {
-  const decision = decisionFact(order, outcome)
+export function createOutcomeOperations(
+  set: OperationSet,
+  order: OrderId,
+  outcome: OrderOutcome,
+): Operation[] {
+  const decision = outcomeOperation(order, outcome)
   switch (outcome.status) {
     case 'placed': {
       const tags = new Set(outcome.tags)
-      const frozen = knowledge.intentsOf(order).filter((intent) => intent.tags.every((tag) => tags.has(tag)))
-      const carried = [...knowledge.entries.values()].filter((entry) => tags.has(entry.tag))
-      const dots = new Set([...carried.map((entry) => entry.dot), ...frozen.flatMap((intent) => intent.dots)])
-      return [decision, ...[...tags].map((tag) => soldFact(tag, order)), ...[...dots].map(removedFact)]
+      const intents = set.getIntents(order).filter((intent) => intent.tags.every((tag) => tags.has(tag)))
+      const carried = [...set.entries.values()].filter((entry) => tags.has(entry.tag))
+      const dots = new Set([
+        ...carried.map((entry) => entry.dot),
+        ...intents.flatMap((intent) => intent.dots),
+      ])
+      return [
+        decision,
+        ...[...tags].map((tag) => soldOperation(tag, order)),
+        ...[...dots].map(tombstoneOperation),
+      ]
     }
     case 'refused': {
       const sold = Object.entries(outcome.soldTags ?? {}) as [Tag, OrderId][]
-      return [decision, ...sold.map(([tag, by]) => soldFact(tag, by))]
+      return [decision, ...sold.map(([tag, by]) => soldOperation(tag, by))]
     }
     case 'cancelled':
       return [decision]
@@ -87,15 +103,13 @@ export function decisionFacts(knowledge: Knowledge, order: OrderId, outcome: Ord
   }
 }
 
-/** Facts of a sold notice. Notices are repeated, so tags that a base has folded away are left out. */
-export function soldFacts(knowledge: Knowledge, order: OrderId, tags: readonly Tag[]): Fact[] {
-  const folded = (tag: Tag): boolean =>
-    !knowledge.removed.has(tag) &&
-    !knowledge.sold.has(tag) &&
-    (knowledge.isGoneTag(tag) || isFoldedDot(knowledge, tag))
-  return tags.filter((tag) => !folded(tag)).map((tag) => soldFact(tag, order))
+/** Returns the operations that mark tags as sold. Skips tags that a summary covers, so redelivery adds nothing. */
+export function createSoldOperations(set: OperationSet, order: OrderId, tags: readonly Tag[]): Operation[] {
+  const isCompacted = (tag: Tag): boolean =>
+    !set.removed.has(tag) && !set.sold.has(tag) && (set.isTagRemoved(tag) || isRemovedUnkeyedTag(set, tag))
+  return tags.filter((tag) => !isCompacted(tag)).map((tag) => soldOperation(tag, order))
 }
 
-function isFoldedDot(knowledge: Knowledge, tag: Tag): boolean {
-  return !tag.startsWith('k:') && knowledge.isGoneDot(tag)
+function isRemovedUnkeyedTag(set: OperationSet, tag: Tag): boolean {
+  return !tag.startsWith('k:') && set.isDotRemoved(tag)
 }

@@ -1,20 +1,18 @@
-import { Fault } from '../node/kit/faults.ts'
+import { SoukError } from '../node/util/errors.ts'
 import { sha256 } from './hash.ts'
 import { lineagePattern } from './names.ts'
 import { cartDocumentSizeBytesMax } from './types.ts'
 
 /**
- * The frame around a Yjs update, on disk and between members:
- *
- *   byte  0       0xc5, so that nothing else is taken for a cart
- *   byte  1       version: 1 = Yjs update encoding v1. Yjs takes v2 bytes for an empty v1 document, so the
- *                 encoding is named, never guessed
- *   byte  2       0 = full state, 1 = delta
- *   bytes 3–6     generation, big-endian
- *   bytes 7–10    size after the last rebase in bytes (full states only, else 0)
- *   byte  11      length of the lineage, then the lineage in ASCII
- *   8 bytes       the first of SHA-256 over everything else: damage is refused before it is read
- *   the rest      the update
+ * The envelope around a Yjs update, on disk and on the wire:
+ * - byte 0: magic number 0xc5
+ * - byte 1: version, 1 = Yjs encoding v1 (explicit, because Yjs reads v2 bytes as an empty v1 document)
+ * - byte 2: 0 = full state, 1 = delta
+ * - bytes 3–6: generation, big-endian
+ * - bytes 7–10: size in bytes after the last compaction (0 in a delta)
+ * - byte 11: length of the lineage, followed by the lineage in ASCII
+ * - 8 bytes: checksum, the truncated SHA-256 of all other bytes
+ * - the rest: the update
  */
 export type Frame = {
   readonly kind: 'full' | 'delta'
@@ -28,13 +26,14 @@ const magic = 0xc5
 const versionYjs1 = 1
 const fixedSizeBytes = 12
 const checksumSizeBytes = 8
-/** Each rebase adds one; a cart that is rebased every second for a century stays below. */
+/** The highest generation. Each compaction adds one, so this lasts a century at one per second. */
 export const generationMax = 0xffff_fffe
 
 function checksum(head: Uint8Array, update: Uint8Array): Buffer {
   return sha256(Buffer.concat([head, update])).subarray(0, checksumSizeBytes)
 }
 
+/** Encodes a frame with its checksum. */
 export function encodeFrame(frame: Frame): Uint8Array {
   const head = Buffer.alloc(fixedSizeBytes + frame.lineage.length)
   head[0] = magic
@@ -47,19 +46,20 @@ export function encodeFrame(frame: Frame): Uint8Array {
   return new Uint8Array(Buffer.concat([head, checksum(head, frame.update), frame.update]))
 }
 
-/** The lineage that a frame claims, unchecked; null when it is no frame. */
-export function claimedLineage(bytes: Uint8Array): string | null {
+/** Reads a frame's lineage without verifying the checksum. Returns null if the bytes are not a frame. */
+export function peekLineage(bytes: Uint8Array): string | null {
   if (bytes.length < fixedSizeBytes || bytes[0] !== magic) return null
   const end = fixedSizeBytes + (bytes[fixedSizeBytes - 1] ?? 0)
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1', fixedSizeBytes, end)
 }
 
-/** Faults: `too-large`, `invalid-request`. */
+/** Decodes a frame and verifies its checksum. @throws `too-large`, `invalid-request` */
 export function decodeFrame(bytes: Uint8Array): Frame {
   if (bytes.byteLength > cartDocumentSizeBytesMax) {
-    throw new Fault('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
+    throw new SoukError('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
   }
-  const invalid = (what: string): Fault => new Fault('invalid-request', `not a cart document: ${what}`)
+  const invalid = (what: string): SoukError =>
+    new SoukError('invalid-request', `not a cart document: ${what}`)
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (buffer.length < fixedSizeBytes || buffer[0] !== magic) throw invalid('no frame')
   if (buffer[1] !== versionYjs1) throw invalid('unknown encoding')

@@ -1,11 +1,11 @@
-/** Intents and outcomes as canonical JSON: one text for one meaning. */
-import { Fault } from '../node/kit/faults.ts'
-import { isCleanText, parseOrderId, parseSku, parseUserId } from '../node/kit/ids.ts'
-import type { OrderId, Tag } from '../node/kit/ids.ts'
+/** Canonical JSON of order intents and outcomes: equal values always serialize to equal text. */
+import { SoukError } from '../node/util/errors.ts'
+import { isCleanText, parseOrderId, parseSku, parseUserId } from '../node/util/ids.ts'
+import type { OrderId, Tag } from '../node/util/ids.ts'
 import { dotPattern, tagPattern } from './names.ts'
 import type { IntentContact, IntentLine, OrderIntent, OrderOutcome } from './types.ts'
 
-/** An outcome as recorded: the tags of a placed order are recorded as sold, not here. */
+/** An order outcome as the cart stores it. The tags of a placed order are stored separately, as sales. */
 export type RecordedOutcome =
   | { readonly status: 'placed' }
   | {
@@ -19,53 +19,53 @@ export type RecordedOutcome =
 const listLengthMax = 5_000
 /** Longest hash or reason code: 512 bits in hexadecimal. */
 const hashLengthMax = 128
-/** Longest free text of a shopper (note, address). The HTTP door is narrower. */
+/** Longest note or address field. The HTTP API has stricter limits. */
 const textLengthMax = 4_000
-/** Longest title; shops use up to 255 characters for the product and as many for the variant. */
+/** Longest title of an order line: up to 255 characters each for the product and the variant. */
 export const titleLengthMax = 600
 
 type Raw = { readonly [name: string]: unknown }
 
-function refuse(what: string): Fault {
-  return new Fault('invalid-request', `not a valid cart document: ${what}`)
+function invalidDocument(what: string): SoukError {
+  return new SoukError('invalid-request', `not a valid cart document: ${what}`)
 }
 
-function object(raw: unknown, what: string): Raw {
-  if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) throw refuse(what)
+function parseObject(raw: unknown, what: string): Raw {
+  if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) throw invalidDocument(what)
   return raw as Raw
 }
 
-function text(raw: unknown, what: string, lengthMax: number): string {
-  if (typeof raw !== 'string' || raw.length > lengthMax || !isCleanText(raw)) throw refuse(what)
+function parseText(raw: unknown, what: string, lengthMax: number): string {
+  if (typeof raw !== 'string' || raw.length > lengthMax || !isCleanText(raw)) throw invalidDocument(what)
   return raw
 }
 
-function count(raw: unknown, what: string): number {
-  if (!Number.isSafeInteger(raw) || (raw as number) < 0) throw refuse(what)
+function parseCount(raw: unknown, what: string): number {
+  if (!Number.isSafeInteger(raw) || (raw as number) < 0) throw invalidDocument(what)
   return raw as number
 }
 
-function list<Item>(raw: unknown, what: string, parse: (item: unknown) => Item): Item[] {
-  if (!Array.isArray(raw) || raw.length > listLengthMax) throw refuse(what)
+function parseList<Item>(raw: unknown, what: string, parse: (item: unknown) => Item): Item[] {
+  if (!Array.isArray(raw) || raw.length > listLengthMax) throw invalidDocument(what)
   return raw.map(parse)
 }
 
-function named(raw: unknown, what: string, pattern: RegExp): string {
-  if (typeof raw !== 'string' || !pattern.test(raw)) throw refuse(what)
+function parseMatching(raw: unknown, what: string, pattern: RegExp): string {
+  if (typeof raw !== 'string' || !pattern.test(raw)) throw invalidDocument(what)
   return raw
 }
 
 function parseLine(value: unknown): IntentLine {
-  const raw = object(value, 'intent line')
+  const raw = parseObject(value, 'intent line')
   return {
     sku: parseSku(raw['sku']),
-    quantity: count(raw['quantity'], 'intent quantity'),
-    unitPrice: count(raw['unitPrice'], 'intent price'),
-    ...(raw['title'] === undefined ? {} : { title: text(raw['title'], 'intent title', titleLengthMax) }),
+    quantity: parseCount(raw['quantity'], 'intent quantity'),
+    unitPrice: parseCount(raw['unitPrice'], 'intent price'),
+    ...(raw['title'] === undefined ? {} : { title: parseText(raw['title'], 'intent title', titleLengthMax) }),
   }
 }
 
-/** In the order of the canonical form. A program of 0.2 refuses all but the first three. */
+/** In canonical order. Release 0.2 accepts only the first three. */
 const contactFields = [
   'name',
   'email',
@@ -78,67 +78,72 @@ const contactFields = [
 ] as const satisfies readonly (keyof IntentContact)[]
 
 function parseContact(value: unknown): IntentContact {
-  const raw = object(value, 'contact')
+  const raw = parseObject(value, 'contact')
   const contact: { -readonly [field in keyof IntentContact]: string } = {}
   for (const field of contactFields) {
-    if (raw[field] !== undefined) contact[field] = text(raw[field], `contact ${field}`, textLengthMax)
+    if (raw[field] !== undefined) contact[field] = parseText(raw[field], `contact ${field}`, textLengthMax)
   }
   return contact
 }
 
 function parseVerdict(raw: unknown): OrderIntent['verdict'] {
-  if (raw !== 'agreed' && raw !== 'cart-changed' && raw !== 'empty-cart') throw refuse('intent verdict')
+  if (raw !== 'agreed' && raw !== 'cart-changed' && raw !== 'empty-cart')
+    throw invalidDocument('intent verdict')
   return raw
 }
 
-/** Fields in a fixed order, unknown ones left out: the canonical form is the JSON text of this. */
+/** Validates an intent, puts its fields in canonical order and drops unknown fields. */
 function canonicalFields(raw: Raw): OrderIntent {
   return {
     id: parseOrderId(raw['id']),
     user: parseUserId(raw['user']),
-    bodyHash: text(raw['bodyHash'], 'body hash', hashLengthMax),
-    cartHash: text(raw['cartHash'], 'cart hash', hashLengthMax),
-    currency: named(raw['currency'], 'currency', /^[A-Z]{3}$/),
-    lines: list(raw['lines'], 'intent lines', parseLine),
-    tags: list(raw['tags'], 'intent tags', (tag) => named(tag, 'tag', tagPattern) as Tag),
-    dots: list(raw['dots'], 'intent dots', (dot) => named(dot, 'dot', dotPattern)),
+    bodyHash: parseText(raw['bodyHash'], 'body hash', hashLengthMax),
+    cartHash: parseText(raw['cartHash'], 'cart hash', hashLengthMax),
+    currency: parseMatching(raw['currency'], 'currency', /^[A-Z]{3}$/),
+    lines: parseList(raw['lines'], 'intent lines', parseLine),
+    tags: parseList(raw['tags'], 'intent tags', (tag) => parseMatching(tag, 'tag', tagPattern) as Tag),
+    dots: parseList(raw['dots'], 'intent dots', (dot) => parseMatching(dot, 'dot', dotPattern)),
     ...(raw['contact'] === undefined ? {} : { contact: parseContact(raw['contact']) }),
-    ...(raw['note'] === undefined ? {} : { note: text(raw['note'], 'note', textLengthMax) }),
-    catalogVersion: count(raw['catalogVersion'], 'catalog version'),
+    ...(raw['note'] === undefined ? {} : { note: parseText(raw['note'], 'note', textLengthMax) }),
+    catalogVersion: parseCount(raw['catalogVersion'], 'catalog version'),
     verdict: parseVerdict(raw['verdict']),
-    createdAtMs: count(raw['createdAtMs'], 'time'),
+    createdAtMs: parseCount(raw['createdAtMs'], 'time'),
   }
 }
 
+/** Serializes an intent as canonical JSON. */
 export function canonicalIntent(intent: OrderIntent): string {
   return JSON.stringify(canonicalFields(intent))
 }
 
+/** Parses an intent. @throws `invalid-request` unless the text is canonical. */
 export function parseIntent(value: string): OrderIntent {
-  const intent = canonicalFields(object(JSON.parse(value), 'intent'))
-  if (JSON.stringify(intent) !== value) throw refuse('intent is not canonical')
+  const intent = canonicalFields(parseObject(JSON.parse(value), 'intent'))
+  if (JSON.stringify(intent) !== value) throw invalidDocument('intent is not canonical')
   return intent
 }
 
 function checkedOutcome(raw: Raw): RecordedOutcome {
   const status = raw['status']
   if (status === 'placed' || status === 'cancelled') return { status }
-  if (status !== 'refused') throw refuse('outcome')
-  const reason = text(raw['reason'], 'reason', hashLengthMax)
+  if (status !== 'refused') throw invalidDocument('outcome')
+  const reason = parseText(raw['reason'], 'reason', hashLengthMax)
   if (raw['soldTags'] === undefined) return { status, reason }
-  const pairs = Object.entries(object(raw['soldTags'], 'sold tags')).map(
-    ([tag, order]): [string, OrderId] => [named(tag, 'tag', tagPattern), parseOrderId(order)],
+  const pairs = Object.entries(parseObject(raw['soldTags'], 'sold tags')).map(
+    ([tag, order]): [string, OrderId] => [parseMatching(tag, 'tag', tagPattern), parseOrderId(order)],
   )
   const sorted = pairs.sort(([a], [b]) => (a < b ? -1 : 1))
   return { status, reason, soldTags: Object.fromEntries(sorted) as Record<Tag, OrderId> }
 }
 
+/** Serializes an outcome as canonical JSON. */
 export function canonicalOutcome(outcome: OrderOutcome): string {
   return JSON.stringify(checkedOutcome(outcome))
 }
 
+/** Parses an outcome. @throws `invalid-request` unless the text is canonical. */
 export function parseOutcome(value: string): RecordedOutcome {
-  const outcome = checkedOutcome(object(JSON.parse(value), 'outcome'))
-  if (JSON.stringify(outcome) !== value) throw refuse('outcome is not canonical')
+  const outcome = checkedOutcome(parseObject(JSON.parse(value), 'outcome'))
+  if (JSON.stringify(outcome) !== value) throw invalidDocument('outcome is not canonical')
   return outcome
 }

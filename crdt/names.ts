@@ -1,26 +1,33 @@
-/** The shapes of names inside a cart document. None contains a space or a slash, which separate them. */
-import { keyHashLength, operationHashLength, writerLength } from './hash.ts'
+/** The syntax of ids in a cart document. None contains a space or a slash, which serve as separators. */
+import { keyHashLength, editHashLength, writerLength } from './hash.ts'
 
 const letter = '[A-Za-z0-9_-]'
-/** Nine digits: a writer that edits a cart once a microsecond for a quarter of an hour. */
+/** The counter has at most nine digits. */
 const dot = `${letter}{${writerLength}}\\.[1-9][0-9]{0,8}`
-const keyedTag = `k:${letter}{${keyHashLength + operationHashLength}}`
+const keyedTag = `k:${letter}{${keyHashLength + editHashLength}}`
 
+/** Matches a writer id. */
 export const writerPattern = new RegExp(`^${letter}{${writerLength}}$`)
+/** Matches a dot, `writer.counter`: the unique id of a cart entry. */
 export const dotPattern = new RegExp(`^${dot}$`)
+/** Matches a keyed tag: `k:`, the hash of an idempotency key, and the hash of its edit. */
 export const keyedTagPattern = new RegExp(`^${keyedTag}$`)
+/** Matches a tag: a dot or a keyed tag. */
 export const tagPattern = new RegExp(`^(?:${dot}|${keyedTag})$`)
+/** Matches a lineage id, which names a document from its creation or compaction until the next compaction. */
 export const lineagePattern = new RegExp(`^${letter}{8,32}$`)
 
+/** Returns whether a tag derives from an idempotency key. */
 export function isKeyedTag(name: string): boolean {
   return name.startsWith('k:')
 }
 
+/** Splits a dot into its writer id and counter. */
 export function splitDot(name: string): { writer: string; n: number } {
   return { writer: name.slice(0, writerLength), n: Number(name.slice(writerLength + 1)) }
 }
 
-/** The parts of a keyed tag: which key, and which operation was asked for with it. */
+/** Splits a keyed tag into the hashes of its idempotency key and of its edit. */
 export function splitKeyedTag(tag: string): { keyHash: string; operationHash: string } {
   return { keyHash: tag.slice(2, 2 + keyHashLength), operationHash: tag.slice(2 + keyHashLength) }
 }

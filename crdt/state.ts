@@ -1,10 +1,9 @@
-/** A document with what it says, and what may be done to both together. */
 import * as Y from 'yjs'
-import { Fault, assert } from '../node/kit/faults.ts'
+import { SoukError, assert } from '../node/util/errors.ts'
 import { encodeFrame, generationMax } from './encoding.ts'
 import type { Frame } from './encoding.ts'
-import type { Fact } from './facts.ts'
-import { Knowledge } from './knowledge.ts'
+import type { Operation } from './operations.ts'
+import { OperationSet } from './operation-set.ts'
 import { lineagePattern } from './names.ts'
 import {
   applyToScratch,
@@ -12,37 +11,40 @@ import {
   checkUpdate,
   newDocument,
   unusedClientId,
-  writeFacts,
+  writeOperations,
 } from './updates.ts'
 import { cartDocumentSizeBytesMax } from './types.ts'
 
-/** Replaced as a whole when a merge is taken. */
-export type State = {
+/** A Yjs document together with its parsed operations. A merge may replace the whole object. */
+export type DocumentState = {
   readonly doc: Y.Doc
-  readonly knowledge: Knowledge
+  readonly operations: OperationSet
   readonly generation: number
   readonly lineage: string
-  /** Size after the last rebase of this lineage. */
+  /** Encoded size right after the last compaction. */
   restSizeBytes: number
   /** Encoded size; after local changes an upper estimate, until the next `encode`. */
   sizeBytes: number
 }
 
-/** Bytes of a struct beside its key and value (info, parent, lengths), rounded up. */
+/** Upper estimate of what a Yjs struct takes besides its key and value. */
 const structOverheadSizeBytes = 24
 
-export function tooLarge(): Fault {
-  return new Fault('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
+/** Creates the error for a document that exceeds its size limit. */
+export function tooLarge(): SoukError {
+  return new SoukError('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
 }
 
-export function addedSizeBytes(facts: readonly Fact[]): number {
-  return facts.reduce(
+/** Estimates from above how many bytes the operations add to the encoded document. */
+export function addedSizeBytes(operations: readonly Operation[]): number {
+  return operations.reduce(
     (sum, { key, value }) => sum + structOverheadSizeBytes + key.length + Buffer.byteLength(String(value)),
     0,
   )
 }
 
-export function encodeFull(state: State): Uint8Array {
+/** Encodes the full state, and sets `state.sizeBytes` to its exact size. */
+export function encodeFull(state: DocumentState): Uint8Array {
   const { generation, lineage, restSizeBytes, doc } = state
   const full = encodeFrame({
     kind: 'full',
@@ -55,14 +57,18 @@ export function encodeFull(state: State): Uint8Array {
   return full
 }
 
-export function emptyState(options: { clientId: number; lineage: string }, generation: number): State {
+/** Creates the state of an empty document. */
+export function emptyState(
+  options: { clientId: number; lineage: string },
+  generation: number,
+): DocumentState {
   assert(lineagePattern.test(options.lineage), 'a lineage is made by newLineage')
   assert(generation <= generationMax, 'a generation fits its frame')
   const doc = newDocument()
   doc.clientID = options.clientId >>> 0
-  const state: State = {
+  const state: DocumentState = {
     doc,
-    knowledge: new Knowledge(),
+    operations: new OperationSet(),
     generation,
     lineage: options.lineage,
     restSizeBytes: 0,
@@ -72,38 +78,45 @@ export function emptyState(options: { clientId: number; lineage: string }, gener
   return state
 }
 
-export function openState(frame: Frame, sizeBytes: number, clientId: number): State {
+/** Builds the state from a full frame. @throws `invalid-request` if it is malformed or incomplete. */
+export function openState(frame: Frame, sizeBytes: number, clientId: number): DocumentState {
   const checked = checkUpdate(frame.update)
   const doc = applyToScratch(null, checked)
-  if (doc === null) throw new Fault('invalid-request', 'not a full cart document: something is missing')
-  checkPresent(doc, checked.facts)
+  if (doc === null) throw new SoukError('invalid-request', 'not a full cart document: something is missing')
+  checkPresent(doc, checked.operations)
   doc.clientID = unusedClientId(doc, clientId)
-  const knowledge = new Knowledge()
-  for (const fact of checked.facts) knowledge.add(fact)
+  const operations = new OperationSet()
+  for (const fact of checked.operations) operations.add(fact)
   const { generation, lineage, restSizeBytes } = frame
-  return { doc, knowledge, generation, lineage, restSizeBytes, sizeBytes }
+  return { doc, operations, generation, lineage, restSizeBytes, sizeBytes }
 }
 
-/** Writes the new ones of these facts. Null when there are none. Fault `too-large`: nothing changed. */
-export function record(state: State, facts: readonly Fact[]): Uint8Array | null {
-  const distinct = new Map(facts.map((fact) => [`${fact.map}${fact.key}`, fact]))
+/**
+ * Writes the operations that are new and returns the Yjs update, or null if none is new.
+ * @throws `too-large`, leaving the state unchanged
+ */
+export function record(state: DocumentState, operations: readonly Operation[]): Uint8Array | null {
+  const distinct = new Map(operations.map((fact) => [`${fact.map}${fact.key}`, fact]))
   const added = [...distinct.values()].filter((fact) => {
-    const known = state.knowledge.valueOf(fact.map, fact.key)
+    const known = state.operations.getValue(fact.map, fact.key)
     assert(known === undefined || known === fact.value, 'the same key always has the same value')
     return known === undefined
   })
   if (added.length === 0) return null
   if (state.sizeBytes + addedSizeBytes(added) > cartDocumentSizeBytesMax) throw tooLarge()
-  const update = writeFacts(state.doc, added)
-  for (const fact of added) state.knowledge.add(fact)
+  const update = writeOperations(state.doc, added)
+  for (const fact of added) state.operations.add(fact)
   state.sizeBytes += update.byteLength
   return update
 }
 
-/** An empty document always loses, so that a new one does not make everybody change lineage. */
-export function winsOver(a: State, b: State): boolean {
-  const isEmptyA = a.knowledge.size === 0
-  const isEmptyB = b.knowledge.size === 0
+/**
+ * Returns whether `a`'s lineage wins a merge: non-empty first, then the higher generation, then the greater id. An empty
+ * document loses so that creating one never forces the other replicas to change lineage.
+ */
+export function winsOver(a: DocumentState, b: DocumentState): boolean {
+  const isEmptyA = a.operations.size === 0
+  const isEmptyB = b.operations.size === 0
   if (isEmptyA !== isEmptyB) return isEmptyB
   if (a.generation !== b.generation) return a.generation > b.generation
   return a.lineage > b.lineage

@@ -1,5 +1,4 @@
-/** The public types of the cart document, and its bounds. */
-import type { OrderId, Sku, Tag, UserId } from '../node/kit/ids.ts'
+import type { OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
 
 /** A shopper's change. `set` with quantity 0 removes. Quantities are integers up to `quantityMax`. */
 export type CartEdit =
@@ -8,12 +7,13 @@ export type CartEdit =
   | { readonly kind: 'remove'; readonly sku: Sku }
   | { readonly kind: 'clear' }
 
-/** hash(user, key) and hash(operation, SKU, quantity), both made by `requestKey`. */
+/** The hashes of an Idempotency-Key and of the edit that it was sent with. Created by `requestKey`. */
 export type RequestKey = { readonly keyHash: string; readonly operationHash: string }
 
+/** The total quantity of one SKU in a cart. */
 export type CartLine = { readonly sku: Sku; readonly quantity: number }
 
-/** `unitPrice` is in minor units of the intent's currency. */
+/** A priced line of an order intent. `unitPrice` is in minor units of the intent's currency. */
 export type IntentLine = {
   readonly sku: Sku
   readonly quantity: number
@@ -21,6 +21,7 @@ export type IntentLine = {
   readonly title?: string | undefined
 }
 
+/** The shopper's contact details and shipping address in an order intent. */
 export type IntentContact = {
   readonly name?: string | undefined
   readonly email?: string | undefined
@@ -32,7 +33,7 @@ export type IntentContact = {
   readonly phone?: string | undefined
 }
 
-/** A cart frozen for ordering. Tags and dots are those that `checkout()` returned. */
+/** A snapshot of the cart at checkout, to be proposed to the log. `tags` and `dots` come from `checkout()`. */
 export type OrderIntent = {
   readonly id: OrderId
   readonly user: UserId
@@ -46,15 +47,15 @@ export type OrderIntent = {
   readonly contact?: IntentContact | undefined
   readonly note?: string | undefined
   readonly catalogVersion: number
-  /** The home's judgement. The log refuses an intent that is not `agreed`, and such an intent holds no entries. */
+  /** The home server's check of the cart. Unless it is `agreed`, the intent reserves nothing and the log refuses it. */
   readonly verdict: 'agreed' | 'cart-changed' | 'empty-cart'
   readonly createdAtMs: number
 }
 
 /**
- * The log's decision. `tags` are those of the *order*, never an intent's: two homes may have frozen
- * different intents for one order id, and only the first applied one was sold.
- * An order that was placed and cancelled later stays `placed` here, because its entries stay sold.
+ * The committed result of an order. `tags` come from the order, not from a local intent: two home servers may create
+ * different intents for one order id, and only the first one applied is sold. A placed order that is cancelled later stays
+ * `placed` here, because its entries stay sold.
  */
 export type OrderOutcome =
   | { readonly status: 'placed'; readonly tags: readonly Tag[] }
@@ -65,13 +66,13 @@ export type OrderOutcome =
     }
   | { readonly status: 'cancelled' }
 
-/** `lines` are sorted by SKU and leave out what is being ordered. */
+/** What a cart shows: `lines` sorted by SKU, and separately the lines reserved by pending orders. */
 export type CartContents = {
   readonly lines: readonly CartLine[]
   readonly ordering: readonly { readonly order: OrderId; readonly lines: readonly CartLine[] }[]
 }
 
-/** Everything that is visible now; tags and dots include shadowed sets and duplicates. */
+/** The visible lines with the tags and dots of all their entries, including overridden `set`s and duplicates. */
 export type Checkout = {
   readonly lines: readonly CartLine[]
   readonly tags: readonly Tag[]
@@ -79,9 +80,9 @@ export type Checkout = {
 }
 
 /**
- * `changed`: this document differs from before, so it must be persisted (and, when `lineageChanged`,
- * as a whole: deltas made before no longer apply). `additions`: what the update's own entries put into
- * view, per SKU. `need-full`: a delta of another lineage or with a gap; ask the sender for its full state.
+ * The result of a merge. If `changed`, the document must be persisted; if `lineageChanged`, in full, because earlier deltas
+ * no longer apply. `additions` are the newly visible lines. `need-full` means that the delta has another lineage or follows
+ * a gap, so the sender must send its full state.
  */
 export type MergeResult =
   | {
@@ -92,24 +93,24 @@ export type MergeResult =
     }
   | { readonly kind: 'need-full' }
 
-/** Largest encoded cart taken from disk or a peer: 1,000 entries with the longest SKUs and an intent of them fit. */
+/** Largest encoded cart accepted from disk or a peer. Fits 1,000 entries with the longest SKUs, plus their intent. */
 export const cartDocumentSizeBytesMax = 1_048_576
-/** Adding stops here, so that the union of several replicas of a cart still fits the bound above. */
+/** Size at which additions are rejected, so that the union of several replicas fits `cartDocumentSizeBytesMax`. */
 export const cartEditSizeBytesMax = 262_144
-/** Live entries at which adding stops; a page of a thousand additions is no longer a shopper's cart. */
+/** Number of live entries at which additions are rejected. */
 export const cartEntriesMax = 1_000
 /** Largest quantity of one edit. */
 export const quantityMax = 999
-/** Below this size a rebase gains nothing worth a new lineage. */
-export const rebaseSizeBytesMin = 8_192
-/** Growth since the last rebase that makes another one worthwhile. */
-export const rebaseGrowthFactor = 3
-/** Full hours for which a dead request key is remembered across rebases: as long as a client may repeat a request. */
+/** Size below which a document is not compacted. */
+export const compactionSizeBytesMin = 8_192
+/** Factor by which a document grows between compactions. */
+export const compactionGrowthFactor = 3
+/** Full hours for which compaction retains the tombstone of an idempotency key: the clients' retry window. */
 export const requestKeyHours = 24
-/** Documents that a base names as folded; a replica that missed more rebases than this merges fact by fact. */
-export const foldedDocumentsMax = 24
+/** Content hashes that a summary lists. A replica that is further behind merges operation by operation. */
+export const compactedHashesMax = 24
 /**
- * Dead request keys remembered across a rebase, so that a busy script can't fill the document. The last 200 are
- * promised; those that die between two rebases (about 50) are folded at once, in no order among themselves.
+ * Tombstones of idempotency keys that compaction retains. The last 200 are guaranteed; the margin covers the roughly 50
+ * keys removed between two compactions, whose order is unknown.
  */
-export const requestKeysKeptMax = 320
+export const retainedKeysMax = 320

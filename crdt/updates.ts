@@ -1,33 +1,35 @@
-/** Every Yjs struct of a cart sets one key of a root map, so an update can be read as facts before Yjs integrates it. */
+/** Every Yjs struct of a cart sets one key of a root map, so an update can be validated before Yjs applies it. */
 import * as Y from 'yjs'
-import { Fault, assert } from '../node/kit/faults.ts'
-import { mapNames, parseFact } from './facts.ts'
-import type { Fact, MapName } from './facts.ts'
+import { SoukError, assert } from '../node/util/errors.ts'
+import { mapNames, parseOperation } from './operations.ts'
+import type { Operation, MapName } from './operations.ts'
 import { sha256 } from './hash.ts'
 
-/** One struct per fact and replica that recorded it; 1 MiB of the shortest facts are fewer. */
+/** Upper bound on the structs in an update; even the shortest operations reach 1 MiB first. */
 const structsMax = 40_000
 const clientIdMax = 0xffff_ffff
 
+/** A validated Yjs update with its parsed operations. */
 export type CheckedUpdate = {
-  /** Distinct facts, each valid by itself. */
-  readonly facts: readonly Fact[]
-  /** Where each client's structs begin and end in this update. */
+  /** Distinct operations, each validated in isolation. */
+  readonly operations: readonly Operation[]
+  /** The clock ranges, per Yjs client, that the update covers. `to` is exclusive. */
   readonly ranges: readonly { readonly client: number; readonly from: number; readonly to: number }[]
-  /** Honest ones occur in full states, where two replicas recorded the same fact. */
+  /** Deletions legitimately occur in full states, where two replicas wrote the same operation. */
   readonly hasDeletions: boolean
   readonly update: Uint8Array
 }
 
+/** Creates an empty Yjs document with the cart's root maps. */
 export function newDocument(): Y.Doc {
-  // Yjs deletes one of two items that record the same fact. Without garbage collection both stay readable as facts.
-  // A given guid keeps Yjs from drawing a random one.
+  // Yjs deletes one of two items with the same key; `gc: false` keeps both readable as operations. The fixed guid avoids
+  // randomness.
   const doc = new Y.Doc({ gc: false, guid: 'cart' })
   for (const name of mapNames) doc.getMap(name)
   return doc
 }
 
-/** A client id that is new to this document. One that is used again after a restore makes replicas diverge for ever. */
+/** Returns `wanted`, or a derived id if the document already has that Yjs client. Reuse makes replicas diverge. */
 export function unusedClientId(doc: Y.Doc, wanted: number): number {
   let clientId = wanted >>> 0
   while (doc.store.clients.has(clientId)) {
@@ -36,14 +38,14 @@ export function unusedClientId(doc: Y.Doc, wanted: number): number {
   return clientId
 }
 
-/** The client id of `before` for its successor, unless somebody else was found to write under it. */
-export function keptClientId(successor: Y.Doc, before: Y.Doc): number {
+/** Returns the Yjs client id for `successor`: that of `before`, unless another replica wrote under it. */
+export function chooseClientId(successor: Y.Doc, before: Y.Doc): number {
   const isOurs = Y.getState(successor.store, before.clientID) === Y.getState(before.store, before.clientID)
   return isOurs ? before.clientID : unusedClientId(successor, before.clientID)
 }
 
-function refuse(what: string, cause?: unknown): Fault {
-  return new Fault(
+function invalidUpdate(what: string, cause?: unknown): SoukError {
+  return new SoukError(
     'invalid-request',
     `not a valid cart update: ${what}`,
     {},
@@ -61,47 +63,49 @@ function decode(update: Uint8Array): Decoded {
   try {
     return Y.decodeUpdate(update)
   } catch (error) {
-    // Any error of the decoder (a TypeError, a RangeError of nested values) is the sender's fault.
-    throw refuse('not a Yjs update', error)
+    // Any decoder error (TypeError, RangeError from deep nesting) means malformed input.
+    throw invalidUpdate('not a Yjs update', error)
   }
 }
 
-function factOf(struct: Decoded['structs'][number]): Fact {
-  if (!(struct instanceof Y.Item) || !(struct.content instanceof Y.ContentAny)) throw refuse('struct')
+function toOperation(struct: Decoded['structs'][number]): Operation {
+  if (!(struct instanceof Y.Item) || !(struct.content instanceof Y.ContentAny)) throw invalidUpdate('struct')
   const { origin, rightOrigin, parent, parentSub, content } = struct
   const map: unknown = parent
-  if (origin !== null || rightOrigin !== null || !isMapName(map) || parentSub === null) throw refuse('place')
-  if (content.arr.length !== 1) throw refuse('content')
+  if (origin !== null || rightOrigin !== null || !isMapName(map) || parentSub === null)
+    throw invalidUpdate('place')
+  if (content.arr.length !== 1) throw invalidUpdate('content')
   try {
-    return parseFact(map, parentSub, content.arr[0])
+    return parseOperation(map, parentSub, content.arr[0])
   } catch (error) {
-    throw error instanceof Fault ? error : refuse('value', error)
+    throw error instanceof SoukError ? error : invalidUpdate('value', error)
   }
 }
 
-/** Reads every struct of an update as a fact. Applies nothing. Faults: `invalid-request`. */
+/** Validates an update and parses its structs as operations, without applying it. @throws `invalid-request` */
 export function checkUpdate(update: Uint8Array): CheckedUpdate {
   const { structs, ds } = decode(update)
-  if (structs.length > structsMax) throw refuse('too many structs')
+  if (structs.length > structsMax) throw invalidUpdate('too many structs')
   // An empty update is exactly two zero bytes; v2 bytes look like an empty v1 update with something behind it.
-  if (structs.length === 0 && (ds.clients.size > 0 || update.length !== 2)) throw refuse('empty')
-  const facts = new Map<string, Fact>()
+  if (structs.length === 0 && (ds.clients.size > 0 || update.length !== 2)) throw invalidUpdate('empty')
+  const operations = new Map<string, Operation>()
   const ranges: { client: number; from: number; to: number }[] = []
   for (const struct of structs) {
-    const fact = factOf(struct)
-    const name = `${fact.map}${fact.key}`
-    if ((facts.get(name)?.value ?? fact.value) !== fact.value) throw refuse('two values for one key')
-    facts.set(name, fact)
+    const operation = toOperation(struct)
+    const name = `${operation.map}${operation.key}`
+    if ((operations.get(name)?.value ?? operation.value) !== operation.value)
+      throw invalidUpdate('two values for one key')
+    operations.set(name, operation)
     const { client, clock } = struct.id
-    if (client > clientIdMax) throw refuse('client')
+    if (client > clientIdMax) throw invalidUpdate('client')
     const range = ranges.at(-1)
     if (range?.client === client && range.to === clock) range.to += 1
     else ranges.push({ client, from: clock, to: clock + 1 })
   }
-  return { facts: [...facts.values()], ranges, hasDeletions: ds.clients.size > 0, update }
+  return { operations: [...operations.values()], ranges, hasDeletions: ds.clients.size > 0, update }
 }
 
-/** True when the document has met every struct of the update. */
+/** Returns whether the document already has every struct of the update. */
 export function hasAll(doc: Y.Doc, checked: CheckedUpdate): boolean {
   return checked.ranges.every(({ client, to }) => Y.getState(doc.store, client) >= to)
 }
@@ -111,8 +115,8 @@ function hasPending(doc: Y.Doc): boolean {
 }
 
 /**
- * The document (null: an empty one) with the update, as a new one; null when structs before it are missing. Faults:
- * `invalid-request`.
+ * Applies the update to a copy of `doc` (null: an empty document). Returns null if the update depends on missing structs.
+ * @throws `invalid-request`
  */
 export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc | null {
   const scratch = newDocument()
@@ -120,50 +124,50 @@ export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc
     if (doc !== null) Y.applyUpdate(scratch, Y.encodeStateAsUpdate(doc))
     Y.applyUpdate(scratch, checked.update)
   } catch (error) {
-    throw refuse('it can not be integrated', error)
+    throw invalidUpdate('it can not be integrated', error)
   }
   return hasPending(scratch) ? null : scratch
 }
 
 /**
- * True when the update only adds: every struct is the next one of its writer, of another writer than this document, and
- * has a key of its own. Yjs then touches nothing that is there, if the keys are new here, which the caller knows.
+ * Returns whether the update only appends: it has no deletions or duplicate keys, and continues the clocks of other Yjs
+ * clients without a gap. If its keys are also new, which the caller checks, it can be applied in place.
  */
-export function isAppending(doc: Y.Doc, { facts, ranges, hasDeletions }: CheckedUpdate): boolean {
+export function isAppending(doc: Y.Doc, { operations: facts, ranges, hasDeletions }: CheckedUpdate): boolean {
   const structs = ranges.reduce((sum, { from, to }) => sum + to - from, 0)
   if (hasDeletions || facts.length !== structs) return false
-  const due = new Map<number, number>()
+  const nextClocks = new Map<number, number>()
   return ranges.every(({ client, from, to }) => {
-    const isNext = from === (due.get(client) ?? Y.getState(doc.store, client))
-    due.set(client, to)
+    const isNext = from === (nextClocks.get(client) ?? Y.getState(doc.store, client))
+    nextClocks.set(client, to)
     return isNext && client !== doc.clientID
   })
 }
 
-/** Applies an update of which `isAppending` is true to the document itself. */
+/** Applies an update in place. Requires `isAppending`. */
 export function append(doc: Y.Doc, checked: CheckedUpdate): void {
   Y.applyUpdate(doc, checked.update)
   assert(!hasPending(doc), 'an appended update lacks nothing')
-  checkPresent(doc, checked.facts)
+  checkPresent(doc, checked.operations)
 }
 
-/** Every fact is in the document with its value: nothing vanished or changed. Faults: `invalid-request`. */
-export function checkPresent(doc: Y.Doc, facts: Iterable<Fact>): void {
-  for (const fact of facts) {
+/** Checks that the document has every operation with its original value. @throws `invalid-request` */
+export function checkPresent(doc: Y.Doc, operations: Iterable<Operation>): void {
+  for (const fact of operations) {
     if (doc.getMap(fact.map).get(fact.key) !== fact.value)
-      throw refuse('it changes or removes what is recorded')
+      throw invalidUpdate('it changes or removes what is recorded')
   }
 }
 
-/** Writes facts in one transaction and returns its update; the caller leaves out known ones. */
-export function writeFacts(doc: Y.Doc, facts: readonly Fact[]): Uint8Array {
+/** Writes operations, which must be new, in one Yjs transaction and returns its update. */
+export function writeOperations(doc: Y.Doc, operations: readonly Operation[]): Uint8Array {
   let written: Uint8Array | null = null
   const remember = (update: Uint8Array): void => {
     written = update
   }
   doc.on('update', remember)
   doc.transact(() => {
-    for (const fact of facts) doc.getMap(fact.map).set(fact.key, fact.value)
+    for (const fact of operations) doc.getMap(fact.map).set(fact.key, fact.value)
   })
   doc.off('update', remember)
   return written ?? Y.encodeStateAsUpdate(newDocument())

@@ -1,9 +1,9 @@
 /**
- * Mails shoppers: their order, their parcel, and a link when they forgot the password.
+ * Example integration: sends order confirmations, shipping notices and password reset links.
  *
- *   SOUK_URL=http://localhost:8080 SMTP_URL=smtp://localhost:1025 scripts/with-node node examples/mailer.ts
+ * `SOUK_URL=http://localhost:8080 SMTP_URL=smtp://localhost:1025 scripts/with-node node examples/mailer.ts`
  *
- * It reads the feed of the shop and keeps its place in a file. So it misses nothing while it is stopped.
+ * It polls the event feed and stores its cursor in a file, so it misses no events while it is stopped.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,7 +18,7 @@ type Order = {
   readonly contact?: { readonly [field: string]: string }
   readonly shipment?: { readonly carrier?: string; readonly tracking?: string; readonly url?: string }
 }
-/** An account that was deleted has no `email`. A `reset` whose link was used or is too old is absent. */
+/** `email` is absent if the account was deleted, and `reset` if its link was used or has expired. */
 type Data = {
   readonly order?: Order
   readonly account?: { readonly email?: string }
@@ -51,8 +51,8 @@ function orderMail({ number, lines, total, contact = {} }: Order, { name, locale
     return format.format(amount / 10 ** digits)
   }
   const items = lines.map(({ title, quantity, lineTotal }) => `${quantity} × ${title}: ${money(lineTotal)}`)
-  const { email, phone: _phone, ...place } = contact
-  const goesTo = Object.values(place).join(', ')
+  const { email, phone: _phone, ...address } = contact
+  const goesTo = Object.values(address).join(', ')
   const parts = [
     'Thank you for your order. We write again when it is on its way.',
     [...items, `Total: ${money(total)}`].join('\n'),
@@ -63,7 +63,7 @@ function orderMail({ number, lines, total, contact = {} }: Order, { name, locale
   return { to: email, subject: `Your order ${number} at ${name}`, parts }
 }
 
-function parcelMail({ number, contact = {}, shipment = {} }: Order): Mail {
+function shippingMail({ number, contact = {}, shipment = {} }: Order): Mail {
   const { carrier = 'The carrier', tracking, url } = shipment
   const parts = [
     `We have sent your order ${number}.`,
@@ -82,78 +82,87 @@ function passwordMail(to: string | undefined, url: string, { name }: Shop): Mail
   return { to, subject: `A new password for ${name}`, parts }
 }
 
-/** Null when nobody needs a mail any more. */
-function mailOf({ type, data: { order, account, reset } }: Event, shop: Shop): Mail | null {
-  if (order !== undefined) return type === 'order.placed' ? orderMail(order, shop) : parcelMail(order)
+/** Builds the mail for an event. Returns null if none is needed anymore. */
+function buildMail({ type, data: { order, account, reset } }: Event, shop: Shop): Mail | null {
+  if (order !== undefined) return type === 'order.placed' ? orderMail(order, shop) : shippingMail(order)
   return reset === undefined ? null : passwordMail(account?.email, reset.url, shop)
 }
 
-const signs: { readonly [sign: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
-const escape = (text: string): string => text.replace(/[&<>"]/g, (sign) => signs[sign] ?? sign)
+const htmlEntities: { readonly [sign: string]: string } = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+}
+const escape = (text: string): string => text.replace(/[&<>"]/g, (sign) => htmlEntities[sign] ?? sign)
 
-const textOf = (part: Part): string => (typeof part === 'string' ? part : `${part.label}: ${part.url}`)
+const renderText = (part: Part): string => (typeof part === 'string' ? part : `${part.label}: ${part.url}`)
 
-function htmlOf(part: Part): string {
+function renderHtml(part: Part): string {
   if (typeof part === 'string') return `<p>${escape(part).replaceAll('\n', '<br>')}</p>`
   return `<p><a href="${escape(part.url)}">${escape(part.label)}</a></p>`
 }
 
 const transport = createTransport(SMTP_URL)
 
-/** Throws while the mail server takes no mail at all. One that it will never take is left out. */
+/** Sends a mail. Skips it if the SMTP server rejects this message permanently, and throws on any other error. */
 async function send(id: string, { to, subject, parts }: Mail, { name }: Shop): Promise<void> {
   const all = [...parts, name]
-  const text = all.map(textOf).join('\n\n')
-  const html = all.map(htmlOf).join('\n')
-  // After a crash between a mail and its place, it comes again. Most mailboxes show mails with one id once.
+  const text = all.map(renderText).join('\n\n')
+  const html = all.map(renderHtml).join('\n')
+  // Delivery is at least once. A stable Message-ID lets most mailboxes hide the duplicate after a crash.
   const messageId = `<souk-${id}@${MAIL_FROM.split('@')[1]}>`
   try {
     await transport.sendMail({ from: { name, address: MAIL_FROM }, to, subject, text, html, messageId })
   } catch (error) {
     const { code = '', command, responseCode = 500 } = error as NodemailerError
-    const isOfThisMail = ['EENVELOPE', 'EMESSAGE'].includes(code) && command !== 'MAIL FROM'
-    if (!isOfThisMail || responseCode < 500) throw error
+    const isMessageError = ['EENVELOPE', 'EMESSAGE'].includes(code) && command !== 'MAIL FROM'
+    if (!isMessageError || responseCode < 500) throw error
     console.error(`event ${id} gets no mail: ${String(error)}`)
   }
 }
 
-async function read<Answer>(path: string): Promise<Answer> {
+async function getJson<Body>(path: string): Promise<Body> {
   const signal = AbortSignal.timeout(30_000)
-  const answer = await fetch(SOUK_URL + path, { headers: { authorization }, signal })
-  if (!answer.ok) {
-    const problem = await answer.text()
-    // After a restore, the shop names the last event that it has kept. Mails about later ones can't be taken back.
-    const { fork } = (answer.status === 410 ? JSON.parse(problem) : {}) as { fork?: string | null }
-    if (typeof fork === 'string') keepPlace(fork)
-    throw new Error(`${path}: ${answer.status} ${problem}`)
+  const response = await fetch(SOUK_URL + path, { headers: { authorization }, signal })
+  if (!response.ok) {
+    const problem = await response.text()
+    // After a restore from backup, the feed responds 410 with `fork`, the last surviving event. Resume from there.
+    const { fork } = (response.status === 410 ? JSON.parse(problem) : {}) as { fork?: string | null }
+    if (typeof fork === 'string') saveCursor(fork)
+    throw new Error(`${path}: ${response.status} ${problem}`)
   }
-  return (await answer.json()) as Answer
+  return (await response.json()) as Body
 }
 
-/** Written as a whole, or not at all. */
-function keepPlace(place: string): void {
-  writeFileSync(`${PLACE_FILE}.new`, place)
+/** Saves the cursor atomically. */
+function saveCursor(cursor: string): void {
+  writeFileSync(`${PLACE_FILE}.new`, cursor)
   renameSync(`${PLACE_FILE}.new`, PLACE_FILE)
 }
 
 const stopped = new AbortController()
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopped.abort())
 
-/** Mails what happened since the last time. A new mailer begins with what happens from now on. */
-async function work(): Promise<void> {
-  const place = existsSync(PLACE_FILE) ? readFileSync(PLACE_FILE, 'utf8') : 'latest'
-  const page = await read<{ items: Event[]; next: string }>(`/api/admin/events?types=${types}&after=${place}`)
+/** Processes the next page of events. Without a saved cursor, it starts at the end of the feed. */
+async function processEvents(): Promise<void> {
+  const cursor = existsSync(PLACE_FILE) ? readFileSync(PLACE_FILE, 'utf8') : 'latest'
+  const page = await getJson<{ items: Event[]; next: string }>(
+    `/api/admin/events?types=${types}&after=${cursor}`,
+  )
   for (const event of page.items) {
     if (stopped.signal.aborted) return
-    const shop = { name: 'Souk', ...(await read<Partial<Shop>>('/api/admin/shop')) }
-    const mail = mailOf(event, shop)
+    const shop = { name: 'Souk', ...(await getJson<Partial<Shop>>('/api/admin/shop')) }
+    const mail = buildMail(event, shop)
     if (mail?.to !== undefined) await send(event.id, mail, shop)
-    keepPlace(event.id)
+    saveCursor(event.id)
   }
-  keepPlace(page.next)
+  saveCursor(page.next)
 }
 
 while (!stopped.signal.aborted) {
-  await work().catch((error: Error & { cause?: Error }) => console.error(String(error.cause ?? error)))
+  await processEvents().catch((error: Error & { cause?: Error }) =>
+    console.error(String(error.cause ?? error)),
+  )
   await sleep(pauseMs, null, { signal: stopped.signal }).catch(() => null)
 }

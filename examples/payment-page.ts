@@ -1,9 +1,10 @@
 /**
- * A payment page with a pretended provider: shoppers come from the shop, pay, and go back.
+ * Example integration: a hosted payment page with a fake payment provider.
  *
- *   SOUK_URL=http://localhost:8080 SOUK_KEY_FILE=.souk/admin-token PORT=4242 scripts/with-node node examples/payment-page.ts
+ * `SOUK_URL=http://localhost:8080 SOUK_KEY_FILE=.souk/admin-token PORT=4242 scripts/with-node node
+ * examples/payment-page.ts`
  *
- * The nodes must know its address: --payment-url http://localhost:4242
+ * Start the nodes with `--payment-url http://localhost:4242`.
  */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -13,7 +14,7 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 type Money = { readonly amount: number; readonly currency: string; readonly digits: number }
-/** `GET /api/payments/{reference}` */
+/** The response of `GET /api/payments/{reference}`. */
 type Payment = {
   readonly order: string
   readonly number: string
@@ -24,60 +25,60 @@ type Payment = {
 }
 type Options = { readonly shop: string; readonly key: string }
 
-/** Longer than an election. Then the shopper goes on, and the shop hears of the payment later. */
-const patienceMs = 5_000
+/** How long the shopper waits for the shop to record a payment (longer than an election). Retries continue afterwards. */
+const redirectTimeoutMs = 5_000
 const pauseMs = 500
 const attemptsMax = 7_200
 
-/** The provider takes a payment once, however often it is asked. Yours has an idempotency key for this. */
+/** A fake provider whose calls are idempotent. With a real provider, send an idempotency key. */
 const provider = {
-  pay: (order: string, { amount }: Money): string => `pay_${hashOf(`${order} ${amount}`)}`,
-  refund: (payment: string): string => `refund_${hashOf(payment)}`,
+  charge: (order: string, { amount }: Money): string => `pay_${shortHash(`${order} ${amount}`)}`,
+  refund: (payment: string): string => `refund_${shortHash(payment)}`,
 }
 
-function hashOf(text: string): string {
+function shortHash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 24)
 }
 
-/** Null when the shop does not know the reference. */
-async function lookUp({ shop }: Options, reference: string): Promise<Payment | null> {
-  const answer = await fetch(`${shop}/api/payments/${encodeURIComponent(reference)}`)
-  if (answer.status === 404) return null
-  if (!answer.ok) throw new Error(`the shop answered ${answer.status}`)
-  return (await answer.json()) as Payment
+/** Returns the payment, or null if the shop does not know the reference. */
+async function fetchPayment({ shop }: Options, reference: string): Promise<Payment | null> {
+  const response = await fetch(`${shop}/api/payments/${encodeURIComponent(reference)}`)
+  if (response.status === 404) return null
+  if (!response.ok) throw new Error(`the shop answered ${response.status}`)
+  return (await response.json()) as Payment
 }
 
-/** Repeated until the shop has decided: with one reference it is one change. Returns how the order's payment stands. */
-async function tell(
+/** Reports a payment or refund and returns the order's payment status. `reference` makes the retries idempotent. */
+async function reportStatus(
   { shop, key }: Options,
   order: string,
   status: string,
   reference: string,
 ): Promise<string> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const answer = await fetch(`${shop}/api/admin/orders/${order}`, {
+    const response = await fetch(`${shop}/api/admin/orders/${order}`, {
       method: 'PATCH',
       headers: { authorization: `Bearer ${key}`, 'content-type': 'application/json' },
       body: JSON.stringify({ status, reference }),
     }).catch(() => null)
-    if (answer?.ok === true) return ((await answer.json()) as { payment: string }).payment
-    // The shop refuses it for good: somebody has to look.
-    if (answer !== null && answer.status < 500) throw new Error(`${status}: ${await answer.text()}`)
+    if (response?.ok === true) return ((await response.json()) as { payment: string }).payment
+    // A 4xx is permanent and needs manual attention.
+    if (response !== null && response.status < 500) throw new Error(`${status}: ${await response.text()}`)
     await sleep(pauseMs)
   }
   throw new Error(`the shop never heard that ${order} is ${status}: ${reference}`)
 }
 
-async function settle(options: Options, { order }: Payment, payment: string): Promise<void> {
-  const standing = await tell(options, order, 'paid', payment)
-  // The order was cancelled meanwhile, or paid in another window. The shop has noted the money, and wants to give it back.
-  if (standing === 'refund-due') await tell(options, order, 'refunded', provider.refund(payment))
+async function recordPayment(options: Options, { order }: Payment, payment: string): Promise<void> {
+  const paymentStatus = await reportStatus(options, order, 'paid', payment)
+  // A refund is due if the order was canceled in the meantime, or was already paid in another window.
+  if (paymentStatus === 'refund-due') await reportStatus(options, order, 'refunded', provider.refund(payment))
 }
 
 const escapes: { readonly [sign: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
 const escape = (raw: string): string => raw.replace(/[&<>"]/g, (sign) => escapes[sign] ?? sign)
 
-function moneyText({ amount, currency, digits }: Money): string {
+function formatMoney({ amount, currency, digits }: Money): string {
   const format = new Intl.NumberFormat('en', { style: 'currency', currency, minimumFractionDigits: digits })
   return format.format(amount / 10 ** digits)
 }
@@ -89,10 +90,10 @@ function page(title: string, body: string): string {
 
 function payPage(reference: string, { number, due, lines }: Payment): string {
   const items = lines.map(
-    ({ title, quantity, lineTotal }) => `<li>${quantity} × ${escape(title)}: ${moneyText(lineTotal)}</li>`,
+    ({ title, quantity, lineTotal }) => `<li>${quantity} × ${escape(title)}: ${formatMoney(lineTotal)}</li>`,
   )
   return page(
-    `Pay ${moneyText(due)}`,
+    `Pay ${formatMoney(due)}`,
     `<p>Order ${escape(number)}</p><ul>${items.join('')}</ul>
     <form method="post"><input type="hidden" name="reference" value="${escape(reference)}">
       <button name="answer" value="accept">Pay</button> <button name="answer" value="decline">Decline</button>
@@ -104,7 +105,7 @@ async function serve(options: Options, request: IncomingMessage, response: Serve
   const url = new URL(request.url ?? '/', 'http://localhost')
   const form = request.method === 'POST' ? new URLSearchParams(await text(request)) : url.searchParams
   const reference = form.get('reference') ?? ''
-  const payment = reference === '' ? null : await lookUp(options, reference)
+  const payment = reference === '' ? null : await fetchPayment(options, reference)
   const show = (status: number, body: string): void =>
     void response.writeHead(status, { 'content-type': 'text/html; charset=utf-8' }).end(body)
   const goTo = (location: string): void => void response.writeHead(303, { location }).end()
@@ -112,14 +113,17 @@ async function serve(options: Options, request: IncomingMessage, response: Serve
   if (payment.due.amount === 0) return goTo(payment.paidUrl)
   if (request.method !== 'POST') return show(200, payPage(reference, payment))
   if (form.get('answer') !== 'accept') return goTo(payment.unpaidUrl)
-  const paid = provider.pay(payment.order, payment.due)
-  // A real page keeps what it has not told yet on disk, or lets the provider repeat it.
-  const settled = settle(options, payment, paid).catch((error: unknown) => console.error(String(error)))
-  await Promise.race([settled, sleep(patienceMs, null, { ref: false })])
+  const paid = provider.charge(payment.order, payment.due)
+  // In production, persist unreported payments or rely on the provider's webhook retries.
+  const recorded = recordPayment(options, payment, paid).catch((error: unknown) =>
+    console.error(String(error)),
+  )
+  await Promise.race([recorded, sleep(redirectTimeoutMs, null, { ref: false })])
   goTo(payment.paidUrl)
 }
 
-export function paymentPage(options: Options): Server {
+/** Creates the HTTP server of the payment page. */
+export function createPaymentServer(options: Options): Server {
   return createServer((request, response) => {
     serve(options, request, response).catch((error: unknown) => {
       console.error(String(error))
@@ -135,5 +139,7 @@ if (import.meta.main) {
     PORT = '4242',
   } = process.env
   const key = readFileSync(SOUK_KEY_FILE, 'utf8').trim()
-  paymentPage({ shop: SOUK_URL, key }).listen(Number(PORT), () => console.log(`http://localhost:${PORT}`))
+  createPaymentServer({ shop: SOUK_URL, key }).listen(Number(PORT), () =>
+    console.log(`http://localhost:${PORT}`),
+  )
 }

@@ -1,18 +1,17 @@
-/** The HTTP side of a node: every endpoint and page, and the guards in front of them. */
 import type { BlockList } from 'node:net'
 import { OpenAPIHono } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { Fault, isFault } from '../node/kit/faults.ts'
-import type { ProcessLog } from '../node/kit/log-level.ts'
-import type { Replica } from '../node/api.ts'
+import { SoukError, isSoukError } from '../node/util/errors.ts'
+import type { ProcessLog } from '../node/util/log-level.ts'
+import type { NodeApi } from '../node/api.ts'
 import { accountPages } from './accounts/pages.ts'
 import type { PasswordLinks } from './accounts/password-links.ts'
 import { accountRoutes } from './accounts/routes.ts'
 import { brandPages } from './brand/page.ts'
-import { ownPageOfficePages, ownPagePages, ownPageRoutes } from './brand/own-pages.ts'
+import { adminContentPages, storefrontContentPages, contentPageRoutes } from './brand/content-pages.ts'
 import { brandRoutes } from './brand/routes.ts'
 import type { Brand } from './brand/brand.ts'
-import { Look } from './brand/look.ts'
+import { Branding } from './brand/branding.ts'
 import { ThemePublisher } from './brand/theme.ts'
 import { cartPages } from './cart/pages.ts'
 import { cartRoutes } from './cart/routes.ts'
@@ -23,107 +22,109 @@ import { searchEngineRoutes } from './catalog/sitemap.ts'
 import { clusterPages } from './cluster/pages.ts'
 import { clusterRoutes } from './cluster/routes.ts'
 import type { Endpoint } from './endpoint.ts'
-import { feedRoutes } from './feed/routes.ts'
-import { addressLimits } from './guard/address-limits.ts'
-import { Gate } from './guard/auth.ts'
-import { Bodies } from './guard/bodies.ts'
-import { computeBudgets } from './guard/budgets.ts'
-import type { Budgets } from './guard/budgets.ts'
-import { Clients } from './guard/clients.ts'
-import { Connections } from './guard/connections.ts'
-import { Cors } from './guard/cors.ts'
-import { Keys } from './guard/keys.ts'
-import { LoadShedder } from './guard/load-shedder.ts'
-import { OrderLimiter } from './guard/order-limiter.ts'
-import { RateLimiter } from './guard/rate-limiter.ts'
-import { RateGuard } from './guard/rates.ts'
-import { TimeSlicer } from './guard/time-slicer.ts'
-import type { TokenSigner } from './guard/tokens.ts'
-import { SessionTokens } from './guard/tokens.ts'
-import { Answers } from './kit/answers.ts'
-import { Channels, Streams } from './kit/event-streams.ts'
-import { isForOperators } from './kit/audience.ts'
-import { failureAnswer, failureProblem } from './kit/failures.ts'
-import { patience as usualPatience } from './kit/limits.ts'
-import type { Patience } from './kit/limits.ts'
-import { RequestMetrics } from './kit/metrics.ts'
-import { problemOf } from './kit/problems.ts'
-import { atVersion } from './kit/versions.ts'
-import { officePages, officeRoutes } from './office/office.ts'
-import { ImportJobs } from './office/imports/jobs.ts'
-import { describe } from './openapi.ts'
+import { feedRoutes } from './events/routes.ts'
+import { computeIpLimits } from './security/ip-limits.ts'
+import { Authenticator } from './security/auth.ts'
+import { BodyBuffer } from './security/body-buffer.ts'
+import { computeBudgets } from './security/budgets.ts'
+import type { Budgets } from './security/budgets.ts'
+import { ClientIpResolver } from './security/client-ip.ts'
+import { ConnectionLimiter } from './security/connection-limiter.ts'
+import { Cors } from './security/cors.ts'
+import { ApiKeys } from './security/api-keys.ts'
+import { LoadShedder } from './security/load-shedder.ts'
+import { OrderLimiter } from './security/order-limiter.ts'
+import { RateLimiter } from './security/rate-limiter.ts'
+import { AttemptLimiter } from './security/attempt-limiter.ts'
+import { TimeSlicer } from './security/time-slicer.ts'
+import type { TokenSigner } from './security/tokens.ts'
+import { SessionTokens } from './security/tokens.ts'
+import { ResponseFactory } from './common/responses.ts'
+import { ChannelRegistry, StreamRegistry } from './common/event-streams.ts'
+import { isForOperators } from './common/audience.ts'
+import { toErrorResponse, reportError } from './common/error-responses.ts'
+import { defaultTimeouts as usualPatience } from './common/limits.ts'
+import type { Timeouts } from './common/limits.ts'
+import { RequestMetrics } from './common/metrics.ts'
+import { toProblem } from './common/problems.ts'
+import { atVersion } from './common/versions.ts'
+import { adminPages, adminRoutes } from './admin/admin.ts'
+import { ImportJobs } from './admin/imports/jobs.ts'
+import { registerEndpoint } from './openapi.ts'
 import { eventRoutes } from './orders/events.ts'
 import { paymentRoutes } from './orders/payment-routes.ts'
 import { Payments } from './orders/payments.ts'
 import { orderPages } from './orders/pages.ts'
 import { orderRoutes } from './orders/routes.ts'
-import { assetRoutes } from './page/asset-routes.ts'
-import { Assets } from './page/assets.ts'
-import { problemPage, servePage, wantsPage } from './page/pages.ts'
-import { pictureRoutes } from './pictures/routes.ts'
-import { Uploads } from './pictures/uploads.ts'
-import { answering, serve } from './requests.ts'
-import type { Answering } from './requests.ts'
+import { assetRoutes } from './ui/asset-routes.ts'
+import { Assets } from './ui/assets.ts'
+import { problemPage, servePage, wantsPage } from './ui/pages.ts'
+import { imageRoutes } from './images/routes.ts'
+import { ImageUploader } from './images/uploads.ts'
+import { createFetchHandler, serve } from './requests.ts'
+import type { FetchHandler } from './requests.ts'
 import type { Fence, HttpServer } from './server.ts'
 import { listen } from './server.ts'
-import type { Audience, Shop } from './shop.ts'
+import type { Audience, AppContext } from './context.ts'
 
+/** The dependencies and configuration of `createHttp`. */
 export type HttpOptions = {
-  readonly replica: Replica
+  readonly node: NodeApi
   readonly signer: TokenSigner
-  /** In clear text; only its hash is kept. */
+  /** In plain text. Only its hash is stored. */
   readonly adminToken: string
   readonly logger: ProcessLog
-  /** Wall clock, milliseconds since 1970, for dates that people read. Sessions end by the log time. */
+  /** Wall clock in milliseconds since 1970, for displayed dates. Sessions expire by cluster time. */
   readonly now: () => number
   readonly version: string
-  /** The shop's address, the same at all nodes, for links from other sites; null when the operator named none. */
+  /** The shop's external base URL, equal on all nodes. Null if it is not configured. */
   readonly publicUrl: string | null
   readonly passwordLinks: PasswordLinks
-  /** Where shoppers pay; null when the shop sends nobody there. It needs a `publicUrl`, to which they come back. */
+  /** The URL of the payment page, or null if there is none. Requires `publicUrl` for the return redirect. */
   readonly paymentUrl?: string | null
-  /** Proxies that tell their clients' addresses. */
+  /** Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted. */
   readonly trustedProxies: BlockList
-  /** How many shoppers may share an address. */
+  /** How many shoppers may share one IP address. The per-IP limits scale with it. */
   readonly shoppersPerAddress: number
-  /** Of other sites whose scripts may use what shoppers use. */
+  /** Origins that may call the store API cross-origin (CORS). */
   readonly corsOrigins: readonly string[]
-  /** For tests. */
-  readonly patience?: Patience
+  /** Overrides the timeouts for slow clients, in tests. */
+  readonly timeouts?: Timeouts
   /** Replaces the budgets that follow from `shoppersPerAddress`. An absent budget has no limit. */
   readonly budgets?: Partial<Budgets>
 }
 
-export type HttpDoor = {
-  /** Answers without a socket. */
-  readonly fetch: Answering
+/** The HTTP application of a node. */
+export type HttpApp = {
+  /** Handles a request in process, without a socket. */
+  readonly fetch: FetchHandler
   listen(host: string, port: number, audience?: Audience): Promise<HttpServer>
   /** Returns every route as `METHOD /path/{parameter}`. */
   routes(): string[]
   setAdminToken(token: string): void
-  /** How the shop looks at all nodes, where the merchant has set nothing else. */
+  /** Publishes the default branding for all nodes. The merchant's own settings override it. */
   setTheme(theme: Brand): void
-  /** The first step of a stop: sends clients to other nodes with their next answer. */
+  /** Begins a graceful shutdown: every further response closes its connection, so clients move to other nodes. */
   leave(): void
-  /** Breaks off all requests, and refuses later ones. */
+  /** Aborts all requests in flight and rejects later ones. */
   fence(fence: Fence): void
-  /** Stops listening, ends event streams, and resolves when the requests in flight are answered. */
+  /** Stops listening, ends event streams, and resolves when the requests in flight have finished. */
   close(): Promise<void>
 }
 
-/** By the tag under which the OpenAPI document lists them. */
+/** All API endpoints, by OpenAPI tag. */
 const endpoints = {
   catalog: catalogRoutes,
   users: accountRoutes,
   cart: cartRoutes,
   orders: [...orderRoutes, ...paymentRoutes],
   events: [...eventRoutes, ...feedRoutes],
-  administration: [...officeRoutes, ...brandRoutes, ...ownPageRoutes],
+  administration: [...adminRoutes, ...brandRoutes, ...contentPageRoutes],
   cluster: clusterRoutes,
   system: systemRoutes,
 } as const satisfies { [tag: string]: readonly Endpoint[] }
 
-const pathsForShoppers = Object.values(endpoints)
+const storeApiPaths = Object.values(endpoints)
   .flat()
   .filter(({ caller, path }) => caller !== 'administrator' && !isForOperators(path))
   .map(({ path }) => path)
@@ -133,28 +134,31 @@ const pages = [
   ...cartPages,
   ...orderPages,
   ...accountPages,
-  ...officePages,
+  ...adminPages,
   ...brandPages,
-  ...ownPagePages,
-  ...ownPageOfficePages,
+  ...storefrontContentPages,
+  ...adminContentPages,
   ...clusterPages,
 ]
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const
 
-/** 405 for a path that exists with other methods, else 404. */
-function unknownRoute({ app }: Shop, context: Context): Fault {
+/** Returns `method-not-allowed` if the path exists with other methods, otherwise `not-found`. */
+function createUnknownRouteError({ app }: AppContext, context: Context): SoukError {
   const { path } = context.req
   const allow: string[] = methods.filter((method) => app.router.match(method, path)[0].length > 0)
-  if (allow.length === 0) return new Fault('not-found', 'there is nothing at this address')
+  if (allow.length === 0) return new SoukError('not-found', 'there is nothing at this address')
   if (allow.includes('GET')) allow.push('HEAD')
-  return new Fault('method-not-allowed', `this address allows ${allow.join(', ')}`, { allow })
+  return new SoukError('method-not-allowed', `this address allows ${allow.join(', ')}`, { allow })
 }
 
-/** An app of its own for each audience, so that what it doesn't serve is not there: no route, and no word in the OpenAPI document. */
-function serveAll(services: Omit<Shop, 'app' | 'audience' | 'words'>, audience: Audience): Shop {
-  const { look } = services
-  const shop: Shop = {
+/**
+ * Builds a separate Hono app per audience, so that excluded routes are missing from both the router and the OpenAPI
+ * document.
+ */
+function createApp(services: Omit<AppContext, 'app' | 'audience' | 'words'>, audience: Audience): AppContext {
+  const { branding: look } = services
+  const shop: AppContext = {
     ...services,
     app: new OpenAPIHono(),
     audience,
@@ -162,103 +166,104 @@ function serveAll(services: Omit<Shop, 'app' | 'audience' | 'words'>, audience: 
       return look.words
     },
   }
-  const { app, answers } = shop
+  const { app, responses: answers } = shop
   const isServed = ({ path }: { path: string }): boolean => audience === 'everybody' || !isForOperators(path)
   for (const [tag, described] of Object.entries(endpoints)) {
     for (const endpoint of described.filter(isServed)) {
       const { method, path, answer } = endpoint
-      describe(shop, tag, endpoint)
+      registerEndpoint(shop, tag, endpoint)
       serve(shop, method, path, (context) => answer(shop, context))
     }
   }
   for (const page of pages.filter(isServed)) servePage(shop, page)
   assetRoutes(shop)
   searchEngineRoutes(shop)
-  pictureRoutes(shop)
+  imageRoutes(shop)
   const isPageWanted = (context: Context): boolean =>
     !context.req.path.startsWith('/api/') && wantsPage(context)
-  // A page shows its own errors, but a limit stops the request before the page runs.
+  // Pages render their own errors, but rate limits and load shedding reject a request before the page handler runs.
   app.onError((error, context) =>
-    isFault(error) && ['too-many-requests', 'overloaded'].includes(error.code) && isPageWanted(context)
-      ? problemPage(shop, context, failureProblem(shop, context, error))
-      : failureAnswer(shop, context, error),
+    isSoukError(error) && ['too-many-requests', 'overloaded'].includes(error.code) && isPageWanted(context)
+      ? problemPage(shop, context, reportError(shop, context, error))
+      : toErrorResponse(shop, context, error),
   )
   app.notFound(
     atVersion(shop, (context) => {
-      const fault = unknownRoute(shop, context)
-      const isPage = fault.code === 'not-found' && isPageWanted(context)
-      return isPage ? problemPage(shop, context, problemOf(fault)) : answers.fault(fault)
+      const error = createUnknownRouteError(shop, context)
+      const isPage = error.code === 'not-found' && isPageWanted(context)
+      return isPage ? problemPage(shop, context, toProblem(error)) : answers.error(error)
     }),
   )
   return shop
 }
 
-function servicesOf(options: HttpOptions): Omit<Shop, 'app' | 'audience' | 'words'> {
-  const { replica, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
-  const { patience = usualPatience } = options
-  const now = (): number => replica.logTime.nowMs()
-  const tokens = new SessionTokens(signer, now, () => replica.users.cluster())
-  const keys = new Keys(replica.preferences, { signer, now, logger })
+function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audience' | 'words'> {
+  const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
+  const { timeouts: patience = usualPatience } = options
+  const now = (): number => node.clusterTime.nowMs()
+  const tokens = new SessionTokens(signer, now, () => node.users.cluster())
+  const keys = new ApiKeys(node.settings, { signer, now, logger })
   const { paymentUrl = null } = options
   const addresses = paymentUrl === null || publicUrl === null ? null : { page: paymentUrl, shop: publicUrl }
-  const metrics = new RequestMetrics(replica, version)
-  replica.history.countsAnswers(metrics.toShoppers)
-  replica.cluster.logLevelAsked.on((level) => (logger.level = level))
+  const metrics = new RequestMetrics(node, version)
+  node.history.countsAnswers(metrics.toShoppers)
+  node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
-  const clients = new Clients({ trustedProxies, isPublicUrlSecure }, logger)
-  const limits = addressLimits(options.shoppersPerAddress)
-  const look = new Look(replica)
+  const clients = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)
+  const limits = computeIpLimits(options.shoppersPerAddress)
+  const look = new Branding(node)
   const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
-  const guarded = { replica, metrics, clients, logger }
+  const guarded = { node, metrics, clients, logger }
   return {
-    replica,
+    node,
     logger,
     version,
     now: options.now,
     publicUrl,
     tokens,
-    keys,
+    apiKeys: keys,
     payments: new Payments(signer, addresses, now),
-    clients,
-    cors: new Cors(options.corsOrigins, pathsForShoppers),
-    answers: new Answers(replica),
-    look,
+    clientIps: clients,
+    cors: new Cors(options.corsOrigins, storeApiPaths),
+    responses: new ResponseFactory(node),
+    branding: look,
     assets: new Assets(look),
-    gate: new Gate(replica, tokens, { adminToken, keys, clients, publicUrl, now, logger }),
+    auth: new Authenticator(node, tokens, { adminToken, keys, clients, publicUrl, now, logger }),
     passwordLinks: options.passwordLinks,
-    streams: new Streams(limits),
-    channels: new Channels(() => performance.now()),
-    uploads: new Uploads(replica.pictures),
-    imports: new ImportJobs(replica.imports, logger, options.now),
-    connections: new Connections(guarded, limits.connections, patience),
-    bodies: new Bodies(guarded, limits.bodies, patience),
-    rates: new RateGuard(limits),
+    streams: new StreamRegistry(limits),
+    channels: new ChannelRegistry(() => performance.now()),
+    uploads: new ImageUploader(node.images),
+    imports: new ImportJobs(node.imports, logger, options.now),
+    connections: new ConnectionLimiter(guarded, limits.connections, patience),
+    bodies: new BodyBuffer(guarded, limits.bodies, patience),
+    attempts: new AttemptLimiter(limits),
     limiter,
     searches: new TimeSlicer(),
-    orderLimiter: new OrderLimiter(limiter, replica.orders),
+    orderLimiter: new OrderLimiter(limiter, node.orders),
     metrics,
-    load: new LoadShedder(replica, metrics, logger),
-    patience,
+    loadShedder: new LoadShedder(node, metrics, logger),
+    timeouts: patience,
   }
 }
 
-export function createHttp(options: HttpOptions): HttpDoor {
-  const services = servicesOf(options)
-  const themes = new ThemePublisher(options.replica.preferences, options.logger)
-  const shop = serveAll(services, 'everybody')
-  // A token is checked when its stream begins, and may be signed by a key that is gone.
+/** Creates the HTTP application of a node: all endpoints and pages, behind authentication and limits. */
+export function createHttp(options: HttpOptions): HttpApp {
+  const services = createServices(options)
+  const themes = new ThemePublisher(options.node.settings, options.logger)
+  const shop = createApp(services, 'everybody')
+  // A stream verifies its token only when it opens, and the signing key may have been removed since.
   options.signer.changed.on(() => services.streams.closeAll())
   const servers: HttpServer[] = []
   return {
-    fetch: answering(shop),
+    fetch: createFetchHandler(shop),
     listen: async (host, port, audience = 'everybody') => {
-      const served = audience === 'everybody' ? shop : serveAll(services, audience)
+      const served = audience === 'everybody' ? shop : createApp(services, audience)
       const server = await listen(served, host, port)
       servers.push(server)
       return server
     },
     routes: () => shop.app.routes.map(({ method, path }) => `${method} ${path.replace(/:(\w+)/g, '{$1}')}`),
-    setAdminToken: (token) => services.gate.setAdminToken(token),
+    setAdminToken: (token) => services.auth.setAdminToken(token),
     setTheme: (theme) => themes.publish(theme),
     leave: () => {
       for (const server of servers) server.leave()

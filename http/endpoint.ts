@@ -1,31 +1,32 @@
-/** An endpoint of the API: what it reads and answers is written once, for its handler and for the OpenAPI document. */
+/** Declares each API endpoint once, for both request validation and the OpenAPI document. */
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { FaultCode } from '../node/kit/faults.ts'
-import type { UserId } from '../node/kit/ids.ts'
-import { requireRole } from './guard/auth.ts'
-import type { KnownShopper } from './guard/auth.ts'
-import { withHome } from './guard/shoppers.ts'
-import { rolesFor } from './guard/staff.ts'
-import type { Role, Staff } from './guard/staff.ts'
-import { failureAnswer } from './kit/failures.ts'
+import type { ErrorCode } from '../node/util/errors.ts'
+import type { UserId } from '../node/util/ids.ts'
+import { requireRole } from './security/auth.ts'
+import type { AuthenticatedShopper } from './security/auth.ts'
+import { withHomeHeader } from './security/home-header.ts'
+import { rolesFor } from './security/roles.ts'
+import type { Role, Staff } from './security/roles.ts'
+import { toErrorResponse } from './common/error-responses.ts'
 import {
-  headerOf,
+  readHeader,
   invalidRequest,
   readJson,
   readQuery,
   requireKnownParameters,
   requireKnownPreconditions,
   requireNoBody,
-} from './kit/input.ts'
-import { jsonSizeBytesMax } from './kit/limits.ts'
-import type { Shop } from './shop.ts'
+} from './common/input.ts'
+import { jsonSizeBytesMax } from './common/limits.ts'
+import type { AppContext } from './context.ts'
 
-type Answer = Response | Promise<Response>
+type HandlerResult = Response | Promise<Response>
+/** Response schemas by media type. */
 export type Media = { readonly [type: string]: z.ZodType }
 
 /** The part of an endpoint that the OpenAPI document shows. */
-export type Description = {
+export type EndpointSpec = {
   readonly summary: string
   readonly headers?: z.ZodObject
   /** `application/json` when absent. */
@@ -34,28 +35,29 @@ export type Description = {
   readonly isBodyOptional?: boolean
   /** The handler reads the body itself, as a stream. */
   readonly isUpload?: boolean
-  /** Schema or media of each success; a text describes an answer without a body. */
+  /** The successful responses by status. A string describes a response without a body. */
   readonly answers: { readonly [status: number]: z.ZodType | Media | string }
-  readonly answerHeaders?: z.ZodObject
-  readonly problems?: readonly FaultCode[]
+  readonly responseHeaders?: z.ZodObject
+  readonly problems?: readonly ErrorCode[]
 }
 
-export type Endpoint = Description & {
+/** An API endpoint: its OpenAPI description and its handler. */
+export type Endpoint = EndpointSpec & {
   readonly method: 'get' | 'post' | 'put' | 'patch' | 'delete'
   /** OpenAPI form: `/api/products/{handle}`. */
   readonly path: string
   readonly caller: 'anybody' | 'shopper' | 'administrator' | 'shopper or administrator'
-  /** Of administrators who may use it. */
+  /** The staff roles that may call the endpoint. */
   readonly roles: readonly Role[]
   readonly query?: z.ZodObject
   readonly body?: z.ZodType
-  readonly answer: (shop: Shop, context: Context) => Answer
+  readonly answer: (shop: AppContext, context: Context) => HandlerResult
 }
 
 type Caller = { readonly user: UserId | null }
-/** A handler gets the caller, and the query and the body that its endpoint declares, checked. */
+/** A handler's argument: the authenticated caller, and the validated query and body. */
 type Request<Who, Query extends z.ZodType, Body extends z.ZodType> = Who & {
-  readonly shop: Shop
+  readonly shop: AppContext
   readonly context: Context
   readonly query: z.output<Query>
   readonly body: z.output<Body>
@@ -70,43 +72,42 @@ async function readBody(context: Context, endpoint: Omit<Endpoint, 'answer'>): P
   return await readJson(context, body, { types, sizeBytesMax, isOptional: isBodyOptional })
 }
 
-/** An endpoint as its room writes it. */
-type Written<Who, Query extends z.ZodType, Body extends z.ZodType> = Description & {
+type EndpointDefinition<Who, Query extends z.ZodType, Body extends z.ZodType> = EndpointSpec & {
   readonly query?: Query
   readonly body?: Body
-  readonly handler: (request: Request<Who, Query, Body>) => Answer
+  readonly handler: (request: Request<Who, Query, Body>) => HandlerResult
 }
 
-function endpointsFor<Who extends Caller>(
+function createEndpointBuilder<Who extends Caller>(
   caller: Endpoint['caller'],
-  identify: (shop: Shop, context: Context, roles: readonly Role[]) => Who,
+  authenticate: (shop: AppContext, context: Context, roles: readonly Role[]) => Who,
 ) {
   const method =
     (name: Endpoint['method']) =>
     <Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
       path: string,
-      { handler, ...described }: Written<Who, Query, Body>,
+      { handler, ...described }: EndpointDefinition<Who, Query, Body>,
     ): Endpoint => {
       const roles = caller.includes('administrator') ? rolesFor(name, path) : []
       const endpoint = { ...described, method: name, path, caller, roles }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const headers = Object.keys(endpoint.headers?.shape ?? {})
-      // Monitors add parameters of their own to probes such as /healthz.
+      // Monitoring tools append their own parameters to probes such as /healthz.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
-      const answer = (shop: Shop, context: Context): Answer => {
-        const who = identify(shop, context, roles)
-        const run = (): Answer => {
+      const answer = (shop: AppContext, context: Context): HandlerResult => {
+        const who = authenticate(shop, context, roles)
+        const run = (): HandlerResult => {
           if (isQueryStrict) requireKnownParameters(context, parameters)
           if (name !== 'get') requireKnownPreconditions(context, headers)
-          else if (Number(headerOf(context, 'content-length') ?? 0) > 0)
+          else if (Number(readHeader(context, 'content-length') ?? 0) > 0)
             throw invalidRequest('a GET request takes no body; put its parameters into the query')
           const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
-          const handle = (body: unknown): Answer =>
+          const handle = (body: unknown): HandlerResult =>
             handler({ ...who, shop, context, query, body: body as z.output<Body> })
-          // The catalog is read without waiting.
+          // GET handlers are called synchronously, so that catalog reads need no promise.
           return name === 'get' ? handle(undefined) : readBody(context, endpoint).then(handle)
         }
-        return who.user === null ? run() : ofShopper(shop, context, who.user, run)
+        return who.user === null ? run() : runForShopper(shop, context, who.user, run)
       }
       return { ...endpoint, answer }
     }
@@ -119,37 +120,47 @@ function endpointsFor<Who extends Caller>(
   }
 }
 
-/** Every answer to a shopper names the home, also a refusal. */
-async function ofShopper(shop: Shop, context: Context, user: UserId, run: () => Answer): Promise<Response> {
+/** Runs a shopper's request and adds the Souk-Home header, also to error responses. */
+async function runForShopper(
+  shop: AppContext,
+  context: Context,
+  user: UserId,
+  run: () => HandlerResult,
+): Promise<Response> {
   try {
-    return withHome(shop, user, await run())
+    return withHomeHeader(shop, user, await run())
   } catch (error) {
-    return withHome(shop, user, failureAnswer(shop, context, error))
+    return withHomeHeader(shop, user, toErrorResponse(shop, context, error))
   }
 }
 
-export const anybody = endpointsFor('anybody', () => ({ user: null }))
+/** Defines endpoints that need no authentication. */
+export const anybody = createEndpointBuilder('anybody', () => ({ user: null }))
 
-export const shopper = endpointsFor('shopper', (shop, context): { user: UserId; session: KnownShopper } => {
-  const session = shop.gate.shopper(context)
-  return { user: session.claims.user, session }
-})
+/** Defines endpoints that need a shopper's session. */
+export const shopper = createEndpointBuilder(
+  'shopper',
+  (shop, context): { user: UserId; session: AuthenticatedShopper } => {
+    const session = shop.auth.requireShopper(context)
+    return { user: session.claims.user, session }
+  },
+)
 
-/** `staff` says who asks. */
-export const administrator = endpointsFor(
+/** Defines endpoints that need an API key with a permitted role, or the admin token. */
+export const administrator = createEndpointBuilder(
   'administrator',
   (shop, context, roles): { user: null; staff: Staff } => ({
     user: null,
-    staff: shop.gate.staff(context, roles),
+    staff: shop.auth.requireStaff(context, roles),
   }),
 )
 
-/** `user` is null for the administrator. */
-export const shopperOrAdministrator = endpointsFor(
+/** Defines endpoints for both shoppers and staff. The handler's `user` is null for staff. */
+export const shopperOrAdministrator = createEndpointBuilder(
   'shopper or administrator',
   (shop, context, roles): Caller => {
-    const given = shop.gate.credentials(context)
+    const given = shop.auth.authenticate(context)
     if (given.kind === 'staff') requireRole(given.staff, roles)
-    return { user: given.kind === 'staff' ? null : shop.gate.shopper(context).claims.user }
+    return { user: given.kind === 'staff' ? null : shop.auth.requireShopper(context).claims.user }
   },
 )

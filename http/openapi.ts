@@ -1,14 +1,19 @@
-/** The OpenAPI 3.1 document, from the same schemas that check the requests. */
+/** Generates the OpenAPI 3.1 document from the schemas that validate the requests. */
 import type { RouteConfig } from '@hono/zod-openapi'
 import { z } from '@hono/zod-openapi'
-import type { FaultCode } from '../node/kit/faults.ts'
-import type { Description, Endpoint, Media } from './endpoint.ts'
-import { sessionCookie } from './guard/auth.ts'
-import { answerHeaders, problemDocument, requestHeaders, shopperAnswerHeaders } from './kit/documents.ts'
-import { problemKinds } from './kit/problems.ts'
-import type { Shop } from './shop.ts'
+import type { ErrorCode } from '../node/util/errors.ts'
+import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
+import { sessionCookie } from './security/auth.ts'
+import {
+  responseHeaders,
+  problemResponse,
+  requestHeaders,
+  shopperResponseHeaders,
+} from './common/response-schemas.ts'
+import { problemKinds } from './common/problems.ts'
+import type { AppContext } from './context.ts'
 
-type Described = Omit<Endpoint, 'answer'>
+type EndpointMetadata = Omit<Endpoint, 'answer'>
 
 const security = {
   anybody: [],
@@ -17,15 +22,15 @@ const security = {
   'shopper or administrator': ['session', 'cookie', 'administrator'],
 } as const satisfies { [caller in Endpoint['caller']]: readonly string[] }
 
-/** Each way in by itself. The roles stand where OpenAPI 3.1 has them for keys. */
-function securityOf({ caller, roles }: Described): { [scheme: string]: string[] }[] {
+/** Lists the alternative security requirements. Roles go into the scope list, as OpenAPI 3.1 allows. */
+function toSecurity({ caller, roles }: EndpointMetadata): { [scheme: string]: string[] }[] {
   return security[caller].flatMap((name): { [scheme: string]: string[] }[] =>
     name === 'administrator' ? roles.map((role) => ({ [name]: [role] })) : [{ [name]: [] }],
   )
 }
 
-/** `getApiProductsHandle`: generated clients name their functions after it. */
-function operationIdOf({ method, path }: Described): string {
+/** Returns an id such as `getApiProductsHandle`, which client generators use as the function name. */
+function toOperationId({ method, path }: EndpointMetadata): string {
   const words = path.match(/[A-Za-z]+/g) ?? []
   return method + words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('')
 }
@@ -37,36 +42,36 @@ function pathParameters(path: string): { params?: z.ZodObject } {
     : { params: z.object(Object.fromEntries(names.map((name) => [name, z.string()]))) }
 }
 
-function contentOf(media: Media): { [type: string]: { schema: z.ZodType } } {
+function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
   return Object.fromEntries(Object.entries(media).map(([type, schema]) => [type, { schema }]))
 }
 
-function requestBody(endpoint: Described): Pick<NonNullable<RouteConfig['request']>, 'body'> {
+function requestBody(endpoint: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
   const { body, bodyTypes = ['application/json'], isBodyOptional = false } = endpoint
   if (body === undefined) return {}
   const media = Object.fromEntries(bodyTypes.map((type) => [type, body]))
-  return { body: { required: !isBodyOptional, content: contentOf(media) } }
+  return { body: { required: !isBodyOptional, content: toContent(media) } }
 }
 
-function headersOf({ caller }: Described): z.ZodObject {
-  return security[caller].includes('session' as never) ? shopperAnswerHeaders : answerHeaders
+function getResponseHeaders({ caller }: EndpointMetadata): z.ZodObject {
+  return security[caller].includes('session' as never) ? shopperResponseHeaders : responseHeaders
 }
 
-function successes(endpoint: Described): RouteConfig['responses'] {
-  const headers = headersOf(endpoint).extend(endpoint.answerHeaders?.shape ?? {})
-  const response = (answer: Description['answers'][number]): RouteConfig['responses'][string] => {
+function successes(endpoint: EndpointMetadata): RouteConfig['responses'] {
+  const headers = getResponseHeaders(endpoint).extend(endpoint.responseHeaders?.shape ?? {})
+  const response = (answer: EndpointSpec['answers'][number]): RouteConfig['responses'][string] => {
     if (typeof answer === 'string') return { description: answer, headers }
     const media = answer instanceof z.ZodType ? { 'application/json': answer } : answer
-    return { description: endpoint.summary, headers, content: contentOf(media) }
+    return { description: endpoint.summary, headers, content: toContent(media) }
   }
   return Object.fromEntries(
     Object.entries(endpoint.answers).map(([status, answer]) => [status, response(answer)]),
   )
 }
 
-/** Problems grouped by status, with those that any endpoint may answer. */
-function failures(endpoint: Described): RouteConfig['responses'] {
-  const codes = new Set<FaultCode>([
+/** Returns the error responses by status, including the errors that any endpoint can return. */
+function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
+  const codes = new Set<ErrorCode>([
     'invalid-request',
     'behind',
     'internal',
@@ -77,22 +82,22 @@ function failures(endpoint: Described): RouteConfig['responses'] {
   if (endpoint.caller !== 'anybody') codes.add('unauthorized').add('forbidden')
   if (endpoint.body !== undefined) codes.add('unsupported-type').add('too-large').add('too-slow')
   const byStatus = Map.groupBy(codes, (code) => problemKinds[code].status)
-  const response = (names: readonly FaultCode[]): RouteConfig['responses'][string] => ({
+  const response = (names: readonly ErrorCode[]): RouteConfig['responses'][string] => ({
     description: names.map((name) => `${name}: ${problemKinds[name].title}`).join('; '),
-    headers: headersOf(endpoint),
-    content: { 'application/problem+json': { schema: problemDocument } },
+    headers: getResponseHeaders(endpoint),
+    content: { 'application/problem+json': { schema: problemResponse } },
   })
   return Object.fromEntries([...byStatus].map(([status, names]) => [status, response(names)]))
 }
 
 /** Adds an endpoint to the document. */
-export function describe(shop: Shop, tag: string, endpoint: Described): void {
+export function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetadata): void {
   const { method, path, summary, query, headers } = endpoint
-  const schemes = securityOf(endpoint)
+  const schemes = toSecurity(endpoint)
   shop.app.openAPIRegistry.registerPath({
     method,
     path,
-    operationId: operationIdOf(endpoint),
+    operationId: toOperationId(endpoint),
     summary,
     tags: [tag],
     ...(schemes.length === 0 ? {} : { security: schemes }),
@@ -106,26 +111,35 @@ export function describe(shop: Shop, tag: string, endpoint: Described): void {
   })
 }
 
-/** Some pages belong to the API. */
-function describePage(shop: Shop, path: string, summary: string): void {
+/** Adds an HTML page to the document. */
+function registerPage(shop: AppContext, path: string, summary: string): void {
   const answers = { 200: { 'text/html': z.string() } }
   const problems = path.includes('{') ? (['not-found'] as const) : []
-  describe(shop, 'system', { method: 'get', path, summary, caller: 'anybody', roles: [], answers, problems })
+  registerEndpoint(shop, 'system', {
+    method: 'get',
+    path,
+    summary,
+    caller: 'anybody',
+    roles: [],
+    answers,
+    problems,
+  })
 }
 
 const description =
   'A shop that runs on many servers. Any of them answers any request. Every answer names the server that gave it in `Souk-Node`, and carries `Souk-Catalog-Version`; a request may carry `Souk-Catalog-Version: n` to be answered from that version or a later one. Answers to a shopper name the shopper’s home in `Souk-Home`, with its URL: a client that can reach it may talk to it directly and save a hop between two servers. A change may be repeated with its `Idempotency-Key` at any server: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem documents.'
 
-/** Built when it is first asked for. */
-const documents = new WeakMap<Shop, object>()
+/** Caches the document, which is built on first use. */
+const documents = new WeakMap<AppContext, object>()
 
-export function openApiDocument(shop: Shop): object {
+/** Returns the app's OpenAPI document. */
+export function openApiDocument(shop: AppContext): object {
   const known = documents.get(shop) ?? build(shop)
   documents.set(shop, known)
   return known
 }
 
-function build(shop: Shop): object {
+function build(shop: AppContext): object {
   const registry = shop.app.openAPIRegistry
   const bearer = { type: 'http', scheme: 'bearer' } as const
   registry.registerComponent('securitySchemes', 'session', { ...bearer, description: 'A session token' })
@@ -140,8 +154,8 @@ function build(shop: Shop): object {
     name: sessionCookie,
     description: 'Set with every new session. For changes it counts only from pages of the same origin',
   })
-  describePage(shop, '/docs', 'This document as a page')
-  describePage(shop, '/problems/{name}', 'The meaning of a problem, and its remedy')
+  registerPage(shop, '/docs', 'This document as a page')
+  registerPage(shop, '/problems/{name}', 'The meaning of a problem, and its remedy')
   return shop.app.getOpenAPI31Document({
     openapi: '3.1.0',
     info: { title: 'Souk', version: shop.version, description },

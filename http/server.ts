@@ -1,174 +1,178 @@
-/** The HTTP server of a node: bounded against slow and many clients, and closed without failing a request. */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { createServer } from 'node:http'
 import { createServer as createListener } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { RequestError, getRequestListener } from '@hono/node-server'
-import { Fault, assert } from '../node/kit/faults.ts'
-import { HotAnswers } from './catalog/hot.ts'
-import { Closing, responsesOf } from './closing.ts'
-import { hasBody } from './guard/bodies.ts'
-import { Refusal } from './guard/refusal.ts'
-import { headersSizeBytesMax, jsonSizeBytesMax, keepAliveTimeoutMs } from './kit/limits.ts'
-import { problemFor, problemOf } from './kit/problems.ts'
-import { answering } from './requests.ts'
+import { SoukError, assert } from '../node/util/errors.ts'
+import { ResponseCache } from './catalog/response-cache.ts'
+import { GracefulShutdown, createResponseClass } from './graceful-shutdown.ts'
+import { hasBody } from './security/body-buffer.ts'
+import { StaticError } from './security/static-errors.ts'
+import { headersSizeBytesMax, jsonSizeBytesMax, keepAliveTimeoutMs } from './common/limits.ts'
+import { toProblemOrInternal, toProblem } from './common/problems.ts'
+import { createFetchHandler } from './requests.ts'
 import { SharedPort } from './shared-port.ts'
 import type { Address } from './shared-port.ts'
-import type { Shop } from './shop.ts'
+import type { AppContext } from './context.ts'
 
-/** Why a node serves nothing any more. */
+/** The error with which a fenced node rejects every request. */
 export type Fence = {
-  readonly fault: Fault
+  readonly fault: SoukError
   /** `/healthz` fails only when this returns true, because a supervisor then kills the process. */
   readonly isSafeToKill: () => boolean
 }
 
+/** A listening HTTP server. */
 export type HttpServer = {
   readonly host: string
-  /** The real port, also when 0 was asked for. */
+  /** The bound port, also if port 0 was requested. */
   readonly port: number
-  /** Also listens there, together with the other nodes of this machine, while this node is ready. */
+  /** Also listens on an address that the nodes of this machine share, while this node is ready. */
   share(address: Address, reusePort?: boolean): void
-  /** The first step of closing: gives up the shared address, and sends clients elsewhere with their next answer. */
+  /** Begins a graceful shutdown: releases the shared port, and closes each connection after its next response. */
   leave(): void
-  /** Breaks off the requests in flight, gives up the shared address, and refuses all later requests. */
+  /** Aborts the requests in flight, releases the shared port, and rejects all later requests. */
   fence(fence: Fence): void
-  /** Answers the requests in flight, for at most `closeGraceMs`. Resolves when no socket is open. */
+  /** Waits up to `closeGraceMs` for the requests in flight. Resolves when all sockets are closed. */
   close(): Promise<void>
 }
 
-/** For connections of the node's own port and of the shared one. */
 const socketOptions = {
   noDelay: true,
-  // More than a shopper's body may have, so that the app can refuse a larger one.
+  // One byte above the body limit, so that an oversized body fills the buffer and reaches the app, which rejects it.
   highWaterMark: jsonSizeBytesMax + 1,
 }
 
-/** Input that Node can't parse never reaches the app. */
-function refuseBroken(shop: Shop, error: NodeJS.ErrnoException, socket: Socket): void {
+/** Responds to input that Node's HTTP parser rejects. */
+function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socket: Socket): void {
   shop.logger.debug({ code: error.code }, 'closed a connection that sent something other than a request')
-  // After a time-out nothing was asked: an answer now would pass for that of the client's next request.
+  // After a timeout, send nothing: the client would take it for the response to its next request.
   if (!socket.writable || socket.destroyed || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') {
     socket.destroy()
     return
   }
   const isTooLarge = error.code === 'HPE_HEADER_OVERFLOW'
-  refuseSocket(shop, socket, isTooLarge ? 'the headers are too large' : 'not an HTTP request')
+  rejectSocket(shop, socket, isTooLarge ? 'the headers are too large' : 'not an HTTP request')
 }
 
-/** Without a request there is no response object to write with. */
-function refuseSocket({ replica }: Shop, socket: Duplex, detail: string): void {
-  const body = JSON.stringify(problemOf(new Fault('invalid-request', detail)).body)
+/** Writes a 400 response directly to a socket that has no ServerResponse. */
+function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): void {
+  const body = JSON.stringify(toProblem(new SoukError('invalid-request', detail)).body)
   const lines = [
     'HTTP/1.1 400 Bad Request',
     'Content-Type: application/problem+json',
     `Content-Length: ${Buffer.byteLength(body)}`,
-    `Souk-Node: ${replica.self.node}`,
-    `Souk-Catalog-Version: ${replica.catalog.version()}`,
+    `Souk-Node: ${node.self.node}`,
+    `Souk-Catalog-Version: ${node.catalog.version()}`,
     'Connection: close',
   ]
   socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`)
 }
 
-/** The adapter can't make a request of `*`, of a backslash in the path, or of a broken absolute address. */
-function refuseTarget({ answers, logger }: Shop, error: unknown): Response {
+/**
+ * Handles request targets that Hono's adapter cannot convert: `*`, a backslash in the path, or a malformed absolute URL.
+ */
+function handleAdapterError({ responses: answers, logger }: AppContext, error: unknown): Response {
   const isTarget = error instanceof RequestError
-  const fault = isTarget
-    ? new Fault('invalid-request', 'the address is not a path', {}, { cause: error })
+  const reported = isTarget
+    ? new SoukError('invalid-request', 'the address is not a path', {}, { cause: error })
     : error
-  return answers.problem(problemFor(logger, fault, {}))
+  return answers.problem(toProblemOrInternal(logger, reported, {}))
 }
 
-function build(shop: Shop): { server: Server; closing: Closing } {
-  const { load, patience, bodies, connections, cors } = shop
-  const serve = getRequestListener(answering(shop), {
-    errorHandler: (error: unknown) => refuseTarget(shop, error),
+function build(shop: AppContext): { server: Server; closing: GracefulShutdown } {
+  const { loadShedder: load, timeouts: patience, bodies, connections, cors } = shop
+  const serve = getRequestListener(createFetchHandler(shop), {
+    errorHandler: (error: unknown) => handleAdapterError(shop, error),
   })
-  const closing = new Closing(connections)
+  const closing = new GracefulShutdown(connections)
   const options = {
-    ServerResponse: responsesOf(closing),
-    headersTimeout: patience.headMs,
-    // Only an import may take this long. `Bodies` is stricter with other requests.
+    ServerResponse: createResponseClass(closing),
+    headersTimeout: patience.headersMs,
+    // Only an upload may take this long. `BodyBuffer` times out other requests sooner.
     requestTimeout: patience.importMs,
-    connectionsCheckingInterval: patience.lookEveryMs,
+    connectionsCheckingInterval: patience.checkIntervalMs,
     keepAliveTimeout: keepAliveTimeoutMs,
     maxHeaderSize: headersSizeBytesMax,
     ...socketOptions,
     requireHostHeader: false,
   }
-  const hot = new HotAnswers(shop)
+  const cache = new ResponseCache(shop)
   const respond = (request: IncomingMessage, response: ServerResponse): void => {
-    const isTooMuch = load.isTooMuch(request.url ?? '')
-    if (refuseHost(shop, request, response) || hot.serve(request, response, isTooMuch)) return
-    if (isTooMuch) load.refuse(request, response)
+    const isOverloaded = load.shouldShed(request.url ?? '')
+    if (rejectBadHost(shop, request, response) || cache.serve(request, response, isOverloaded)) return
+    if (isOverloaded) load.reject(request, response)
     else void serve(request, response)
   }
   const server = createServer(options, (request, response) => {
-    if (cors.answers(request, response)) return
+    if (cors.handle(request, response)) return
     if (hasBody(request)) bodies.receive(request, response, respond)
     else respond(request, response)
   })
   server.on('connection', (socket: Socket) => connections.add(socket))
-  const looking = setInterval(() => {
+  const sweepTimer = setInterval(() => {
     bodies.sweep()
     connections.sweep()
-  }, patience.lookEveryMs).unref()
-  server.once('close', () => clearInterval(looking))
+  }, patience.checkIntervalMs).unref()
+  server.once('close', () => clearInterval(sweepTimer))
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) =>
-    refuseBroken(shop, error, socket),
+    handleClientError(shop, error, socket),
   )
-  // Node would close the connection without an answer.
+  // By default, Node closes the connection without a response.
   server.on('connect', (_request: IncomingMessage, socket: Duplex) =>
-    refuseSocket(shop, socket, 'CONNECT is for proxies'),
+    rejectSocket(shop, socket, 'CONNECT is for proxies'),
   )
-  // An unknown expectation may be ignored (RFC 9110, section 10.1.1). Node's own 417 is no problem document.
+  // Ignore an unknown Expect header (RFC 9110, section 10.1.1), because Node's own 417 has no problem details.
   server.on('checkExpectation', (request: IncomingMessage, response: ServerResponse) =>
     server.emit('request', request, response),
   )
   return { server, closing }
 }
 
-const badHost = new Refusal(
-  new Fault('invalid-request', 'the Host header is missing or broken'),
+const badHost = new StaticError(
+  new SoukError('invalid-request', 'the Host header is missing or broken'),
   'Use the address of the shop.',
 )
 
-/** True when the request was answered because of its Host. The adapter would close the connection without an answer. */
-function refuseHost(shop: Shop, request: IncomingMessage, response: ServerResponse): boolean {
+/**
+ * Rejects a request with a missing or invalid Host and returns true. Hono's adapter would close the connection without a
+ * response.
+ */
+function rejectBadHost(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
   // HTTP/1.0 has no Host (RFC 1945), but the adapter needs one.
-  if (request.httpVersion === '1.0') request.headers.host ??= new URL(shop.replica.self.url).host
-  if (isPlainHost(request)) return false
-  // A proxy may have read the request differently.
+  if (request.httpVersion === '1.0') request.headers.host ??= new URL(shop.node.self.url).host
+  if (hasValidHost(request)) return false
+  // Close the connection, because a proxy may have parsed the request differently (request smuggling).
   response.shouldKeepAlive = false
   badHost.send(shop, request, response)
   return true
 }
 
-/** Nearly every request has the same Host, so the last valid one is remembered. */
-let lastPlainHost = ''
+/** Caches the last valid Host, which nearly every request repeats. */
+let lastValidHost = ''
 
-function isPlainHost({ headers: { host }, rawHeaders }: IncomingMessage): boolean {
+function hasValidHost({ headers: { host }, rawHeaders }: IncomingMessage): boolean {
   if (host === undefined) return false
-  // Of two Hosts Node keeps one, and a proxy may have kept the other (RFC 9112, section 3.2).
+  // Reject duplicate Host headers: Node uses one, and a proxy may have used the other (RFC 9112, section 3.2).
   let count = 0
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = rawHeaders[at]
     if (name?.length === 4 && name.toLowerCase() === 'host') count += 1
   }
   if (count > 1) return false
-  if (host === lastPlainHost) return true
+  if (host === lastValidHost) return true
   if (!/^[A-Za-z0-9.\-:[\]_]+$/.test(host) || !URL.canParse(`http://${host}`)) return false
-  lastPlainHost = host
+  lastValidHost = host
   return true
 }
 
-/** Replaces the app and its guards, which read the databases. */
-function refuseAll({ replica, connections }: Shop, server: Server, { fault, isSafeToKill }: Fence): void {
-  const problem = problemOf(fault)
+/** Replaces the request handler with one that only rejects, because the app and its limiters read the databases. */
+function rejectAll({ node, connections }: AppContext, server: Server, { fault, isSafeToKill }: Fence): void {
+  const problem = toProblem(fault)
   const common = {
-    'Souk-Node': replica.self.node,
-    'Souk-Catalog-Version': replica.catalog.version(),
+    'Souk-Node': node.self.node,
+    'Souk-Catalog-Version': node.catalog.version(),
     'Cache-Control': 'no-store',
     Connection: 'close',
   }
@@ -181,8 +185,8 @@ function refuseAll({ replica, connections }: Shop, server: Server, { fault, isSa
   connections.closeAll()
 }
 
-/** Rejects when the port is not free. */
-export async function listen(shop: Shop, host: string, port: number): Promise<HttpServer> {
+/** Starts an HTTP server for the app. Rejects if the port cannot be bound. */
+export async function listen(shop: AppContext, host: string, port: number): Promise<HttpServer> {
   const { server, closing } = build(shop)
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
@@ -196,7 +200,7 @@ export async function listen(shop: Shop, host: string, port: number): Promise<Ht
   let shared: SharedPort | null = null
   let closed: Promise<void> | null = null
   const leave = async (): Promise<void> => {
-    // First, because clients that are sent elsewhere connect to this port again.
+    // Release the shared port first, or disconnected clients would reconnect to this node.
     await shared?.close()
     closing.leave()
   }
@@ -207,19 +211,19 @@ export async function listen(shop: Shop, host: string, port: number): Promise<Ht
       shared = new SharedPort({
         address: to,
         reusePort,
-        // Hands the connections to the HTTP server, with all its bounds.
+        // Pass connections to the HTTP server, so that all its limits apply.
         createListener: () =>
           createListener({ allowHalfOpen: true, ...socketOptions }, (socket) =>
             server.emit('connection', socket),
           ),
-        isReady: () => shop.replica.cluster.ready().ready,
+        isReady: () => shop.node.cluster.ready().ready,
         logger: shop.logger,
       })
       shared.start()
     },
     leave: () => void leave(),
     fence: (fence) => {
-      refuseAll(shop, server, fence)
+      rejectAll(shop, server, fence)
       void shared?.close()
     },
     close: async () => {

@@ -1,41 +1,42 @@
-/**
- * The shop's address, which the nodes of one machine share. Each node listens there while it is ready, and the system
- * spreads the connections. On a system that lets only one listen, another node takes over within a second.
- */
 import { once } from 'node:events'
 import { isIPv6 } from 'node:net'
 import type { Server } from 'node:net'
-import type { Logger } from '../node/kit/clock.ts'
-import { closePort } from './closing.ts'
+import type { Logger } from '../node/util/clock.ts'
+import { closePort } from './graceful-shutdown.ts'
 
+/** A host and port to listen on. */
 export type Address = { readonly host: string; readonly port: number }
 
 type SharedPortOptions = {
   readonly address: Address
-  /** Creates a server that hands its connections on. */
+  /** Creates a TCP server that passes its connections to the HTTP server. */
   readonly createListener: () => Server
   readonly isReady: () => boolean
   readonly logger: Logger
-  /** False on a system that lets only one node listen. */
+  /** Whether to use SO_REUSEPORT. Without it, only one node can listen at a time. */
   readonly reusePort: boolean
 }
 
-/** A node that has become ready, or that takes over, listens after this. */
-const lookEveryMs = 250
-/** A node that listens only looks whether it should go on. */
-const listeningLookEveryMs = 1_000
-/** A node that is unready for a moment, for lack of the newest catalog, goes on listening. */
+/** How often a node that is not listening checks whether it should and can. */
+const pollIntervalMs = 250
+/** How often a listening node checks that it is still ready. */
+const listeningPollIntervalMs = 1_000
+/** A node keeps listening this long after it was last ready, so that a brief catalog lag does not close the port. */
 const unreadyMs = 5_000
-const askTimeoutMs = 1_000
+const probeTimeoutMs = 1_000
 
+/**
+ * Listens on a port that the nodes of one machine share, while this node is ready. With SO_REUSEPORT, the kernel balances
+ * the connections. Without it, one node listens, and another takes over within a second.
+ */
 export class SharedPort {
   readonly #options: SharedPortOptions
   #canShare: boolean
   #listener: Server | null = null
   #readyAtMs = Number.NEGATIVE_INFINITY
-  #hasTold = false
+  #hasLoggedFailure = false
   #closed: Promise<void> | null = null
-  #looking: Promise<void> = Promise.resolve()
+  #polling: Promise<void> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: SharedPortOptions) {
@@ -44,24 +45,24 @@ export class SharedPort {
   }
 
   start(): void {
-    this.#looking = this.#look()
+    this.#polling = this.#poll()
   }
 
   /** Stops listening. Open connections stay. */
   async close(): Promise<void> {
     clearTimeout(this.#timer)
-    this.#closed ??= this.#looking.then(() => this.#release())
+    this.#closed ??= this.#polling.then(() => this.#release())
     await this.#closed
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const nowMs = performance.now()
     if (this.#options.isReady()) this.#readyAtMs = nowMs
     const isWanted = nowMs - this.#readyAtMs < unreadyMs
     if (!isWanted) await this.#release()
     else if (this.#listener === null) await this.#open()
     if (this.#closed !== null) return
-    const nextMs = this.#listener === null ? lookEveryMs : listeningLookEveryMs
+    const nextMs = this.#listener === null ? pollIntervalMs : listeningPollIntervalMs
     this.#timer = setTimeout(() => this.start(), nextMs).unref()
   }
 
@@ -79,24 +80,24 @@ export class SharedPort {
       await once(listener, 'listening')
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
-      // macOS does not have the option.
+      // Node does not support `reusePort` on macOS.
       if (code === 'ENOTSUP' && this.#canShare) this.#canShare = false
-      else void this.#tell(code ?? String(error))
+      else void this.#logFailure(code ?? String(error))
       return
     }
     listener.on('error', (error) => logger.warn({ reason: error.message }, 'could not accept a connection'))
     this.#listener = listener
-    this.#hasTold = false
-    logger.info({ shop: textOf(address) }, 'serving the shop’s address')
+    this.#hasLoggedFailure = false
+    logger.info({ shop: formatAddress(address) }, 'serving the shop’s address')
   }
 
-  /** Logs once why this node does not listen there. */
-  async #tell(code: string): Promise<void> {
-    if (this.#hasTold) return
-    this.#hasTold = true
+  /** Logs once why this node cannot listen on the shared port. */
+  async #logFailure(code: string): Promise<void> {
+    if (this.#hasLoggedFailure) return
+    this.#hasLoggedFailure = true
     const { address, logger } = this.#options
-    const shop = textOf(address)
-    const holder = code === 'EADDRINUSE' ? await nodeAt(shop) : null
+    const shop = formatAddress(address)
+    const holder = code === 'EADDRINUSE' ? await probeNodeName(shop) : null
     if (this.#listener !== null || this.#closed !== null) return
     if (holder !== null)
       logger.info(
@@ -112,16 +113,16 @@ export class SharedPort {
   }
 }
 
-function textOf({ host, port }: Address): string {
+function formatAddress({ host, port }: Address): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`
 }
 
-/** The name of the node that answers there; null for another program. */
-async function nodeAt(address: string): Promise<string | null> {
+/** Returns the name of the node that responds at `address`, or null if no Souk node does. */
+async function probeNodeName(address: string): Promise<string | null> {
   try {
-    const answer = await fetch(`http://${address}/healthz`, { signal: AbortSignal.timeout(askTimeoutMs) })
-    await answer.body?.cancel()
-    return answer.headers.get('souk-node')
+    const response = await fetch(`http://${address}/healthz`, { signal: AbortSignal.timeout(probeTimeoutMs) })
+    await response.body?.cancel()
+    return response.headers.get('souk-node')
   } catch {
     return null
   }

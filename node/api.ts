@@ -2,73 +2,73 @@
  * All that `http/` may call of a node. The rooms say what each method promises. A method that fails throws a Fault; anything
  * else is a bug.
  */
-import type { AddressBook } from './accounts/address-book.ts'
-import type { UserService } from './accounts/accounts.ts'
-import type { Backups } from './backup/backups.ts'
-import type { CartsAnywhere } from './carts/anywhere.ts'
-import type { CartService } from './carts/carts.ts'
-import type { LiveCarts } from './carts/live.ts'
-import type { Catalog } from './catalog/catalog.ts'
-import type { ImportFinder } from './catalog/import-finder.ts'
-import type { ClusterControlService } from './cluster/control.ts'
-import type { NodeAddress } from './cluster/member.ts'
-import type { ClusterEvents } from './cluster/operators/events.ts'
-import type { History } from './cluster/operators/history.ts'
-import type { ErasureService } from './erasure/erasures.ts'
-import type { ShopFeed } from './feed/feed.ts'
-import type { Homes } from './homes/homes.ts'
-import type { LogTime } from './kit/clock.ts'
+import type { AddressBook } from './shop/accounts/address-book.ts'
+import type { UserService } from './shop/accounts/accounts.ts'
+import type { BackupService } from './shop/backup/backups.ts'
+import type { CartProxy } from './shop/carts/proxy.ts'
+import type { CartService } from './shop/carts/carts.ts'
+import type { CartSubscriptions } from './shop/carts/subscriptions.ts'
+import type { CatalogService } from './shop/catalog/catalog.ts'
+import type { ImportFinder } from './shop/catalog/import-finder.ts'
+import type { ClusterControlService } from './core/cluster/control.ts'
+import type { NodeAddress } from './core/cluster/member.ts'
+import type { ClusterEvents } from './core/cluster/monitoring/events.ts'
+import type { StatsHistory } from './core/cluster/monitoring/stats-history.ts'
+import type { ErasureService } from './shop/erasure/erasures.ts'
+import type { EventFeed } from './shop/events/feed.ts'
+import type { Homes } from './core/homes/homes.ts'
+import type { ClusterTime } from './util/clock.ts'
 import { MetricsService } from './metrics.ts'
-import type { ReplicaOptions } from './options.ts'
-import type { OrdersAnywhere } from './orders/anywhere.ts'
-import { orderIdOf } from './orders/freezing.ts'
-import type { OrderService } from './orders/orders.ts'
-import type { Pictures } from './pictures/pictures.ts'
-import type { PreferenceService } from './preferences/preferences.ts'
-import type { WebhookService } from './webhooks/webhooks.ts'
+import type { NodeOptions } from './options.ts'
+import type { OrderProxy } from './shop/orders/proxy.ts'
+import { computeOrderId } from './shop/orders/checkout.ts'
+import type { OrderService } from './shop/orders/orders.ts'
+import type { ImageService } from './shop/images/images.ts'
+import type { SettingsService } from './shop/settings/settings.ts'
+import type { WebhookService } from './shop/webhooks/webhooks.ts'
 import type { Parts } from './wiring.ts'
 
-export type { Assignment } from './homes/homes.ts'
-export type { Preference, Preferred } from './preferences/preference.ts'
+export type { HomeLocation as Assignment } from './core/homes/homes.ts'
+export type { Setting as Preference, SettingValue as Preferred } from './shop/settings/setting.ts'
 
-export type Replica = {
+export type NodeApi = {
   readonly self: NodeAddress
   /** The time for sessions and all else that expires: the same at every node, whatever its own clock says. */
-  readonly logTime: LogTime
+  readonly clusterTime: ClusterTime
   /** Where the numbers of the shop's timeline begin: 0 unless it was restored or recovered. */
   readonly timelineOffset: () => number
-  readonly catalog: Catalog
-  readonly preferences: PreferenceService
+  readonly catalog: CatalogService
+  readonly settings: SettingsService
   readonly users: Omit<UserService, 'start' | 'erased'>
   readonly addresses: AddressBook
-  readonly carts: Pick<CartsAnywhere, 'view' | 'change'> &
-    Pick<CartService, 'localView'> & { readonly homeOf: Homes['addressOf'] }
-  readonly orders: Pick<OrdersAnywhere, 'place'> &
+  readonly carts: Pick<CartProxy, 'view' | 'change'> &
+    Pick<CartService, 'localView'> & { readonly homeOf: Homes['getHomeAddress'] }
+  readonly orders: Pick<OrderProxy, 'place'> &
     Pick<OrderService, 'get' | 'list' | 'listLocal' | 'cancel' | 'change' | 'summary'> & {
-      readonly computeId: typeof orderIdOf
+      readonly computeId: typeof computeOrderId
     }
   readonly erasures: Pick<ErasureService, 'preview' | 'erase'>
-  readonly feed: Pick<ShopFeed, 'read' | 'follow'>
+  readonly feed: Pick<EventFeed, 'read' | 'follow'>
   readonly webhooks: Omit<WebhookService, 'start' | 'counts'>
   readonly imports: ImportFinder
-  readonly pictures: Pick<Pictures, 'add' | 'size'>
+  readonly images: Pick<ImageService, 'add' | 'size'>
   readonly cluster: ClusterControlService
-  readonly backups: Backups
+  readonly backups: BackupService
   readonly metrics: MetricsService
-  readonly onUserEvent: LiveCarts['listen']
+  readonly onUserEvent: CartSubscriptions['listen']
   readonly clusterEvents: Pick<ClusterEvents, 'after' | 'follow'>
-  readonly history: Pick<History, 'read' | 'countsAnswers'>
+  readonly history: Pick<StatsHistory, 'read' | 'countsAnswers'>
 }
 
 export function createApi(
   parts: Parts,
   {
-    settings,
+    nodeConfig,
     stores,
     transport,
     diskSpace,
-  }: Pick<ReplicaOptions, 'settings' | 'stores' | 'transport' | 'diskSpace'>,
-): Replica {
+  }: Pick<NodeOptions, 'nodeConfig' | 'stores' | 'transport' | 'diskSpace'>,
+): NodeApi {
   const { carts, orders, homes, liveCarts, clusterEvents, history, cartsAnywhere, ordersAnywhere } = parts
   const metrics = new MetricsService({
     ...parts,
@@ -81,21 +81,21 @@ export function createApi(
     backupAge: () => parts.schedule.age(),
   })
   return {
-    self: { node: settings.node, url: settings.nodeUrl },
-    logTime: parts.logTime,
+    self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
+    clusterTime: parts.clusterTime,
     timelineOffset: () => stores.shop.timelines.current()?.firstEvent ?? 0,
     catalog: parts.catalog,
-    preferences: parts.preferences,
+    settings: parts.settings,
     users: parts.users,
     addresses: parts.addresses,
     carts: {
       view: (user, purpose) => cartsAnywhere.view(user, purpose),
       change: (user, change, key) => cartsAnywhere.change(user, change, key),
       localView: (user) => carts.localView(user),
-      homeOf: (user) => homes.addressOf(user),
+      homeOf: (user) => homes.getHomeAddress(user),
     },
     orders: {
-      computeId: orderIdOf,
+      computeId: computeOrderId,
       place: (user, request) => ordersAnywhere.place(user, request),
       get: (id, user) => orders.get(id, user),
       list: (query) => orders.list(query),
@@ -108,7 +108,7 @@ export function createApi(
     feed: parts.feed,
     webhooks: parts.webhooks,
     imports: parts.imports,
-    pictures: parts.pictures,
+    images: parts.images,
     cluster: parts.control,
     backups: parts.backups,
     metrics,

@@ -1,27 +1,27 @@
 /** All that nodes say to each other, room by room. */
-import { accountRequests, accountTopics } from './accounts/messages.ts'
-import { backupRequests } from './backup/messages.ts'
-import { cartRequests } from './carts/messages.ts'
-import { catalogRequests, catalogTopics } from './catalog/messages.ts'
-import { clusterRequests, clusterTopics } from './cluster/messages.ts'
-import { homeRequests } from './homes/messages.ts'
-import { logRequests } from './log/messages.ts'
-import { orderRequests } from './orders/messages.ts'
-import { pictureRequests } from './pictures/messages.ts'
-import { preferenceRequests } from './preferences/messages.ts'
-import { stateRequests } from './state/messages.ts'
-import { webhookRequests } from './webhooks/messages.ts'
+import { accountRequests, accountTopics } from './shop/accounts/messages.ts'
+import { backupRequests } from './shop/backup/messages.ts'
+import { cartRequests } from './shop/carts/messages.ts'
+import { catalogRequests, catalogTopics } from './shop/catalog/messages.ts'
+import { clusterRequests, clusterTopics } from './core/cluster/messages.ts'
+import { homeRequests } from './core/homes/messages.ts'
+import { logRequests } from './core/log/messages.ts'
+import { orderRequests } from './shop/orders/messages.ts'
+import { imageRequests } from './shop/images/messages.ts'
+import { settingRequests } from './shop/settings/messages.ts'
+import { stateRequests } from './core/state/messages.ts'
+import { webhookRequests } from './shop/webhooks/messages.ts'
 
 export const requests = {
   ...logRequests,
   ...clusterRequests,
   ...homeRequests,
-  ...preferenceRequests,
+  ...settingRequests,
   ...catalogRequests,
   ...cartRequests,
   ...accountRequests,
   ...orderRequests,
-  ...pictureRequests,
+  ...imageRequests,
   ...webhookRequests,
   ...stateRequests,
   ...backupRequests,

@@ -1,31 +1,31 @@
-import type { BackupSchedule } from './backup/schedule.ts'
-import type { DeliveryCounts } from './carts/waiting.ts'
-import type { Backlog } from './cluster/backlog.ts'
-import type { Replication } from './cluster/replication.ts'
-import type { ClusterReads } from './cluster/view.ts'
-import type { Counters } from './kit/counters.ts'
-import type { DiskSpace } from './kit/clock.ts'
-import { counter, gauge } from './kit/metric.ts'
-import type { Metric } from './kit/metric.ts'
-import type { GossipTraffic } from './network/port.ts'
-import type { WebhookService } from './webhooks/webhooks.ts'
+import type { BackupScheduler } from './shop/backup/schedule.ts'
+import type { BacklogCounts } from './shop/carts/sync-backlog.ts'
+import type { Backlog } from './core/cluster/backlog.ts'
+import type { Replication } from './core/cluster/replication.ts'
+import type { StatusReporter } from './core/cluster/status.ts'
+import type { Counters } from './util/counters.ts'
+import type { DiskSpace } from './util/clock.ts'
+import { counter, gauge } from './util/metric.ts'
+import type { Metric } from './util/metric.ts'
+import type { GossipTraffic } from './core/network/port.ts'
+import type { WebhookService } from './shop/webhooks/webhooks.ts'
 
 type MetricsOptions = {
   counters: Counters
-  reads: ClusterReads
+  reads: StatusReporter
   replication: Pick<Replication, 'backlogs'>
-  /** Sizes in bytes of the databases that grow. */
+  /** Returns the sizes of the growing databases, in bytes. */
   databaseSizes: () => { log: number; shop: number }
   diskSpace: () => DiskSpace
   outbox: () => number
   gossip: () => GossipTraffic
-  carts: () => DeliveryCounts & { held: number }
+  carts: () => BacklogCounts & { held: number }
   webhooks: WebhookService['counts']
-  /** Null: this node takes no back-ups by itself. */
-  backupAge: BackupSchedule['age']
+  /** Returns null if this node takes no scheduled backups. */
+  backupAge: BackupScheduler['age']
 }
 
-/** A node's counters, timings and state, for Prometheus. */
+/** Collects a node's counters, histograms and gauges for Prometheus. */
 export class MetricsService {
   readonly #options: MetricsOptions
 

@@ -1,41 +1,41 @@
-/** The ports and settings from which a node is built. */
-import type { ScheduleSettings } from './backup/schedule.ts'
-import type { Bounds } from './log/bounds.ts'
-import type { Stores } from './state/databases.ts'
-import type { PictureDisk } from './pictures/disk.ts'
-import type { Transport } from './network/port.ts'
-import type { Settings } from './kit/settings.ts'
-import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from './kit/clock.ts'
-import type { MemberId } from './kit/ids.ts'
-import type { CheckUrl, Post } from './webhooks/port.ts'
-import type { EventDocument } from './webhooks/sending.ts'
-import type { Trace } from './kit/trace.ts'
+/** The ports and configuration from which a node is built. */
+import type { ScheduleSettings } from './shop/backup/schedule.ts'
+import type { Limits } from './core/log/limits.ts'
+import type { Stores } from './core/state/databases.ts'
+import type { ImageStorage } from './shop/images/storage.ts'
+import type { Transport } from './core/network/port.ts'
+import type { NodeConfig } from './util/node-config.ts'
+import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from './util/clock.ts'
+import type { MemberId } from './util/ids.ts'
+import type { CheckUrl, Post } from './shop/webhooks/port.ts'
+import type { EventSerializer } from './shop/webhooks/sender.ts'
+import type { Trace } from './util/trace.ts'
 
-export type ReplicaOptions = {
-  readonly settings: Settings
+export type NodeOptions = {
+  readonly nodeConfig: NodeConfig
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport
   readonly stores: Stores
-  readonly pictureDisk: PictureDisk
+  readonly imageStorage: ImageStorage
   readonly hasher: PasswordHasher
   readonly logger: Logger
-  /** To programs outside of the cluster. */
+  /** Sends HTTP requests to external systems. */
   readonly post: Post
   readonly checkUrl: CheckUrl
-  readonly eventDocument: EventDocument
-  /** The signature is by the key that this member's id is made of. */
+  readonly eventDocument: EventSerializer
+  /** Verifies a signature against the public key in a member's id. */
   readonly isSignedBy: (member: MemberId, text: string, signature: string) => boolean
-  /** How busy this process is, 0 to 100 or more. */
+  /** Returns the event loop utilization in percent. */
   readonly loadPercent: () => number
-  /** Of the disk that the databases are on. */
+  /** Returns the space on the file system that holds the databases. */
   readonly diskSpace: () => DiskSpace
-  /** Of the request that is being answered, if its client named one. */
+  /** Returns the trace of the current request, if the client sent one. */
   readonly currentTrace: () => Trace | undefined
-  /** This node can't go on (disk failed, invariant broken): the process must end with an error. */
+  /** Called after a disk failure or a violated invariant. The process must exit with an error. */
   readonly onFatal: (error: unknown) => void
-  /** `--backup-every`; null when this node takes no back-ups by itself. */
+  /** The backup schedule (`--backup-every`), or null if this node takes no scheduled backups. */
   readonly schedule?: ScheduleSettings | null
-  /** By default production's. */
-  readonly bounds?: Bounds
+  /** Defaults to the production limits. */
+  readonly bounds?: Limits
 }

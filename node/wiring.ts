@@ -1,74 +1,74 @@
 /** Ties the rooms together, from the bottom to the top. Each hears of facts in the order in which it is built. */
-import { UserService } from './accounts/accounts.ts'
-import { AddressBook } from './accounts/address-book.ts'
-import type { ReplicaOptions } from './options.ts'
-import { Backups } from './backup/backups.ts'
-import { Beacons } from './backup/beacons.ts'
-import { BackupSchedule } from './backup/schedule.ts'
-import { CartsAnywhere } from './carts/anywhere.ts'
-import { CartService } from './carts/carts.ts'
-import { LiveCarts } from './carts/live.ts'
-import { Catalog } from './catalog/catalog.ts'
-import { CatalogFeed } from './catalog/feed.ts'
-import { ImportFinder } from './catalog/import-finder.ts'
-import { Announcer } from './cluster/announcements.ts'
-import { ClusterControlService } from './cluster/control.ts'
-import { Draining } from './cluster/draining.ts'
-import { PrimaryDuties } from './cluster/duties.ts'
-import { Admission } from './cluster/joining/admission.ts'
-import { Rendezvous } from './cluster/joining/rendezvous.ts'
-import type { Lives } from './cluster/lives/lives.ts'
-import { LinkMonitor } from './cluster/links.ts'
-import { createLogBacklog } from './cluster/log-backlog.ts'
-import { Members } from './cluster/members.ts'
-import { ConditionWatch } from './cluster/operators/condition-watch.ts'
-import { EventWatch } from './cluster/operators/event-watch.ts'
-import { ClusterEvents } from './cluster/operators/events.ts'
-import { History } from './cluster/operators/history.ts'
-import { SelfReporter } from './cluster/operators/self-report.ts'
-import { Presence } from './cluster/presence.ts'
-import { Voting } from './cluster/primary.ts'
-import { Readiness } from './cluster/readiness.ts'
-import { Replication } from './cluster/replication.ts'
-import { SiblingWatch } from './cluster/timelines/siblings.ts'
-import { UserListeners } from './cluster/user-events.ts'
-import { ClusterReads } from './cluster/view.ts'
-import { ErasureService } from './erasure/erasures.ts'
-import { ShopFeed } from './feed/feed.ts'
-import { HomeClient } from './homes/home-client.ts'
-import { HomeService } from './homes/home-service.ts'
-import { Homes } from './homes/homes.ts'
-import { Mover } from './homes/moving.ts'
-import { initialCurrency } from './kit/currencies.ts'
-import type { Environment } from './kit/environment.ts'
-import type { Bounds } from './log/bounds.ts'
-import { LogClient } from './log/client.ts'
-import { Consensus } from './log/driver.ts'
-import { LogClock } from './log/log-clock.ts'
+import { UserService } from './shop/accounts/accounts.ts'
+import { AddressBook } from './shop/accounts/address-book.ts'
+import type { NodeOptions } from './options.ts'
+import { BackupService } from './shop/backup/backups.ts'
+import { BeaconExchange } from './shop/backup/beacons.ts'
+import { BackupScheduler } from './shop/backup/schedule.ts'
+import { CartProxy } from './shop/carts/proxy.ts'
+import { CartService } from './shop/carts/carts.ts'
+import { CartSubscriptions } from './shop/carts/subscriptions.ts'
+import { CatalogService } from './shop/catalog/catalog.ts'
+import { CatalogReplicator } from './shop/catalog/replicator.ts'
+import { ImportFinder } from './shop/catalog/import-finder.ts'
+import { Announcer } from './core/cluster/announcements.ts'
+import { ClusterControlService } from './core/cluster/control.ts'
+import { DrainTracker } from './core/cluster/draining.ts'
+import { Reconciler } from './core/cluster/reconciler.ts'
+import { Admission } from './core/cluster/joining/admission.ts'
+import { Discovery } from './core/cluster/joining/discovery.ts'
+import type { IncarnationTracker } from './core/cluster/incarnations/incarnations.ts'
+import { LinkMonitor } from './core/cluster/links.ts'
+import { createLogBacklog } from './core/cluster/log-backlog.ts'
+import { Members } from './core/cluster/members.ts'
+import { HealthMonitor } from './core/cluster/monitoring/health-monitor.ts'
+import { EventMonitor } from './core/cluster/monitoring/event-monitor.ts'
+import { ClusterEvents } from './core/cluster/monitoring/events.ts'
+import { StatsHistory } from './core/cluster/monitoring/stats-history.ts'
+import { SelfReporter } from './core/cluster/monitoring/self-report.ts'
+import { FailureDetector } from './core/cluster/failure-detector.ts'
+import { PrimaryTracker } from './core/cluster/primary-tracker.ts'
+import { Readiness } from './core/cluster/readiness.ts'
+import { Replication } from './core/cluster/replication.ts'
+import { SiblingDetector } from './core/cluster/timelines/siblings.ts'
+import { UserEventBus } from './core/cluster/user-events.ts'
+import { StatusReporter } from './core/cluster/status.ts'
+import { ErasureService } from './shop/erasure/erasures.ts'
+import { EventFeed } from './shop/events/feed.ts'
+import { HomeClient } from './core/homes/home-client.ts'
+import { HomeService } from './core/homes/home-service.ts'
+import { Homes } from './core/homes/homes.ts'
+import { Rebalancer } from './core/homes/rebalancer.ts'
+import { initialCurrency } from './util/currencies.ts'
+import type { Environment } from './util/environment.ts'
+import type { Limits } from './core/log/limits.ts'
+import { LogClient } from './core/log/client.ts'
+import { RaftDriver } from './core/log/driver.ts'
+import { ClusterClock } from './core/log/cluster-clock.ts'
 import { requests, topics } from './messages.ts'
-import { Peers } from './network/peers.ts'
-import { OrdersAnywhere } from './orders/anywhere.ts'
-import { OrderService } from './orders/orders.ts'
-import { ImageInventory } from './pictures/inventory.ts'
-import { PictureKeeping } from './pictures/keeping.ts'
-import { Pictures } from './pictures/pictures.ts'
-import { ImageSync } from './pictures/sync.ts'
-import { PreferenceService } from './preferences/preferences.ts'
-import { Applier } from './state/applier.ts'
-import { tryOut } from './state/apply.ts'
-import { StateChecks } from './state/checks.ts'
-import { commandChecks } from './state/commands.ts'
-import { Purger } from './state/purge.ts'
-import { Scrubber } from './state/scrubber/scrubber.ts'
-import { SnapshotShelf } from './state/snapshots/shelf.ts'
-import { Snapshots } from './state/snapshots/transfer.ts'
-import { WebhookService } from './webhooks/webhooks.ts'
+import { RpcRouter } from './core/network/rpc.ts'
+import { OrderProxy } from './shop/orders/proxy.ts'
+import { OrderService } from './shop/orders/orders.ts'
+import { ImageInventory } from './shop/images/inventory.ts'
+import { ImageMaintenance } from './shop/images/maintenance.ts'
+import { ImageService } from './shop/images/images.ts'
+import { ImageSync } from './shop/images/sync.ts'
+import { SettingsService } from './shop/settings/settings.ts'
+import { Applier } from './core/state/applier.ts'
+import { dryRun } from './core/state/apply.ts'
+import { ConsistencyChecker } from './core/state/consistency-check.ts'
+import { commandChecks } from './core/state/commands.ts'
+import { Purger } from './core/state/purge.ts'
+import { Scrubber } from './core/state/scrubber/scrubber.ts'
+import { SnapshotStore } from './core/state/snapshots/store.ts'
+import { SnapshotTransfer } from './core/state/snapshots/transfer.ts'
+import { WebhookService } from './shop/webhooks/webhooks.ts'
 
-type Options = ReplicaOptions &
+type Options = NodeOptions &
   Environment & {
-    readonly bounds: Bounds
-    readonly lives: Lives
-    readonly peers: Peers
+    readonly bounds: Limits
+    readonly incarnations: IncarnationTracker
+    readonly rpc: RpcRouter
     readonly fatal: (error: unknown) => void
   }
 
@@ -78,131 +78,165 @@ export type Parts = ReturnType<typeof wire>
 function wireCluster(options: Options) {
   const { stores, loadPercent } = options
   const { shop } = stores
-  const life = stores.log.life().id
-  const logTime = new LogClock({ ...options, shop })
-  const base = { ...options, life, shop, logTime }
+  const life = stores.log.incarnation().id
+  const clusterTime = new ClusterClock({ ...options, shop })
+  const base = { ...options, life, shop, clusterTime }
 
-  const shelf = new SnapshotShelf(base)
+  const snapshotStore = new SnapshotStore(base)
   const applier = new Applier({ ...base, log: stores.log })
-  const consensus = new Consensus({ ...base, applier, oldestRead: () => shelf.pinnedIndex() })
-  consensus.applied.on(() => logTime.applied())
-  shop.replaced.on(() => logTime.applied())
+  const raftDriver = new RaftDriver({ ...base, applier, oldestRead: () => snapshotStore.pinnedIndex() })
+  raftDriver.applied.on(() => clusterTime.onApplied())
+  shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
-  readiness.add(() => consensus.halted)
+  readiness.add(() => raftDriver.halted)
 
-  const members = new Members({ ...base, consensus })
-  const announcer = new Announcer({ ...base, members, consensus })
-  announcer.heard.on(({ logTimeMs }) => logTime.heard(logTimeMs))
-  const voting = new Voting({ ...base, members, announcer, consensus })
-  const presence = new Presence({ ...base, members, consensus })
-  presence.changed.on((member, isAlive) => {
-    if (!isAlive) voting.died(member)
+  const members = new Members({ ...base, raftDriver })
+  const announcer = new Announcer({ ...base, members, raftDriver })
+  announcer.heard.on(({ logTimeMs }) => clusterTime.onAnnouncement(logTimeMs))
+  const primaryTracker = new PrimaryTracker({ ...base, members, announcer, raftDriver })
+  const failureDetector = new FailureDetector({ ...base, members, raftDriver })
+  failureDetector.changed.on((member, isAlive) => {
+    if (!isAlive) primaryTracker.died(member)
   })
-  presence.says(() => ({ loadPercent: Math.max(0, loadPercent()) }))
-  const log = new LogClient({ ...base, presence, voting, consensus, checks: commandChecks(shop) })
-  const admission = new Admission({ ...base, members, presence, log })
-  const rendezvous = new Rendezvous({ ...base, members, announcer, log, readiness })
-  const events = new UserListeners()
+  failureDetector.says(() => ({ loadPercent: Math.max(0, loadPercent()) }))
+  const log = new LogClient({
+    ...base,
+    failureDetector,
+    primaryTracker,
+    raftDriver,
+    checks: commandChecks(shop),
+  })
+  const admission = new Admission({ ...base, members, failureDetector, log })
+  const discovery = new Discovery({ ...base, members, announcer, log, readiness })
+  const events = new UserEventBus()
   const clusterEvents = new ClusterEvents(base)
-  const history = new History({ ...base, members, presence, voting })
-  const eventWatch = new EventWatch({ ...base, events: clusterEvents, history, members, presence })
-  const draining = new Draining({ ...base, local: stores.local, members, presence, readiness, consensus })
-  const selfReporter = new SelfReporter({ ...base, consensus, draining, presence })
-  const replication = new Replication({ ...base, draining, members, presence })
-  replication.register('log', createLogBacklog({ ...base, announcer, consensus, voting }))
-  const services = { members, announcer, voting, presence, log, events, draining, readiness, consensus }
+  const history = new StatsHistory({ ...base, members, failureDetector, primaryTracker })
+  const eventWatch = new EventMonitor({ ...base, events: clusterEvents, history, members, failureDetector })
+  const draining = new DrainTracker({
+    ...base,
+    local: stores.local,
+    members,
+    failureDetector,
+    readiness,
+    raftDriver,
+  })
+  const selfReporter = new SelfReporter({ ...base, raftDriver, draining, failureDetector })
+  const replication = new Replication({ ...base, draining, members, failureDetector })
+  replication.register('log', createLogBacklog({ ...base, announcer, raftDriver, primaryTracker }))
+  const services = {
+    members,
+    announcer,
+    primaryTracker,
+    failureDetector,
+    log,
+    events,
+    draining,
+    readiness,
+    raftDriver,
+  }
   const links = new LinkMonitor({ ...base, ...services })
-  const snapshots = new Snapshots({ ...base, ...services, shelf })
-  const preferences = new PreferenceService({ ...base, ...services, replication })
-  const siblings = new SiblingWatch({ ...base, members, presence })
+  const snapshots = new SnapshotTransfer({ ...base, ...services, snapshotStore })
+  const settings = new SettingsService({ ...base, ...services, replication })
+  const siblings = new SiblingDetector({ ...base, members, failureDetector })
   const monitoring = { siblings, clusterEvents, history, eventWatch, links, replication, selfReporter }
-  return { ...base, ...services, ...monitoring, snapshots, preferences, admission, rendezvous }
+  return { ...base, ...services, ...monitoring, snapshots, settings, admission, discovery }
 }
 
 function wireCatalog(cluster: ReturnType<typeof wireCluster>) {
-  const { members, settings, stores } = cluster
-  const catalogFeed = new CatalogFeed(cluster)
-  const catalog = new Catalog({
+  const { members, nodeConfig, stores } = cluster
+  const catalogFeed = new CatalogReplicator(cluster)
+  const catalog = new CatalogService({
     ...cluster,
     feed: catalogFeed,
-    currency: () => members.currency() ?? initialCurrency(settings.currency),
-    tryOut: (command) => tryOut(stores.shop, command),
+    currency: () => members.currency() ?? initialCurrency(nodeConfig.currency),
+    tryOut: (command) => dryRun(stores.shop, command),
   })
-  return { catalogFeed, catalog, scrubber: new Scrubber({ ...cluster, catalogAudit: catalogFeed.audit }) }
+  return { catalogFeed, catalog, scrubber: new Scrubber({ ...cluster, catalogAudit: catalogFeed.scrubber }) }
 }
 
 /** The shoppers' data, at their homes and from any other node. */
-function wireShoppers(cluster: ReturnType<typeof wireCluster>, catalog: Catalog) {
+function wireShoppers(cluster: ReturnType<typeof wireCluster>, catalog: CatalogService) {
   const homes = new Homes(cluster)
-  const mover = new Mover(cluster, homes)
+  const mover = new Rebalancer(cluster, homes)
   const homeClient = new HomeClient(cluster, homes)
   const homeService = new HomeService(cluster, homes, (version) => catalog.waitForVersion(version))
   const carts = new CartService(cluster, homes)
-  const cartsAnywhere = new CartsAnywhere(cluster, homeClient, homeService, carts)
-  const liveCarts = new LiveCarts(cluster, homes, cartsAnywhere, carts)
+  const cartsAnywhere = new CartProxy(cluster, homeClient, homeService, carts)
+  const liveCarts = new CartSubscriptions(cluster, homes, cartsAnywhere, carts)
   const users = new UserService(cluster, homes, carts)
   const addresses = new AddressBook(cluster)
   const orders = new OrderService(cluster, carts, homes)
-  const ordersAnywhere = new OrdersAnywhere(cluster, homeClient, homeService, orders)
+  const ordersAnywhere = new OrderProxy(cluster, homeClient, homeService, orders)
   const served = { carts, cartsAnywhere, liveCarts, users, addresses, orders, ordersAnywhere }
   return { homes, mover, homeClient, erasures: new ErasureService(cluster), ...served }
 }
 
 /** The feed and the webhooks, for other programs. */
 function wirePrograms(cluster: ReturnType<typeof wireCluster>) {
-  const feed = new ShopFeed(cluster)
+  const feed = new EventFeed(cluster)
   return { feed, webhooks: new WebhookService({ ...cluster, feed }) }
 }
 
-function wirePictures(cluster: ReturnType<typeof wireCluster> & { readonly catalogFeed: CatalogFeed }) {
+function wirePictures(cluster: ReturnType<typeof wireCluster> & { readonly catalogFeed: CatalogReplicator }) {
   const inventory = new ImageInventory(cluster)
-  const pictures = new Pictures(cluster, inventory)
-  const imageSync = new ImageSync(cluster, inventory, pictures)
-  return { pictures, imageSync, pictureKeeping: new PictureKeeping(cluster, inventory, pictures) }
+  const images = new ImageService(cluster, inventory)
+  const imageSync = new ImageSync(cluster, inventory, images)
+  return { images, imageSync, pictureKeeping: new ImageMaintenance(cluster, inventory, images) }
 }
 
 function wireBackups(
-  cluster: ReturnType<typeof wireCluster> & ReturnType<typeof wirePictures> & { readonly catalog: Catalog },
+  cluster: ReturnType<typeof wireCluster> &
+    ReturnType<typeof wirePictures> & { readonly catalog: CatalogService },
   users: UserService,
   { schedule = null }: Options,
 ) {
-  const backups = new Backups(cluster)
+  const backups = new BackupService(cluster)
   return {
     backups,
-    beacons: new Beacons({ ...cluster, store: schedule?.place ?? null }),
-    schedule: new BackupSchedule({ ...cluster, backups, schedule, erased: users.erased }),
+    beacons: new BeaconExchange({ ...cluster, store: schedule?.place ?? null }),
+    schedule: new BackupScheduler({ ...cluster, backups, schedule, erased: users.erased }),
   }
 }
 
 export function wire(options: Options) {
   const cluster = wireCluster(options)
-  const { stores, members, consensus, log } = cluster
+  const { stores, members, raftDriver, log } = cluster
 
-  const duties = new PrimaryDuties(cluster)
-  const stateChecks = new StateChecks(cluster)
+  const duties = new Reconciler(cluster)
+  const stateChecks = new ConsistencyChecker(cluster)
 
   const { catalogFeed, catalog, scrubber } = wireCatalog(cluster)
   const imports = new ImportFinder(cluster)
 
-  const pictures = wirePictures({ ...cluster, catalogFeed })
+  const images = wirePictures({ ...cluster, catalogFeed })
   const shoppers = wireShoppers(cluster, catalog)
   const { homes, mover, carts, orders, users, liveCarts } = shoppers
 
-  const reads = new ClusterReads({
+  const reads = new StatusReporter({
     ...cluster,
-    halted: () => consensus.halted ?? catalogFeed.audit.problem(),
+    halted: () => raftDriver.halted ?? catalogFeed.scrubber.problem(),
   })
   const programs = wirePrograms(cluster)
-  const condition = new ConditionWatch({ ...cluster, reads })
+  const condition = new HealthMonitor({ ...cluster, reads })
   const control = new ClusterControlService({ ...cluster, reads })
-  const { backups, beacons, schedule } = wireBackups({ ...cluster, ...pictures, catalog }, users, options)
-  options.peers.checkComplete(requests, topics)
+  const { backups, beacons, schedule } = wireBackups({ ...cluster, ...images, catalog }, users, options)
+  options.rpc.checkComplete(requests, topics)
   cluster.replication.checkComplete()
 
-  const { rendezvous, admission, presence, announcer, voting, history, eventWatch } = cluster
-  const floor = [members, rendezvous, admission, presence, announcer, voting, consensus, duties, stateChecks]
+  const { discovery, admission, failureDetector, announcer, primaryTracker, history, eventWatch } = cluster
+  const floor = [
+    members,
+    discovery,
+    admission,
+    failureDetector,
+    announcer,
+    primaryTracker,
+    raftDriver,
+    duties,
+    stateChecks,
+  ]
   const events = [cluster.links, liveCarts, history, eventWatch, condition, programs.webhooks]
-  const copies = [catalogFeed, pictures.imageSync, pictures.pictureKeeping]
+  const copies = [catalogFeed, images.imageSync, images.pictureKeeping]
   const shop = [...copies, homes, mover, carts, orders, users, ...events, schedule]
   const erasure = [shoppers.erasures, new Purger(cluster)]
   /** The parts that run by themselves, in the order in which they start. */
@@ -210,7 +244,7 @@ export function wire(options: Options) {
   return {
     ...cluster,
     ...shoppers,
-    ...pictures,
+    ...images,
     ...programs,
     catalogFeed,
     catalog,
@@ -221,12 +255,12 @@ export function wire(options: Options) {
     backups,
     schedule,
     start(): void {
-      if (stores.shop.feed() === 'log' || stores.log.lastIndex() > 0) consensus.wakeUp()
+      if (stores.shop.replicationMode() === 'log' || stores.log.lastIndex() > 0) raftDriver.wakeUp()
       for (const part of lasting) part.start()
     },
     /** The clock has stopped, so no timer fires. Ends the waits of those who wait for an answer. */
     stop(): void {
-      for (const part of [orders, consensus, cluster.snapshots, cluster.events]) part.stop()
+      for (const part of [orders, raftDriver, cluster.snapshots, cluster.events]) part.stop()
       log.abandon()
     },
   }

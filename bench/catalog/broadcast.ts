@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TestCluster } from '../../test/worlds/real-cluster.ts'
-import { benchmark, expect, onCluster, putLamp, repeat } from '../kit.ts'
+import type { TestCluster } from '../../test/fixtures/real-cluster.ts'
+import { benchmark, expect, onCluster, putLamp, repeat } from '../harness.ts'
 import { quantile } from '../report.ts'
 
 export const warmUpChanges = 10
 const pauseMs = 50
-/** Milliseconds for the median and for 99 of 100 changes, by the size of the cluster. */
+/** Targets for p50 and p99 in milliseconds, by cluster size. */
 const aims: { readonly [nodes: number]: readonly [number, number] } = { 3: [15, 60], 10: [40, 200] }
 
 let amount = 1_000
 
 /**
- * Changes a product so many times, one after the other. Gives the milliseconds from each acknowledgement until the last node
- * shows the change: a node that is asked for a version that it does not have yet answers when it has it.
+ * Changes a product `times` times in sequence. Returns the milliseconds from each acknowledgment until the last node serves
+ * the change, measured with reads that wait for that version.
  */
 export async function changeProduct(cluster: TestCluster, times: number): Promise<number[]> {
   const { primary, nodes } = await cluster.status()

@@ -1,9 +1,9 @@
-import { until } from '../../test/worlds/real-cluster.ts'
+import { until } from '../../test/fixtures/real-cluster.ts'
 import { seededRandom } from '../../test/sim/machines/random.ts'
-import { benchmark, getJson, onCluster, pidsOf, residentMib, watch } from '../kit.ts'
+import { benchmark, getJson, onCluster, getPids, residentMib, watch } from '../harness.ts'
 import { quantile } from '../report.ts'
 
-/** Each node is read from this often meanwhile. */
+/** The interval of reads from each node during the import. */
 const readEveryMs = 25
 const memoryEveryMs = 500
 const words =
@@ -11,8 +11,8 @@ const words =
 const columns =
   'Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,Variant SKU,Variant Price,Image Src,Status'
 
-/** Two variants and some 600 bytes a product, as shops have them; the same file each time. */
-function csvOf(products: number): string {
+/** Generates a deterministic CSV file with two variants and about 600 bytes per product. */
+function generateCsv(products: number): string {
   const random = seededRandom(1)
   const some = (count: number): string =>
     Array.from({ length: count }, () => random.pick(words.split(' '))).join(' ')
@@ -35,7 +35,7 @@ export const importing = benchmark({
   quick: { products: 1_000 },
   minutesMax: 20,
   async run(report, { products, nodes }) {
-    const body = csvOf(products)
+    const body = generateCsv(products)
     await onCluster({ nodes }, async (cluster, names) => {
       const views = (): Promise<View[]> =>
         Promise.all(names.map((name) => getJson<View>(cluster.url(name, '/api/cluster'))))
@@ -46,7 +46,7 @@ export const importing = benchmark({
           await (await fetch(cluster.url(name, path))).arrayBuffer()
         }),
       )
-      const pids = [...(await pidsOf(cluster)).values()]
+      const pids = [...(await getPids(cluster)).values()]
       let mostMib = 0
       const memory = watch(memoryEveryMs, async () => {
         mostMib = Math.max(mostMib, ...pids.map(residentMib))

@@ -1,17 +1,17 @@
 import { Agent, request } from 'node:http'
 import { join } from 'node:path'
-import { benchmark, fillCatalog, getJson, load, onCluster, repeat, startServer } from '../kit.ts'
-import type { Load } from '../kit.ts'
+import { benchmark, fillCatalog, getJson, load, onCluster, repeat, startServer } from '../harness.ts'
+import type { Load } from '../harness.ts'
 import { median } from '../report.ts'
 
 const connections = 32
-/** Addresses that many shoppers ask for at once. */
-const hotAddresses = 1_000
+/** The number of popular URLs. */
+const hotUrls = 1_000
 const listSize = 24
 const categories = 50
 const agent = new Agent({ keepAlive: true, maxSockets: connections })
 
-/** Node's own client, which reads every answer to its end. */
+/** Sends a GET with Node's HTTP client and drains the response. */
 function get(url: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const asking = request(url, { agent }, (answer) => {
@@ -22,10 +22,10 @@ function get(url: string): Promise<void> {
   })
 }
 
-/** Where the pages of a list begin: cursors of the program's own, for both servers. */
-async function pagesOf(base: string, products: number): Promise<string[]> {
+/** Collects Souk's cursor for each page of the list, to use with both servers. */
+async function collectCursors(base: string, products: number): Promise<string[]> {
   const pages: string[] = []
-  const wanted = Math.min(4 * hotAddresses, Math.floor((products / listSize) * 2))
+  const wanted = Math.min(4 * hotUrls, Math.floor((products / listSize) * 2))
   for (let list = 0; list < 3 * categories && pages.length < wanted; list += 1) {
     const sort = ['title', 'price', 'newest'][list % 3]
     const query = `category=Category%20${Math.floor(list / 3)}&sort=${sort}&limit=${listSize}`
@@ -49,9 +49,9 @@ function respell(path: string, variant: number): string {
   })
 }
 
-/** How each kind of read is addressed, and the share of the bare server's figure that it should reach. */
-function readsOf(products: number, pages: readonly string[]) {
-  const hottest = Math.min(products, hotAddresses)
+/** Returns the URLs of each kind of read, with its target as a fraction of the baseline's throughput. */
+function listReads(products: number, pages: readonly string[]) {
+  const hottest = Math.min(products, hotUrls)
   const detail = (number: number): string => `/api/products/product-${number}`
   const page = (number: number): string => pages[number % pages.length] as string
   return [
@@ -69,12 +69,12 @@ function readsOf(products: number, pages: readonly string[]) {
     {
       what: 'list of 24, hottest thousand',
       share: 1.3,
-      path: (number: number) => page(number % hotAddresses),
+      path: (number: number) => page(number % hotUrls),
     },
   ]
 }
 
-/** One node, beside a bare server that answers with the stored products from one indexed query. Server and client have a core each. */
+/** Compares one node with a baseline server that runs one indexed query per request. Server and client have a core each. */
 export const catalog = benchmark({
   title: 'Reads of the catalog by one node',
   options: { products: [2_465, 100_000], runs: 5, seconds: 3 },
@@ -86,7 +86,7 @@ export const catalog = benchmark({
         await fillCatalog(cluster, products)
         const bare = await startServer('bare-reads.ts', join(cluster.directory, 'n1', 'shop.db'))
         const own = cluster.url('n1')
-        for (const { what, share, path } of readsOf(products, await pagesOf(own, products))) {
+        for (const { what, share, path } of listReads(products, await collectCursors(own, products))) {
           let number = 0
           const read = (base: string): Promise<Load> =>
             load(connections, { seconds }, () => get(base + path(number++)))

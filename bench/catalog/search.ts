@@ -6,20 +6,20 @@ import {
   load,
   metric,
   onCluster,
-  pidsOf,
-  processorMs,
+  getPids,
+  cpuTimeMs,
   repeat,
-} from '../kit.ts'
+} from '../harness.ts'
 
-/** Each is in all products, in the title or in the description. */
+/** Terms that occur in the title or description of every product. */
 const common = ['lamp', 'thing', 'useful', 'every', 'home', 'many', 'office', 'number'] as const
-/** One letter is wrong in each. */
+/** Terms with one typo each. */
 const mistyped = ['ambre', 'brsas', 'cedra', 'dennim', 'embre', 'fleeec', 'galss', 'hazle'] as const
-const beginnings = ['amb', 'bra', 'ced', 'den', 'emb', 'fle', 'gla', 'haz'] as const
-/** Reading the catalog after the start comes to its end. */
+const prefixes = ['amb', 'bra', 'ced', 'den', 'emb', 'fle', 'gla', 'haz'] as const
+/** The time for the node to finish reading the catalog after startup. */
 const restMs = 3_000
 
-/** One node with a large catalog, and one shopper: what each page costs the node. */
+/** Measures the CPU time per page for one shopper on one node with a large catalog. */
 export const search = benchmark({
   title: 'Processor time of pages and searches, one node',
   options: { products: 100_000, runs: 5, requests: 300 },
@@ -30,15 +30,15 @@ export const search = benchmark({
       await fillCatalog(cluster, products)
       await sleep(restMs)
       const base = cluster.url('n1')
-      const pids = await pidsOf(cluster)
-      /** Of one request. The system counts in steps of 10 ms, so it takes several. */
+      const pids = await getPids(cluster)
+      /** Returns the CPU time per request, averaged because the kernel counts in 10 ms ticks. */
       const costMs = async (paths: readonly string[]): Promise<number> => {
-        const beforeMs = processorMs(pids)
+        const beforeMs = cpuTimeMs(pids)
         const left = [...paths]
         await load(1, { count: paths.length }, async () => {
           await expect(200, base, left.pop() ?? '/', { headers: { accept: 'text/html' } })
         })
-        return (processorMs(pids) - beforeMs) / paths.length
+        return (cpuTimeMs(pids) - beforeMs) / paths.length
       }
       const searches = (words: readonly string[]): string[] => words.map((word) => `/?q=${word}`)
 
@@ -48,7 +48,7 @@ export const search = benchmark({
       const first = await costMs(searches(common))
       report.add('first search for a word that all products have', 'ms', [first], { aim: { below: 50 } })
       report.add('first search for a mistyped word', 'ms', [await costMs(searches(mistyped))])
-      const suggested = await costMs(beginnings.map((word) => `/suggestions?q=${word}`))
+      const suggested = await costMs(prefixes.map((word) => `/suggestions?q=${word}`))
       report.add('first suggestions for three letters', 'ms', [suggested])
       report.add('memory of the node', 'MiB', [
         (await metric(base, 'process_resident_memory_bytes')) / 2 ** 20,

@@ -1,5 +1,5 @@
-/** Runs one benchmark in a process of its own, for `main.ts`: `alone.ts NAME OPTIONS`. The report goes back as a message. */
-import type { Options } from '../kit.ts'
+/** `alone.ts NAME OPTIONS` runs one benchmark in its own process, and sends the report to its parent. */
+import type { Options } from '../harness.ts'
 import { plan } from '../plan.ts'
 import { Report } from '../report.ts'
 

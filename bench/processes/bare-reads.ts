@@ -1,7 +1,6 @@
 /**
- * A bare server for comparison: `node:http` and one indexed query by better-sqlite3, answering with the same bytes as
- * the program, without schemas, versions, problems or anything else. The argument is the database; the server reads a copy
- * with indexes for its lists.
+ * The read baseline: `node:http` and one indexed better-sqlite3 query, returning the same bytes as Souk without validation
+ * or versioning. It serves an indexed copy of the database named by its argument.
  */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

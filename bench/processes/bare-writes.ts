@@ -1,6 +1,5 @@
 /**
- * A bare server for comparison: Hono, and one row by better-sqlite3 in a commit of its own with synchronous=FULL, without
- * schemas, sessions, carts or anything else. The argument is the database.
+ * The write baseline: Hono and one better-sqlite3 insert per commit with synchronous=FULL. The argument is the database.
  */
 import { serve } from '@hono/node-server'
 import Database from 'better-sqlite3'

@@ -1,21 +1,22 @@
-/** The address book of an account. */
+/** Storefront pages for an account's address book. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { Address, SavedAddress } from '../../node/accounts/account.ts'
-import { Fault, isFault } from '../../node/kit/faults.ts'
-import { isGuest, parseOrderId } from '../../node/kit/ids.ts'
-import type { Shopper } from '../guard/auth.ts'
-import { hasErrors } from '../page/fields.ts'
-import type { Errors, Typed } from '../page/fields.ts'
-import type { Html, View } from '../page/layout.ts'
-import type { Page, Visit } from '../page/pages.ts'
-import { readForm, seeOther, visitors } from '../page/pages.ts'
-import { alert } from '../page/parts.ts'
-import type { Words } from '../words/words.ts'
-import { addressFields, addressHtml, checkAddress, typedOf } from './address.ts'
+import type { Address, SavedAddress } from '../../node/shop/accounts/account.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { isGuest, parseOrderId } from '../../node/util/ids.ts'
+import type { Shopper } from '../security/auth.ts'
+import { hasErrors } from '../ui/fields.ts'
+import type { Errors, FormValues } from '../ui/fields.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page, Visit } from '../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../ui/pages.ts'
+import { alert } from '../ui/components.ts'
+import type { Words } from '../i18n/messages.ts'
+import { addressFields, addressHtml, validateAddress, addressToFormValues } from './address.ts'
 
-const book = '/account/addresses'
+const addressBookPath = '/account/addresses'
 
+/** Renders the saved addresses with edit, delete and add controls. */
 export function addressList(words: Words, saved: readonly SavedAddress[]): Html {
   return html`<ul class="addresses">
       ${saved.map(
@@ -23,25 +24,25 @@ export function addressList(words: Words, saved: readonly SavedAddress[]): Html 
           html`<li>
             ${addressHtml(words, address)}
             <div class="toolbar">
-              <a href="${book}/${id}">${words.say('address.edit')}</a>
-              <form method="post" action="${book}/${id}/delete">
+              <a href="${addressBookPath}/${id}">${words.say('address.edit')}</a>
+              <form method="post" action="${addressBookPath}/${id}/delete">
                 <button class="link">${words.say('address.delete')}</button>
               </form>
             </div>
           </li>`,
       )}
     </ul>
-    <p><a role="button" class="secondary" href="${book}/new">${words.say('address.add')}</a></p>`
+    <p><a role="button" class="secondary" href="${addressBookPath}/new">${words.say('address.add')}</a></p>`
 }
 
-type Form = { readonly typed: Typed; readonly errors?: Errors; readonly message?: string }
+type AddressForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string }
 
-function addressView(words: Words, id: string, { typed, errors = {}, message }: Form): View {
+function addressView(words: Words, id: string, { typed, errors = {}, message }: AddressForm): View {
   const title = words.say('address.title')
   const body = html`<article class="narrow">
     <h1>${title}</h1>
     ${alert(message ?? null)}
-    <form method="post" action="${book}/${id}" novalidate>
+    <form method="post" action="${addressBookPath}/${id}" novalidate>
       ${addressFields(words, { typed, errors, optional: words.say('address.optional') })}
       <button>${words.say('address.save')}</button>
     </form>
@@ -50,26 +51,26 @@ function addressView(words: Words, id: string, { typed, errors = {}, message }: 
   return { title, body }
 }
 
-/** Of the order that a new address is taken from. */
-async function addressOfOrder({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
+/** Returns the address of the order named by `?order=`, to prefill a new address. Empty without that parameter. */
+async function loadOrderAddress({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
   const id = context.req.query('order')
   if (id === undefined) return {}
-  const { order } = await shop.replica.orders.get(parseOrderId(id), claims.user)
-  if (order.user !== claims.user) throw new Fault('not-found', 'there is no such order')
+  const { order } = await shop.node.orders.get(parseOrderId(id), claims.user)
+  if (order.user !== claims.user) throw new SoukError('not-found', 'there is no such order')
   const { email: _email, ...address } = order.contact ?? {}
   return address
 }
 
-async function savedAddress({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
-  const saved = await shop.replica.addresses.list(claims.user)
+async function loadSavedAddress({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
+  const saved = await shop.node.addresses.list(claims.user)
   const found = saved.find(({ id }) => id === context.req.param('address'))
-  if (found === undefined) throw new Fault('not-found', 'there is no such address')
+  if (found === undefined) throw new SoukError('not-found', 'there is no such address')
   const { id: _id, ...address } = found
   return address
 }
 
-/** Pages for those who have an account. */
-function owned(run: (visit: Visit, shopper: Shopper) => Promise<View | Response>) {
+/** Wraps a page handler so that guests and anonymous visitors are redirected to the login page. */
+function requireAccount(run: (visit: Visit, shopper: Shopper) => Promise<View | Response>) {
   return async (visit: Visit): Promise<View | Response> => {
     const { shop, shopper } = visit
     if (shopper === null || isGuest(shopper.claims.user)) return seeOther(shop, '/log-on?next=/account')
@@ -77,41 +78,44 @@ function owned(run: (visit: Visit, shopper: Shopper) => Promise<View | Response>
   }
 }
 
-async function save({ shop, context }: Visit, { claims }: Shopper): Promise<View | Response> {
+async function saveAddress({ shop, context }: Visit, { claims }: Shopper): Promise<View | Response> {
   const { words } = shop
   const id = context.req.param('address') ?? ''
   const typed = await readForm(context)
-  const { address, errors } = checkAddress(words, typed)
+  const { address, errors } = validateAddress(words, typed)
   if (hasErrors(errors)) return { ...addressView(words, id, { typed, errors }), status: 422 }
   try {
-    await shop.replica.addresses.save(claims.user, { ...address, id })
+    await shop.node.addresses.save(claims.user, { ...address, id })
     return seeOther(shop, '/account')
   } catch (error) {
-    if (!isFault(error) || error.code !== 'conflict') throw error
+    if (!isSoukError(error) || error.code !== 'conflict') throw error
     return { ...addressView(words, id, { typed, message: words.say('address.many') }), status: 409 }
   }
 }
 
+/** The pages that add, edit and delete a saved address. */
 export const addressPages: readonly Page[] = [
   visitors.get(
-    `${book}/new`,
-    owned(async (visit, shopper) =>
-      // The page draws the id, so that an address is added once.
-      addressView(visit.shop.words, randomUUID(), { typed: typedOf(await addressOfOrder(visit, shopper)) }),
+    `${addressBookPath}/new`,
+    requireAccount(async (visit, shopper) =>
+      // The id is generated with the form, so submitting it twice adds only one address.
+      addressView(visit.shop.words, randomUUID(), {
+        typed: addressToFormValues(await loadOrderAddress(visit, shopper)),
+      }),
     ),
   ),
   visitors.get(
-    `${book}/:address`,
-    owned(async (visit, shopper) => {
-      const typed = typedOf(await savedAddress(visit, shopper))
+    `${addressBookPath}/:address`,
+    requireAccount(async (visit, shopper) => {
+      const typed = addressToFormValues(await loadSavedAddress(visit, shopper))
       return addressView(visit.shop.words, visit.context.req.param('address') ?? '', { typed })
     }),
   ),
-  visitors.post(`${book}/:address`, owned(save)),
+  visitors.post(`${addressBookPath}/:address`, requireAccount(saveAddress)),
   visitors.post(
-    `${book}/:address/delete`,
-    owned(async ({ shop, context }, { claims }) => {
-      await shop.replica.addresses.delete(claims.user, context.req.param('address') ?? '')
+    `${addressBookPath}/:address/delete`,
+    requireAccount(async ({ shop, context }, { claims }) => {
+      await shop.node.addresses.delete(claims.user, context.req.param('address') ?? '')
       return seeOther(shop, '/account')
     }),
   ),

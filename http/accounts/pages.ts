@@ -1,31 +1,31 @@
-/** Logging on and off, registering, and the page of an account. */
+/** Storefront pages for login, logout, registration and account management. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { Fault } from '../../node/kit/faults.ts'
-import { isFault } from '../../node/kit/faults.ts'
-import { isGuest } from '../../node/kit/ids.ts'
-import type { Admitted } from '../../node/accounts/account.ts'
-import { numberCookie } from '../cart/number.ts'
-import type { Shopper } from '../guard/auth.ts'
-import { checkForm } from '../kit/input.ts'
-import { accountBody, deleteAccountBody, logOnBody, passwordBody } from '../kit/schemas.ts'
-import { field, hasErrors } from '../page/fields.ts'
-import type { Errors, Typed } from '../page/fields.ts'
-import { queryText } from '../page/format.ts'
-import type { Html, View } from '../page/layout.ts'
-import type { Page, Visit } from '../page/pages.ts'
-import { readForm, seeOther, visitors } from '../page/pages.ts'
-import { withProblemStatus } from '../page/problem-view.ts'
-import { alert, hidden } from '../page/parts.ts'
-import type { Words } from '../words/words.ts'
+import type { SoukError } from '../../node/util/errors.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import { isGuest } from '../../node/util/ids.ts'
+import type { AuthenticatedUser } from '../../node/shop/accounts/account.ts'
+import { itemCountCookie } from '../cart/item-count.ts'
+import type { Shopper } from '../security/auth.ts'
+import { checkForm } from '../common/input.ts'
+import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../common/request-schemas.ts'
+import { field, hasErrors } from '../ui/fields.ts'
+import type { Errors, FormValues } from '../ui/fields.ts'
+import { toQueryString } from '../ui/format.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page, Visit } from '../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../ui/pages.ts'
+import { withProblemStatus } from '../ui/problem-view.ts'
+import { alert, hidden } from '../ui/components.ts'
+import type { Words } from '../i18n/messages.ts'
 import { addressList, addressPages } from './address-pages.ts'
-import { forgottenPages } from './forgotten-pages.ts'
-import { knownContact, savedAddresses } from './known.ts'
-import { cookiesOf, emailError, errorsIn, passwordError, passwordField } from './parts.ts'
-import { changePassword, deleteAccount, logOffEverywhere, logOn, register } from './routes.ts'
+import { passwordResetPages } from './password-reset-pages.ts'
+import { prefillContact, savedAddresses } from './prefill.ts'
+import { loginCookies, emailError, collectErrors, passwordError, passwordField } from './components.ts'
+import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from './routes.ts'
 
-/** Refusals that the form itself explains, because the shopper can do something about them. */
-function refusalText(words: Words, { code }: Fault): string | null {
+/** Returns the message for an error that the shopper can correct in the form, or null for any other error. */
+function formErrorMessage(words: Words, { code }: SoukError): string | null {
   switch (code) {
     case 'unauthorized':
       return words.say('entry.wrong')
@@ -44,7 +44,7 @@ function refusalText(words: Words, { code }: Fault): string | null {
   }
 }
 
-async function orExplained(
+async function withFormErrors(
   words: Words,
   work: () => Promise<Response>,
   form: (message: string) => View | Promise<View>,
@@ -52,28 +52,28 @@ async function orExplained(
   try {
     return await work()
   } catch (error) {
-    const text = isFault(error) ? refusalText(words, error) : null
-    if (!isFault(error) || text === null) throw error
+    const text = isSoukError(error) ? formErrorMessage(words, error) : null
+    if (!isSoukError(error) || text === null) throw error
     return withProblemStatus(await form(text), error)
   }
 }
 
-/** After logging on, only paths of our own are followed. */
-function ownPath(raw: string | undefined): string {
+/** Returns `raw` if it is a local path, else `/`. Prevents an open redirect after login. */
+function safeRedirectPath(raw: string | undefined): string {
   return raw !== undefined && /^\/(?![/\\])[^\s\\]*$/.test(raw) ? raw : '/'
 }
 
-type Kind = 'log-on' | 'register'
-type Entry = { readonly typed: Typed; readonly errors?: Errors; readonly message?: string | null }
+type AuthFormKind = 'log-on' | 'register'
+type AuthForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string | null }
 
-function entryView(words: Words, kind: Kind, { typed, errors = {}, message = null }: Entry): View {
+function authView(words: Words, kind: AuthFormKind, { typed, errors = {}, message = null }: AuthForm): View {
   const isNew = kind === 'register'
   const title = words.say(isNew ? 'entry.register' : 'entry.logOn')
-  const next = ownPath(typed['next'])
+  const next = safeRedirectPath(typed['next'])
   const filled = { typed, errors, optional: words.say('address.optional') }
   const other = isNew
-    ? html`<a href="/log-on${queryText({ next })}">${words.say('entry.logOn')}</a>`
-    : html`<a href="/register${queryText({ next })}">${words.say('entry.register')}</a>`
+    ? html`<a href="/log-on${toQueryString({ next })}">${words.say('entry.logOn')}</a>`
+    : html`<a href="/register${toQueryString({ next })}">${words.say('entry.register')}</a>`
   const name = { name: 'name', label: words.say('entry.name'), autocomplete: 'name', lengthMax: 200 }
   const email = { name: 'email', label: words.say('entry.email'), autocomplete: 'email', lengthMax: 254 }
   const body = html`<article class="narrow">
@@ -92,34 +92,33 @@ function entryView(words: Words, kind: Kind, { typed, errors = {}, message = nul
   return { title, body }
 }
 
-/** The errors of a new account, by field. */
-function accountErrors(words: Words, { email, password }: Typed): Errors {
-  return errorsIn({ email: emailError(words, email), password: passwordError(words, password) })
+function validateRegistration(words: Words, { email, password }: FormValues): Errors {
+  return collectErrors({ email: emailError(words, email), password: passwordError(words, password) })
 }
 
-function entryPages(
-  kind: Kind,
-  errorsOf: (words: Words, typed: Typed) => Errors,
-  enter: (visit: Visit, typed: Typed) => Promise<Admitted>,
+function authPages(
+  kind: AuthFormKind,
+  validate: (words: Words, typed: FormValues) => Errors,
+  authenticate: (visit: Visit, typed: FormValues) => Promise<AuthenticatedUser>,
 ): Page[] {
   return [
     visitors.get(`/${kind}`, async ({ shop, context, shopper }) => {
       const { next = '/', ended } = context.req.query()
-      const { name = '', email = '' } = shopper === null ? {} : await knownContact(shop, shopper)
+      const { name = '', email = '' } = shopper === null ? {} : await prefillContact(shop, shopper)
       const message = ended === 'true' ? shop.words.say('entry.ended') : null
-      return entryView(shop.words, kind, { typed: { next, name, email }, message })
+      return authView(shop.words, kind, { typed: { next, name, email }, message })
     }),
     visitors.post(`/${kind}`, async (visit) => {
       const { shop, context } = visit
       const { words } = shop
       const typed = await readForm(context)
-      const errors = errorsOf(words, typed)
-      if (hasErrors(errors)) return { ...entryView(words, kind, { typed, errors }), status: 400 }
-      const entered = async (): Promise<Response> => {
-        const cookies = await cookiesOf(visit, await enter(visit, typed))
-        return seeOther(shop, ownPath(typed['next']), ...cookies)
+      const errors = validate(words, typed)
+      if (hasErrors(errors)) return { ...authView(words, kind, { typed, errors }), status: 400 }
+      const submit = async (): Promise<Response> => {
+        const cookies = await loginCookies(visit, await authenticate(visit, typed))
+        return seeOther(shop, safeRedirectPath(typed['next']), ...cookies)
       }
-      return await orExplained(words, entered, (message) => entryView(words, kind, { typed, message }))
+      return await withFormErrors(words, submit, (message) => authView(words, kind, { typed, message }))
     }),
   ]
 }
@@ -129,9 +128,9 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
   const filled = { typed: {}, optional: '' }
   const password = (name: string, label: string, isNew = false): Html =>
     passwordField(words, filled, { name, label, isNew })
-  const { email = '' } = await knownContact(shop, shopper)
-  // Tells password managers whose password it is.
-  const owner = html`<input name="username" value="${email}" autocomplete="username" hidden />`
+  const { email = '' } = await prefillContact(shop, shopper)
+  // The hidden username lets password managers match the password to the account.
+  const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
   const body = html`<article class="narrow account">
     <h1>${words.say('account.title')}</h1>
     <form class="whose" method="post" action="/log-off">
@@ -142,7 +141,7 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
     ${addressList(words, await savedAddresses(shop, shopper))}
     <h2>${words.say('account.password')}</h2>
     <form method="post" action="/account/password">
-      ${owner} ${password('current', words.say('account.passwordNow'))}
+      ${usernameField} ${password('current', words.say('account.passwordNow'))}
       ${password('password', words.say('account.passwordNew'), true)}
       <button>${words.say('account.passwordChange')}</button>
       <small>${words.say('account.passwordText')}</small>
@@ -154,7 +153,8 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
     </form>
     <h2>${words.say('account.delete')}</h2>
     <form method="post" action="/account/delete">
-      ${owner} ${passwordField(words, filled, { name: 'password', label: words.say('entry.password') })}
+      ${usernameField}
+      ${passwordField(words, filled, { name: 'password', label: words.say('entry.password') })}
       <button class="secondary">${words.say('account.deleteDo')}</button>
       <small>${words.say('account.deleteText')}</small>
     </form>
@@ -168,36 +168,42 @@ function hasAccount(shopper: Shopper | null): shopper is Shopper {
 
 function accountForm(
   path: string,
-  run: (visit: Visit, shopper: Shopper, typed: Typed) => Promise<Response>,
+  run: (visit: Visit, shopper: Shopper, typed: FormValues) => Promise<Response>,
 ): Page {
   return visitors.post(path, async (visit) => {
     const { shop, context, shopper } = visit
-    // These forms end the session. The browser may send one again when its answer was lost.
+    // These forms end the session, so a resubmission after a lost response arrives logged out.
     if (!hasAccount(shopper)) return seeOther(shop, '/log-on?next=/account&ended=true')
     const typed = await readForm(context)
     const work = async (): Promise<Response> => await run(visit, shopper, typed)
-    return await orExplained(shop.words, work, (message) => accountView(visit, shopper, alert(message)))
+    return await withFormErrors(shop.words, work, (message) => accountView(visit, shopper, alert(message)))
   })
 }
 
-function loggedOff({ shop, context }: Visit): Response {
-  return seeOther(shop, '/', shop.gate.cookie(context, null), numberCookie(shop, context, { items: [] }))
+function loggedOutResponse({ shop, context }: Visit): Response {
+  return seeOther(
+    shop,
+    '/',
+    shop.auth.createSessionCookie(context, null),
+    itemCountCookie(shop, context, { items: [] }),
+  )
 }
 
+/** All storefront pages for accounts, including password reset and the address book. */
 export const accountPages: readonly Page[] = [
-  ...entryPages(
+  ...authPages(
     'log-on',
     () => ({}),
-    async ({ shop, context }, typed) => logOn(shop, context, checkForm(logOnBody, typed)),
+    async ({ shop, context }, typed) => logIn(shop, context, checkForm(loginBody, typed)),
   ),
-  ...entryPages('register', accountErrors, async ({ shop, context }, { key, name = '', ...typed }) => {
+  ...authPages('register', validateRegistration, async ({ shop, context }, { key, name = '', ...typed }) => {
     const account = name.trim() === '' ? typed : { ...typed, name }
     return await register(shop, context, checkForm(accountBody, account), key)
   }),
   visitors.post('/log-off', (visit) => {
     const { shop, shopper } = visit
-    if (shopper !== null) shop.replica.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
-    return loggedOff(visit)
+    if (shopper !== null) shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
+    return loggedOutResponse(visit)
   }),
   visitors.get('/account', async (visit) => {
     const { shop, context, shopper } = visit
@@ -208,16 +214,16 @@ export const accountPages: readonly Page[] = [
   }),
   accountForm('/account/password', async ({ shop, context }, { claims }, typed) => {
     const session = await changePassword(shop, context, claims.user, checkForm(passwordBody, typed))
-    return seeOther(shop, '/account?changed=password', shop.gate.cookie(context, session))
+    return seeOther(shop, '/account?changed=password', shop.auth.createSessionCookie(context, session))
   }),
   accountForm('/account/log-off', async (visit, { claims }) => {
-    await logOffEverywhere(visit.shop, claims)
-    return loggedOff(visit)
+    await logOutEverywhere(visit.shop, claims)
+    return loggedOutResponse(visit)
   }),
   accountForm('/account/delete', async (visit, { claims }, typed) => {
     await deleteAccount(visit.shop, visit.context, claims.user, checkForm(deleteAccountBody, typed))
-    return loggedOff(visit)
+    return loggedOutResponse(visit)
   }),
-  ...forgottenPages,
+  ...passwordResetPages,
   ...addressPages,
 ]

@@ -1,31 +1,31 @@
-/** Guests, accounts and sessions. Any node answers. */
+/** The JSON API for guests, accounts and sessions, and the operations that it shares with the HTML pages. */
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { withoutAbsent } from '../../node/kit/id-schemas.ts'
-import type { Admitted } from '../../node/accounts/account.ts'
-import { Fault, afterTheFact } from '../../node/kit/faults.ts'
-import type { UserId } from '../../node/kit/ids.ts'
-import { isGuest } from '../../node/kit/ids.ts'
+import { omitUndefined } from '../../node/util/id-schemas.ts'
+import type { AuthenticatedUser } from '../../node/shop/accounts/account.ts'
+import { SoukError, rethrowAfterSideEffect } from '../../node/util/errors.ts'
+import type { UserId } from '../../node/util/ids.ts'
+import { isGuest } from '../../node/util/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { anybody, shopper } from '../endpoint.ts'
-import type { Shopper } from '../guard/auth.ts'
-import { incomingOf } from '../guard/clients.ts'
-import { withHome } from '../guard/shoppers.ts'
-import type { SessionClaims } from '../guard/tokens.ts'
-import { knownSessionDocument, sessionDocument } from '../kit/documents.ts'
-import { commandIdOf, idempotencyKey } from '../kit/input.ts'
+import type { Shopper } from '../security/auth.ts'
+import { getIncoming } from '../security/client-ip.ts'
+import { withHomeHeader } from '../security/home-header.ts'
+import type { SessionClaims } from '../security/tokens.ts'
+import { currentSessionResponse, sessionResponse } from '../common/response-schemas.ts'
+import { computeCommandId, idempotencyKey } from '../common/input.ts'
 import {
   accountBody,
   deleteAccountBody,
-  forgottenBody,
+  resetRequestBody,
   keyHeader,
-  logOffQuery,
-  logOnBody,
+  logoutQuery,
+  loginBody,
   passwordBody,
   resetBody,
-} from '../kit/schemas.ts'
-import type { Shop } from '../shop.ts'
-import { sessionDocumentOf } from '../kit/views.ts'
+} from '../common/request-schemas.ts'
+import type { AppContext } from '../context.ts'
+import { serializeSession } from '../common/serializers.ts'
 import { addressRoutes } from './address-routes.ts'
 
 /**
@@ -33,210 +33,231 @@ import { addressRoutes } from './address-routes.ts'
  * By then the merge of the guest's cart and orders is done or scheduled, so a retry needs no guest.
  */
 async function replacingGuest(
-  shop: Shop,
+  shop: AppContext,
   context: Context,
-  enter: (guest: UserId | undefined) => Promise<Admitted>,
-): Promise<Admitted> {
-  const given = shop.gate.credentials(context)
-  if (given.kind !== 'session' || !isGuest(given.claims.user)) return await enter(undefined)
-  const { user, id, expiresAtMs } = given.claims
-  const admitted = await enter(user)
+  authenticate: (guest: UserId | undefined) => Promise<AuthenticatedUser>,
+): Promise<AuthenticatedUser> {
+  const credentials = shop.auth.authenticate(context)
+  if (credentials.kind !== 'session' || !isGuest(credentials.claims.user))
+    return await authenticate(undefined)
+  const { user, id, expiresAtMs } = credentials.claims
+  const admitted = await authenticate(user)
   try {
-    shop.replica.users.revoke(id, expiresAtMs)
+    shop.node.users.revoke(id, expiresAtMs)
   } catch (error) {
-    afterTheFact('the guest was linked to the account', error)
+    rethrowAfterSideEffect('the guest was linked to the account', error)
   }
   return admitted
 }
 
-function addressOf(shop: Shop, context: Context): string {
-  return shop.clients.addressOf(incomingOf(context))
+function clientIp(shop: AppContext, context: Context): string {
+  return shop.clientIps.resolve(getIncoming(context))
 }
 
-/** Faults `no-home`, `too-many-requests`. */
-export async function newGuest(shop: Shop, context: Context): Promise<Admitted> {
-  shop.rates.beforeGuest(addressOf(shop, context))
-  return await shop.replica.users.createGuest()
+/** Creates a guest. @throws `no-home`, `too-many-requests` */
+export async function createGuest(shop: AppContext, context: Context): Promise<AuthenticatedUser> {
+  shop.attempts.beforeGuest(clientIp(shop, context))
+  return await shop.node.users.createGuest()
 }
 
-/** Faults `email-taken`, `too-many-requests`. */
+/**
+ * Creates an account and merges the request's guest into it. `key` is the idempotency key.
+ * @throws `email-taken`, `too-many-requests`
+ */
 export async function register(
-  shop: Shop,
+  shop: AppContext,
   context: Context,
   account: z.output<typeof accountBody>,
   key?: string,
-): Promise<Admitted> {
-  shop.rates.beforeRegistration(addressOf(shop, context))
-  // With the password in the id, a guessed key doesn't open the account.
+): Promise<AuthenticatedUser> {
+  shop.attempts.beforeRegistration(clientIp(shop, context))
+  // The command id covers the password, so replaying a guessed idempotency key does not yield a session.
   const content = [key, account.email.toLowerCase(), account.password]
-  const id = key === undefined ? undefined : commandIdOf('account', content)
+  const id = key === undefined ? undefined : computeCommandId('account', content)
   return await replacingGuest(shop, context, (guest) =>
-    shop.replica.users.register(withoutAbsent({ ...account, guest, id })),
+    shop.node.users.register(omitUndefined({ ...account, guest, id })),
   )
 }
 
-/** Says the same whether or not there is such an account. Faults `too-many-requests`, `no-primary`, `outcome-unknown`. */
-export async function forgetPassword(
-  shop: Shop,
+/**
+ * Requests a password reset link, without revealing whether the account exists.
+ * @throws `too-many-requests`, `no-primary`, `outcome-unknown`
+ */
+export async function requestPasswordReset(
+  shop: AppContext,
   context: Context,
-  { email }: z.output<typeof forgottenBody>,
+  { email }: z.output<typeof resetRequestBody>,
   key?: string,
 ): Promise<void> {
-  shop.rates.beforePasswordLink(addressOf(shop, context))
-  const id = key === undefined ? undefined : commandIdOf('forgotten', [key, email.toLowerCase()])
-  await shop.replica.users.forgetPassword(withoutAbsent({ email, id }))
+  shop.attempts.beforePasswordLink(clientIp(shop, context))
+  const id = key === undefined ? undefined : computeCommandId('forgotten', [key, email.toLowerCase()])
+  await shop.node.users.requestPasswordReset(omitUndefined({ email, id }))
 }
 
-/** Faults `forbidden` for a link that is over, `unauthorized` for an account that is gone, `too-many-requests`. */
+/**
+ * Sets a new password with a reset token.
+ * @throws `forbidden` for an invalid, expired or used token, `unauthorized` for a deleted account, `too-many-requests`
+ */
 export async function resetPassword(
-  shop: Shop,
+  shop: AppContext,
   context: Context,
   { token, password }: z.output<typeof resetBody>,
-): Promise<Admitted> {
-  const claims = shop.passwordLinks.read(token)
-  if (claims === null) throw new Fault('forbidden', 'this link is not good, or no longer')
-  return await shop.rates.withPassword(claims.user, addressOf(shop, context), 'forbidden', () =>
+): Promise<AuthenticatedUser> {
+  const claims = shop.passwordLinks.verify(token)
+  if (claims === null) throw new SoukError('forbidden', 'this link is not good, or no longer')
+  return await shop.attempts.withPassword(claims.user, clientIp(shop, context), 'forbidden', () =>
     replacingGuest(shop, context, (guest) =>
-      shop.replica.users.resetPassword(withoutAbsent({ ...claims, password, guest })),
+      shop.node.users.resetPassword(omitUndefined({ ...claims, password, guest })),
     ),
   )
 }
 
-/** Faults `unauthorized`, `too-many-requests`. */
-export async function logOn(
-  shop: Shop,
+/** Verifies the credentials and merges the request's guest into the account. @throws `unauthorized`, `too-many-requests` */
+export async function logIn(
+  shop: AppContext,
   context: Context,
-  credentials: z.output<typeof logOnBody>,
-): Promise<Admitted> {
-  return await shop.rates.withPassword(credentials.email, addressOf(shop, context), 'unauthorized', () =>
-    replacingGuest(shop, context, (guest) =>
-      shop.replica.users.logOn(withoutAbsent({ ...credentials, guest })),
-    ),
+  credentials: z.output<typeof loginBody>,
+): Promise<AuthenticatedUser> {
+  return await shop.attempts.withPassword(credentials.email, clientIp(shop, context), 'unauthorized', () =>
+    replacingGuest(shop, context, (guest) => shop.node.users.logIn(omitUndefined({ ...credentials, guest }))),
   )
 }
 
-/** Ends every session of the user, on every device. A guest has only one. */
-export async function logOffEverywhere(shop: Shop, claims: SessionClaims): Promise<void> {
-  const { users } = shop.replica
+/** Revokes all of the user's sessions. A guest has only the current session. */
+export async function logOutEverywhere(shop: AppContext, claims: SessionClaims): Promise<void> {
+  const { users } = shop.node
   if (isGuest(claims.user)) users.revoke(claims.id, claims.expiresAtMs)
-  else await users.logOffEverywhere(claims.user)
+  else await users.logOutEverywhere(claims.user)
 }
 
-/** Ends every session, and begins a new one. Faults `forbidden` for a wrong password, `too-many-requests`. */
+/**
+ * Changes the password, revokes all sessions and returns a new session.
+ * @throws `forbidden` for a wrong password, `too-many-requests`
+ */
 export async function changePassword(
-  shop: Shop,
+  shop: AppContext,
   context: Context,
   user: UserId,
   passwords: z.output<typeof passwordBody>,
 ): Promise<Shopper> {
-  const since = await shop.rates.withPassword(user, addressOf(shop, context), 'forbidden', () =>
-    shop.replica.users.changePassword({ user, ...passwords }),
+  const since = await shop.attempts.withPassword(user, clientIp(shop, context), 'forbidden', () =>
+    shop.node.users.changePassword({ user, ...passwords }),
   )
   return shop.tokens.issue(user, since)
 }
 
-/** Faults as `changePassword`. */
+/** Deletes the account. @throws `forbidden` for a wrong password, `too-many-requests` */
 export async function deleteAccount(
-  shop: Shop,
+  shop: AppContext,
   context: Context,
   user: UserId,
   { password }: z.output<typeof deleteAccountBody>,
 ): Promise<void> {
-  await shop.rates.withPassword(user, addressOf(shop, context), 'forbidden', () =>
-    shop.replica.users.deleteAccount({ user, password }),
+  await shop.attempts.withPassword(user, clientIp(shop, context), 'forbidden', () =>
+    shop.node.users.deleteAccount({ user, password }),
   )
 }
 
-/** A new session, in the body and as a cookie. */
-function sessionAnswer(shop: Shop, context: Context, status: 200 | 201, admitted: Admitted): Response {
+/** Issues a session token and returns it both in the body and as a cookie. */
+function sessionAnswer(
+  shop: AppContext,
+  context: Context,
+  status: 200 | 201,
+  admitted: AuthenticatedUser,
+): Response {
   const { user, assignment, sessionsSince } = admitted
   const issued = shop.tokens.issue(user.id, sessionsSince)
-  const document = sessionDocumentOf(issued.token, user, assignment)
-  const answer = shop.answers.json(document, status, { 'Set-Cookie': shop.gate.cookie(context, issued) })
-  return withHome(shop, user.id, answer)
+  const document = serializeSession(issued.token, user, assignment)
+  const response = shop.responses.json(document, status, {
+    'Set-Cookie': shop.auth.createSessionCookie(context, issued),
+  })
+  return withHomeHeader(shop, user.id, response)
 }
 
-function loggedOff(shop: Shop, context: Context): Response {
-  return shop.answers.empty(204, { 'Set-Cookie': shop.gate.cookie(context, null) })
+function loggedOutResponse(shop: AppContext, context: Context): Response {
+  return shop.responses.empty(204, { 'Set-Cookie': shop.auth.createSessionCookie(context, null) })
 }
 
 const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'] as const
 
+/** The endpoints for guests, registration, sessions, passwords and addresses. */
 export const accountRoutes: readonly Endpoint[] = [
   anybody.post('/api/guests', {
     summary: 'A new guest with a session',
-    answers: { 201: sessionDocument },
+    answers: { 201: sessionResponse },
     problems: ['no-home', 'overloaded', 'too-many-requests'],
-    handler: async ({ shop, context }) => sessionAnswer(shop, context, 201, await newGuest(shop, context)),
+    handler: async ({ shop, context }) => sessionAnswer(shop, context, 201, await createGuest(shop, context)),
   }),
   anybody.post('/api/accounts', {
     summary: 'A new account with a session; the cart of a guest is merged, and the guest’s token ends',
     body: accountBody,
-    answers: { 201: sessionDocument },
+    answers: { 201: sessionResponse },
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
       sessionAnswer(shop, context, 201, await register(shop, context, body, idempotencyKey(context))),
   }),
   anybody.post('/api/session', {
     summary: 'Log on; the cart of a guest is merged, and the guest’s token ends',
-    body: logOnBody,
-    answers: { 200: sessionDocument },
+    body: loginBody,
+    answers: { 200: sessionResponse },
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
-      sessionAnswer(shop, context, 200, await logOn(shop, context, body)),
+      sessionAnswer(shop, context, 200, await logIn(shop, context, body)),
   }),
   anybody.post('/api/password-resets', {
     summary:
       'For a shopper who forgot the password: the feed tells `account.password-forgotten` with a link to mail. The answer doesn’t say whether there is such an account',
     headers: keyHeader,
-    body: forgottenBody,
+    body: resetRequestBody,
     answers: { 204: 'If there is such an account, and it didn’t ask too often, the feed tells it' },
     problems: ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) => {
-      await forgetPassword(shop, context, body, idempotencyKey(context))
-      return shop.answers.empty(204)
+      await requestPasswordReset(shop, context, body, idempotencyKey(context))
+      return shop.responses.empty(204)
     },
   }),
   anybody.post('/api/password-resets/finish', {
     summary: 'A new password, with the `token` of the mailed link; all sessions end, the answer is a new one',
     body: resetBody,
-    answers: { 200: sessionDocument },
+    answers: { 200: sessionResponse },
     problems: ['forbidden', 'unauthorized', ...accountProblems],
     handler: async ({ shop, context, body }) =>
       sessionAnswer(shop, context, 200, await resetPassword(shop, context, body)),
   }),
   shopper.get('/api/session', {
     summary: 'The session: user, home, server set',
-    answers: { 200: knownSessionDocument },
+    answers: { 200: currentSessionResponse },
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
-      const { user, assignment } = await shop.replica.users.describe(claims.user)
-      return shop.answers.json(sessionDocumentOf(byCookie ? null : token, user, assignment))
+      const { user, assignment } = await shop.node.users.describe(claims.user)
+      return shop.responses.json(serializeSession(byCookie ? null : token, user, assignment))
     },
   }),
   shopper.delete('/api/session', {
     summary: 'Log off: the token, or all of the user, is refused everywhere from now on',
-    query: logOffQuery,
+    query: logoutQuery,
     answers: { 204: 'Logged off' },
     problems: ['no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, query, session: { claims } }) => {
-      if (query.everywhere === true) await logOffEverywhere(shop, claims)
-      else shop.replica.users.revoke(claims.id, claims.expiresAtMs)
-      return loggedOff(shop, context)
+      if (query.everywhere === true) await logOutEverywhere(shop, claims)
+      else shop.node.users.revoke(claims.id, claims.expiresAtMs)
+      return loggedOutResponse(shop, context)
     },
   }),
   shopper.put('/api/account/password', {
     summary: 'Another password; all other sessions of the account end, the answer is a new one',
     body: passwordBody,
-    answers: { 200: knownSessionDocument },
+    answers: { 200: currentSessionResponse },
     problems: accountProblems,
     handler: async ({ shop, context, body, session }) => {
       const fresh = await changePassword(shop, context, session.claims.user, body)
-      const { user, assignment } = await shop.replica.users
+      const { user, assignment } = await shop.node.users
         .describe(session.claims.user)
-        .catch((error: unknown) => afterTheFact('the password was changed', error))
-      const document = sessionDocumentOf(session.byCookie ? null : fresh.token, user, assignment)
-      return shop.answers.json(document, 200, { 'Set-Cookie': shop.gate.cookie(context, fresh) })
+        .catch((error: unknown) => rethrowAfterSideEffect('the password was changed', error))
+      const document = serializeSession(session.byCookie ? null : fresh.token, user, assignment)
+      return shop.responses.json(document, 200, {
+        'Set-Cookie': shop.auth.createSessionCookie(context, fresh),
+      })
     },
   }),
   shopper.delete('/api/account', {
@@ -247,7 +268,7 @@ export const accountRoutes: readonly Endpoint[] = [
     problems: accountProblems,
     handler: async ({ shop, context, body, user }) => {
       await deleteAccount(shop, context, user, body)
-      return loggedOff(shop, context)
+      return loggedOutResponse(shop, context)
     },
   }),
   ...addressRoutes,

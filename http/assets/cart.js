@@ -1,9 +1,11 @@
-/* The cart in the header, adding without leaving the page, and what was typed at the checkout. All pages work without this. */
+/**
+ * Progressive enhancement for the cart: the item count in the header, adding without a page load, and the checkout draft.
+ */
 /* global htmx, beginWrite, endWrite, isChanged, tell, tellLost, tellProblem -- shop.js and choices.js stand above this in the same file */
 {
   const partHeaders = { 'HX-Request': 'true', Accept: 'text/html' }
 
-  /** The number of items is in a cookie, so that no page has to ask for it (cart/number.ts). */
+  /** Updates the item count in the header from a cookie, which saves a request per page. */
   const showNumber = () => {
     const number = document.getElementById('cart-number')
     if (number === null) return
@@ -16,7 +18,7 @@
   addEventListener('pageshow', showNumber)
   document.addEventListener('htmx:after:request', showNumber)
 
-  /** Screen readers announce what changes in a region that was there before. */
+  /** An ARIA live region must exist before its content changes, or screen readers do not announce the change. */
   const added = document.createElement('div')
   added.id = 'added'
   added.setAttribute('role', 'status')
@@ -31,21 +33,24 @@
 
   addEventListener('pagehide', closeAdded)
 
-  /** Resolves with whether the shopper may leave the page. One key is one addition, however often the worker sends it. */
+  /**
+   * Adds an item, and resolves to whether a pending navigation may proceed. A fresh idempotency key makes the service
+   * worker's retries safe.
+   */
   const add = async (action, body) => {
     body.set('key', `${body.get('key')}.${performance.now()}`)
-    const answer = await fetch(action, { method: 'POST', body, headers: partHeaders })
-    const text = await answer.text()
+    const response = await fetch(action, { method: 'POST', body, headers: partHeaders })
+    const text = await response.text()
     const part = new DOMParser().parseFromString(text, 'text/html').querySelector('.added')
-    if (!answer.ok) tellProblem(text)
-    // No variant has all the options that were chosen. The product's page says what there is.
-    else if (part === null) location.href = answer.url
+    if (!response.ok) tellProblem(text)
+    // No variant matches the chosen options, so show the product page.
+    else if (part === null) location.href = response.url
     else added.replaceChildren(part)
     showNumber()
     return part?.querySelector('.wrong') === null
   }
 
-  /** Additions run one after the other, because the first may create the guest. */
+  /** Additions run sequentially, because the first one may create the guest session. */
   let additions = Promise.resolve()
   const waitingChoices = new Set()
 
@@ -54,7 +59,7 @@
     if (form.getAttribute('action') !== '/cart/items') return
     event.preventDefault()
     const body = new URLSearchParams(new FormData(form))
-    // A shopper who presses again before anything has happened wants the item once.
+    // Ignore a repeated submit while an identical one is pending.
     const choice = String([...body].filter(([name]) => name !== 'key'))
     if (waitingChoices.has(choice)) return
     waitingChoices.add(choice)
@@ -76,9 +81,7 @@
     true,
   )
 
-  /* On the page of the cart: */
-
-  /** The newest change. Answers to earlier ones would take back what was typed since. */
+  /** The latest cart change. Responses to earlier changes are dropped, because they would overwrite newer input. */
   let newest = null
   /** The last change that got the cart as its response. */
   let answered = null
@@ -97,7 +100,7 @@
     const refusal = response.querySelector('#cart [role=alert]')
     if (hasCart) answered = ctx
     if (ctx !== newest && refusal !== null) tell(refusal.textContent)
-    // The newest change failed, so the response to an earlier one has the cart as it is.
+    // The latest change failed, so show the cart from the last successful response.
     if (ctx === newest && !hasCart && answered !== null) await htmx.swap((newest = answered))
     endWrite(hasCart && refusal === null)
   }
@@ -106,7 +109,7 @@
     if (changes.delete(ctx)) void endChange(ctx)
   })
 
-  // Another page may have changed the cart since the browser cached this one.
+  // A page restored from the back/forward cache may show an outdated cart.
   addEventListener('pageshow', ({ persisted }) => {
     if (persisted && location.pathname === '/cart') location.reload()
   })
@@ -122,7 +125,7 @@
     input.dispatchEvent(new Event('change', { bubbles: true }))
   })
 
-  /** The focus before the cart changed: an element that may be gone afterwards, and its place. */
+  /** The id and row index of the element that had the focus before the swap, which may remove it. */
   let focused = null
   const controls = () => [...document.querySelectorAll('#cart .cart button.link')]
 
@@ -147,41 +150,41 @@
     ;(next ?? document.querySelector('#cart h1')).focus()
   })
 
-  /* This tab keeps what was typed at the checkout until the order. */
+  /** The checkout draft stays in sessionStorage until the order is placed. */
 
-  const kept = 'souk.checkout'
+  const draftKey = 'souk.checkout'
   const checkout = document.querySelector('form[data-keep]')
 
-  const readKept = () => {
+  const readDraft = () => {
     try {
-      return JSON.parse(sessionStorage.getItem(kept)) ?? {}
+      return JSON.parse(sessionStorage.getItem(draftKey)) ?? {}
     } catch {
       return {}
     }
   }
 
-  const keep = ({ target }) => {
+  const saveDraft = ({ target }) => {
     const { name, type, checked, value } = target
     if (name === '' || type === 'hidden') return
     sessionStorage.setItem(
-      kept,
-      JSON.stringify({ ...readKept(), [name]: type === 'checkbox' ? checked : value }),
+      draftKey,
+      JSON.stringify({ ...readDraft(), [name]: type === 'checkbox' ? checked : value }),
     )
   }
 
   if (checkout !== null) {
-    for (const [name, value] of Object.entries(readKept())) {
+    for (const [name, value] of Object.entries(readDraft())) {
       const control = checkout.elements[name]
-      // What was typed while this script was loading is newer.
+      // Input typed while this script was loading is newer than the draft.
       if (control === undefined || (control instanceof Element && isChanged(control))) continue
       if (control.type === 'checkbox') control.checked = value
       else control.value = value
     }
-    checkout.addEventListener('input', keep)
+    checkout.addEventListener('input', saveDraft)
   }
-  if (document.querySelector('#order[data-new]')) sessionStorage.removeItem(kept)
+  if (document.querySelector('#order[data-new]')) sessionStorage.removeItem(draftKey)
   document.addEventListener('submit', ({ target }) => {
     if (/^(\/account)?\/(log-off|delete)$/.test(target.getAttribute('action')))
-      sessionStorage.removeItem(kept)
+      sessionStorage.removeItem(draftKey)
   })
 }

@@ -26,7 +26,10 @@ function isChanged(control) {
   return control[name] !== value
 }
 
-/** A control that somebody has used ignores its attributes, so a swap alone does not update it. */
+/**
+ * Resets controls to their server-rendered state. A control that the user has changed ignores its attributes, so a swap
+ * does not update it.
+ */
 function showRendered(selector) {
   if (reads.size > 0 || writes > 0) return
   for (const control of document.querySelectorAll(selector)) {
@@ -41,7 +44,7 @@ export function beginWrite() {
   document.body.classList.add('writing')
 }
 
-/** Ends a write. Unless it `isDone`, a waiting navigation is dropped, so that the notice is seen. */
+/** Ends a write. If it failed (`isDone` is false), the pending navigation is canceled so that the error stays visible. */
 export function endWrite(isDone) {
   if (!isDone) leave = null
   writes -= 1
@@ -62,7 +65,7 @@ document.addEventListener('htmx:finally:request', ({ detail: { ctx } }) => {
   if (reads.delete(ctx)) showRendered(liveControls)
 })
 
-// The next page would be rendered without the writes, and the queued ones would never be sent.
+// Defer navigation while writes are pending: the next page would be rendered without them, and queued writes would be lost.
 addEventListener('click', (event) => {
   const href = event.target.closest?.('a[href]')?.href
   const isElsewhere = event.ctrlKey || event.metaKey || event.shiftKey

@@ -1,9 +1,9 @@
-/* Offers products and categories while a shopper types. Without this script, the form just searches. */
+/** Autocomplete for the search box: suggests products and categories. The form also works without this script. */
 {
-  /** A fast typist needs less time between two letters. */
-  const pauseMs = 150
+  /** Debounce delay: longer than the gap between two keystrokes of a fast typist. */
+  const debounceMs = 150
   const lengthMin = 2
-  const keptMax = 50
+  const cacheSizeMax = 50
 
   const attributes = {
     role: 'combobox',
@@ -13,33 +13,33 @@
     'aria-controls': 'suggestions-list',
   }
 
-  /** The focus stays in the search box: https://www.w3.org/WAI/ARIA/apg/patterns/combobox/ */
+  /** An ARIA combobox, in which the focus stays in the input: https://www.w3.org/WAI/ARIA/apg/patterns/combobox/ */
   class Suggestions {
     #input
     #box = document.createElement('div')
-    /** Screen readers announce what changes in an element that was there before. */
-    #said = document.createElement('p')
+    /** An ARIA live region. It must exist before its content changes, or screen readers do not announce the change. */
+    #status = document.createElement('p')
     #list = document.createElement('div')
-    /** Answers by what was typed, the oldest first. */
-    #kept = new Map()
-    #asked = new AbortController()
+    /** Responses by query text, oldest first. */
+    #cache = new Map()
+    #request = new AbortController()
     #timer = 0
-    /** The place of the chosen option, -1 for the search box itself. */
+    /** The index of the selected option, or -1 for the input itself. */
     #chosen = -1
 
     constructor(form) {
       this.#input = form.elements.q
       this.#box.className = 'suggestions'
       this.#box.hidden = true
-      this.#said.setAttribute('role', 'status')
-      this.#box.append(this.#said, this.#list)
+      this.#status.setAttribute('role', 'status')
+      this.#box.append(this.#status, this.#list)
       form.append(this.#box)
       for (const [name, value] of Object.entries(attributes)) this.#input.setAttribute(name, value)
-      this.#input.addEventListener('input', () => this.#typed())
+      this.#input.addEventListener('input', () => this.#onInput())
       this.#input.addEventListener('focus', () => this.#show(this.#options().length > 0))
-      this.#input.addEventListener('keydown', (event) => this.#pressed(event))
+      this.#input.addEventListener('keydown', (event) => this.#onKeyDown(event))
       addEventListener('pagehide', () => this.#clear())
-      // A click on an option must not close the list before it counts.
+      // Keep the focus in the input, or the list would close before the click on an option fires.
       this.#box.addEventListener('mousedown', (event) => event.preventDefault())
       form.addEventListener('focusout', ({ relatedTarget }) => {
         if (!form.contains(relatedTarget)) this.#show(false)
@@ -67,10 +67,10 @@
       else this.#input.setAttribute('aria-activedescendant', `suggestion-${chosen}`)
     }
 
-    /** An answer to what was typed before would come too late. */
+    /** Aborts the pending request and the debounce timer. */
     #cancel() {
-      this.#asked.abort()
-      this.#asked = new AbortController()
+      this.#request.abort()
+      this.#request = new AbortController()
       clearTimeout(this.#timer)
     }
 
@@ -80,24 +80,24 @@
       this.#show(false)
     }
 
-    #typed() {
+    #onInput() {
       this.#cancel()
       // Enter now searches for the new text.
       this.#choose(-1)
       const typed = this.#input.value.trim()
       if (typed.length < lengthMin) this.#clear()
-      else if (this.#kept.has(typed)) this.#fill(this.#kept.get(typed))
-      else this.#timer = setTimeout(() => void this.#ask(typed, this.#asked.signal), pauseMs)
+      else if (this.#cache.has(typed)) this.#fill(this.#cache.get(typed))
+      else this.#timer = setTimeout(() => void this.#fetch(typed, this.#request.signal), debounceMs)
     }
 
-    async #ask(typed, signal) {
+    async #fetch(typed, signal) {
       try {
-        const answer = await fetch(`/suggestions?q=${encodeURIComponent(typed)}`, { signal })
+        const response = await fetch(`/suggestions?q=${encodeURIComponent(typed)}`, { signal })
         // The form works without suggestions.
-        if (!answer.ok) return this.#clear()
-        const text = await answer.text()
-        this.#kept.set(typed, text)
-        if (this.#kept.size > keptMax) this.#kept.delete(this.#kept.keys().next().value)
+        if (!response.ok) return this.#clear()
+        const text = await response.text()
+        this.#cache.set(typed, text)
+        if (this.#cache.size > cacheSizeMax) this.#cache.delete(this.#cache.keys().next().value)
         if (!signal.aborted) this.#fill(text)
       } catch {
         if (!signal.aborted) this.#clear()
@@ -106,13 +106,13 @@
 
     #fill(text) {
       const answer = new DOMParser().parseFromString(text, 'text/html')
-      this.#said.textContent = answer.querySelector('.note')?.textContent.trim() ?? ''
+      this.#status.textContent = answer.querySelector('.note')?.textContent.trim() ?? ''
       this.#list.replaceChildren(...answer.querySelectorAll('[role=listbox]'))
       this.#choose(-1)
       this.#show(document.activeElement === this.#input)
     }
 
-    #pressed(event) {
+    #onKeyDown(event) {
       const { length } = this.#options()
       const isArrow = event.key === 'ArrowDown' || event.key === 'ArrowUp'
       if (event.key === 'Escape') this.#cancel()
@@ -130,7 +130,7 @@
   const form = document.querySelector('.top form.search')
   if (form !== null) new Suggestions(form)
 
-  /* Menus of filters close as others do. */
+  /** Close facet menus on a click outside them, or on Escape. */
   const openMenus = () => [...document.querySelectorAll('details.facet[open]')]
   document.addEventListener('click', ({ target }) => {
     for (const menu of openMenus()) if (!menu.contains(target)) menu.open = false

@@ -1,4 +1,4 @@
-/* Tells the shopper when a request failed. By then the worker has repeated it for a while. */
+/** Registers the service worker, and shows a notice when a request fails despite its retries. */
 const { serviceWorker } = navigator
 // Browsers without a worker send each request once.
 serviceWorker?.register('/assets/worker.js', { scope: '/' }).catch(() => {})
@@ -29,13 +29,14 @@ serviceWorker?.addEventListener('message', ({ data: { problem } }) => {
   else tellProblem(problem)
 })
 
-// A form that is sent repeatedly makes a new change each time, so it needs a new key.
+// Each submit of an htmx form is a new change, so it needs a new idempotency key.
 document.addEventListener('htmx:config:request', ({ detail }) => {
   const { body } = detail.ctx.request
   if (body?.has('key')) body.set('key', `${body.get('key')}.${performance.now()}`)
 })
 
-// A page from the browser's cache has its old keys. Its forms make new changes, except that an order stays the same.
+// A page from the back/forward cache has used idempotency keys. Renew them, except at the checkout, where a resubmit must
+// not order twice.
 addEventListener('pageshow', ({ persisted }) => {
   if (!persisted) return
   const keys = document.querySelectorAll('form:not([action="/checkout"]) input[name=key]')
@@ -51,7 +52,7 @@ document.addEventListener('htmx:error', ({ detail }) => {
 })
 document.addEventListener('htmx:response:error', ({ detail }) => tellProblem(detail.ctx.text ?? ''))
 
-// A success removes only a notice that was there when the visitor acted. A newer one is about another change.
+// A success removes only the notice that existed when its request began. A newer notice belongs to another request.
 const noticesBefore = new WeakMap()
 document.addEventListener('htmx:config:request', ({ detail: { ctx } }) => {
   noticesBefore.set(ctx, document.getElementById('lost'))
@@ -60,13 +61,14 @@ document.addEventListener('htmx:after:request', ({ detail: { ctx } }) => {
   if (ctx.response.status < 400) noticesBefore.get(ctx)?.remove()
 })
 
-// A broken picture gives way to the drawing of its product. Errors of pictures don't bubble, so they are caught on their way down.
-function draw(image) {
+// Replaces a broken image with the product's placeholder. Error events do not bubble, so the listener uses the capture
+// phase.
+function showPlaceholder(image) {
   const { drawing } = image.dataset ?? {}
   if (drawing === undefined) return
   delete image.dataset.drawing
   image.removeAttribute('srcset')
   image.src = drawing
 }
-document.addEventListener('error', ({ target }) => draw(target), true)
-for (const image of document.images) if (image.complete && image.naturalWidth === 0) draw(image)
+document.addEventListener('error', ({ target }) => showPlaceholder(target), true)
+for (const image of document.images) if (image.complete && image.naturalWidth === 0) showPlaceholder(image)

@@ -1,12 +1,12 @@
-/** The merchant's brand: name, logo, colours, footer, texts, and the formats of money and dates. */
+/** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 import { z } from '@hono/zod-openapi'
-import { withoutAbsent } from '../../node/kit/id-schemas.ts'
-import { isCleanText } from '../../node/kit/ids.ts'
-import type { Preference } from '../../node/preferences/preference.ts'
+import { omitUndefined } from '../../node/util/id-schemas.ts'
+import { isCleanText } from '../../node/util/ids.ts'
+import type { Setting } from '../../node/shop/settings/setting.ts'
 
 const text = (lengthMax: number): z.ZodString =>
   z.string().trim().max(lengthMax).refine(isCleanText, 'not a text') as z.ZodString
-const colour = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'a colour such as #1f6f6b')
+const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'a colour such as #1f6f6b')
 
 function isLocale(name: string): boolean {
   try {
@@ -16,13 +16,15 @@ function isLocale(name: string): boolean {
   }
 }
 
-/** Pictures that browsers show in an <img>, and no more: a script in an SVG does not run there. */
+/** The accepted logo types. SVG is safe because logos are shown only in `<img>`, where scripts do not run. */
 export const logoTypes = ['image/svg+xml', 'image/png', 'image/webp', 'image/jpeg'] as const
+/** The media type of a logo. */
 export type LogoType = (typeof logoTypes)[number]
+/** The size limit of a logo file. */
 export const logoSizeBytesMax = 100 * 1024
-/** Of the whole, as JSON. */
+/** The size limit of the brand as JSON. */
 export const brandSizeBytesMax = 512 * 1024
-/** Of the form. A picture from a camera is refused with a sentence. */
+/** The size limit of the multipart form. It is generous so that an oversized photo gets a readable form error. */
 export const brandFormSizeBytesMax = 16 * 1024 * 1024
 
 function defineBrand(object: typeof z.object) {
@@ -32,8 +34,10 @@ function defineBrand(object: typeof z.object) {
     locale: text(35)
       .refine(isLocale, 'a language such as en, en-GB or de-AT')
       .openapi({ description: 'Language of the texts, and how money and dates are written: `de-AT`' }),
-    accent: colour.openapi({ description: 'Of buttons and links. Shades that can be read are made from it' }),
-    paper: colour.openapi({ description: 'Behind everything, where people prefer light pages' }),
+    accent: hexColor.openapi({
+      description: 'Of buttons and links. Shades that can be read are made from it',
+    }),
+    paper: hexColor.openapi({ description: 'Behind everything, where people prefer light pages' }),
     logo: object({ type: z.enum(logoTypes), base64: z.base64().max(Math.ceil(logoSizeBytesMax / 3) * 4) }),
     footer: object({
       text: text(1_000).optional(),
@@ -51,27 +55,32 @@ function defineBrand(object: typeof z.object) {
         .default([]),
     }),
     texts: z.record(text(60), text(2_000)).openapi({
-      description: 'Texts in the place of Souk’s own, by their names in `http/words/en.json`',
+      description: 'Texts in the place of Souk’s own, by their names in `http/i18n/en.json`',
     }),
   }).partial()
 }
 
-/** The brand as it is stored. Each field is optional: what is not set comes from `--theme`, or from Souk. A later release may add fields. */
+/**
+ * The stored brand. Unset fields fall back to `--theme`, then to the defaults. Unknown fields from a later release are
+ * ignored.
+ */
 export const brandSchema = defineBrand(z.object)
-/** The brand as a request or a theme gives it. Unknown fields are refused. */
+/** The brand in a request body or a theme directory. Unknown fields are rejected. */
 export const brandBody = defineBrand(z.strictObject as typeof z.object)
+/** Branding overrides; every field is optional. */
 export type Brand = z.output<typeof brandSchema>
 
-/** As the merchant sets it in the back office. */
-export const brandPreference: Preference<Brand> = { name: 'brand', schema: brandSchema, initial: {} }
-/** As it was last read from a directory (--theme). */
-export const themePreference: Preference<Brand> = { name: 'theme', schema: brandSchema, initial: {} }
+/** The setting that holds the brand edited in the admin UI. */
+export const brandSetting: Setting<Brand> = { name: 'brand', schema: brandSchema, initial: {} }
+/** The setting that holds the brand last read from the `--theme` directory. */
+export const themeSetting: Setting<Brand> = { name: 'theme', schema: brandSchema, initial: {} }
 
-const ownBrand = { name: 'Souk', locale: 'en', accent: '#1c5d57', paper: '#fbfaf7', texts: {} } as const
-export type WholeBrand = Brand & { readonly [Name in keyof typeof ownBrand]: NonNullable<Brand[Name]> }
+const defaultBrand = { name: 'Souk', locale: 'en', accent: '#1c5d57', paper: '#fbfaf7', texts: {} } as const
+/** A brand with the defaults applied. */
+export type ResolvedBrand = Brand & { readonly [Name in keyof typeof defaultBrand]: NonNullable<Brand[Name]> }
 
-/** The later one wins, field by field and text by text. */
-export function joined(theme: Brand, brand: Brand): WholeBrand {
+/** Merges the defaults, `theme` and `brand`, in rising precedence. Texts are merged per key. */
+export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
   const texts = { ...theme.texts, ...brand.texts }
-  return { ...ownBrand, ...withoutAbsent(theme), ...withoutAbsent(brand), texts }
+  return { ...defaultBrand, ...omitUndefined(theme), ...omitUndefined(brand), texts }
 }

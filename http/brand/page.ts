@@ -1,35 +1,33 @@
-/** Where the merchant makes the shop their own. */
 import type { Context } from 'hono'
 import { html, raw } from 'hono/html'
-import { Fault, isFault } from '../../node/kit/faults.ts'
-import type { OfficeVisit } from '../office/guard.ts'
-import { office } from '../office/guard.ts'
-import { problemKinds } from '../kit/problems.ts'
-import type { Html, View } from '../page/layout.ts'
-import type { Page } from '../page/pages.ts'
-import { readMultipart, seeOther } from '../page/pages.ts'
-import { alert, hidden } from '../page/parts.ts'
-import type { Shop } from '../shop.ts'
-import { textsIn } from '../words/words.ts'
-import type { TextName } from '../words/words.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import type { AdminVisit } from '../admin/login.ts'
+import { adminPage } from '../admin/login.ts'
+import { problemKinds } from '../common/problems.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readMultipart, seeOther } from '../ui/pages.ts'
+import { alert, hidden } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
+import { textsIn } from '../i18n/messages.ts'
+import type { TextName } from '../i18n/messages.ts'
 import {
-  brandPreference,
+  brandSetting,
   brandFormSizeBytesMax,
-  joined,
+  resolveBrand,
   logoSizeBytesMax,
   logoTypes,
-  themePreference,
+  themeSetting,
 } from './brand.ts'
-import type { Brand, WholeBrand } from './brand.ts'
+import type { Brand, ResolvedBrand } from './brand.ts'
 import { checkBrand } from './routes.ts'
 
-/** The form as it was sent, or as it opens. */
-type Typed = { readonly [name: string]: string }
+type BrandFormValues = { readonly [name: string]: string }
 
 const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl', 'pl', 'sv', 'da'] as const
-type Subject = TextName extends `${infer Beginning}.${string}` ? Beginning : never
-/** The headings for groups of texts, by the prefix of their names. */
-const subjects: { readonly [subject in Subject]: string } = {
+type TextGroup = TextName extends `${infer Beginning}.${string}` ? Beginning : never
+/** The heading of each group of texts, by key prefix. */
+const textGroupTitles: { readonly [subject in TextGroup]: string } = {
   frame: 'Around each page',
   problem: 'When something goes wrong',
   cart: 'Cart',
@@ -49,16 +47,16 @@ const subjects: { readonly [subject in Subject]: string } = {
   shipment: 'Shipping',
 }
 
-/** The brand that applies where the merchant sets nothing. */
-function inherited({ replica }: Shop): WholeBrand {
-  return joined(replica.preferences.read(themePreference).value, {})
+/** Returns the brand without the merchant's overrides: the theme on top of the defaults. */
+function inheritedBrand({ node }: AppContext): ResolvedBrand {
+  return resolveBrand(node.settings.read(themeSetting).value, {})
 }
 
 function linksText({ links }: NonNullable<Brand['footer']>): string {
   return links.map(({ label, href }) => `${label} ${href}`).join('\n')
 }
 
-function typedOf(shop: Shop, revision: number, own: Brand): Typed {
+function brandToFormValues(shop: AppContext, revision: number, own: Brand): BrandFormValues {
   const {
     name,
     locale,
@@ -66,7 +64,7 @@ function typedOf(shop: Shop, revision: number, own: Brand): Typed {
     paper,
     description = '',
     footer = { links: [] },
-  } = joined(inherited(shop), own)
+  } = resolveBrand(inheritedBrand(shop), own)
   const texts = Object.entries(own.texts ?? {}).map(([text, value]) => [`texts.${text}`, value])
   const fields = {
     name,
@@ -80,8 +78,8 @@ function typedOf(shop: Shop, revision: number, own: Brand): Typed {
   return { revision: String(revision), ...fields, ...Object.fromEntries(texts) }
 }
 
-function textFields(typed: Typed, standard: { readonly [name: string]: string }): Html[] {
-  return Object.entries(subjects).map(([subject, title]) => {
+function textFields(typed: BrandFormValues, standard: { readonly [name: string]: string }): Html[] {
+  return Object.entries(textGroupTitles).map(([subject, title]) => {
     const names = Object.keys(standard).filter((name) => name.startsWith(`${subject}.`))
     const isChanged = names.some((name) => (typed[`texts.${name}`] ?? '') !== '')
     return html`<details ${isChanged ? raw('open') : ''}>
@@ -97,8 +95,8 @@ function textFields(typed: Typed, standard: { readonly [name: string]: string })
   })
 }
 
-function logoField(shop: Shop): Html {
-  const hasLogo = shop.look.brand.logo !== undefined
+function logoField(shop: AppContext): Html {
+  const hasLogo = shop.branding.brand.logo !== undefined
   return html`<label
       >Logo <input type="file" name="logo" accept="${logoTypes.join(',')}" />
       <small
@@ -114,7 +112,7 @@ function logoField(shop: Shop): Html {
     }`
 }
 
-function brandView(shop: Shop, typed: Typed, message: Html | string | null = null): View {
+function brandView(shop: AppContext, typed: BrandFormValues, message: Html | string | null = null): View {
   const field = (name: string, label: string, more: string, help = ''): Html =>
     html`<label
       >${label} <input name="${name}" value="${typed[name] ?? ''}" ${raw(more)} />
@@ -163,14 +161,14 @@ function brandView(shop: Shop, typed: Typed, message: Html | string | null = nul
           Say it in your own words. An empty field keeps the text above it. The shop fills in the names in
           {braces}.
         </p>
-        ${textFields(typed, textsIn(inherited(shop).locale))}
+        ${textFields(typed, textsIn(inheritedBrand(shop).locale))}
       </fieldset>
       <div class="toolbar"><button>Save</button> <a href="/">View the shop</a></div>
     </form>`
   return { title: 'Your shop', body }
 }
 
-async function formOf(context: Context): Promise<{ typed: Typed; logo: File | null }> {
+async function readBrandForm(context: Context): Promise<{ typed: BrandFormValues; logo: File | null }> {
   const form = await readMultipart(context, brandFormSizeBytesMax)
   const logo = form.get('logo')
   const texts = [...form].filter((entry): entry is [string, string] => typeof entry[1] === 'string')
@@ -178,15 +176,19 @@ async function formOf(context: Context): Promise<{ typed: Typed; logo: File | nu
   return { typed, logo: logo instanceof File && logo.size > 0 ? logo : null }
 }
 
-async function logoOf(typed: Typed, file: File | null, before: Brand['logo']): Promise<object | undefined> {
+async function resolveLogo(
+  typed: BrandFormValues,
+  file: File | null,
+  before: Brand['logo'],
+): Promise<object | undefined> {
   if (file === null) return typed['noLogo'] === 'true' ? undefined : before
   if (file.size > logoSizeBytesMax)
-    throw new Fault('too-large', `the logo has more than ${logoSizeBytesMax / 1024} kB`)
+    throw new SoukError('too-large', `the logo has more than ${logoSizeBytesMax / 1024} kB`)
   return { type: file.type, base64: Buffer.from(await file.arrayBuffer()).toString('base64') }
 }
 
-/** `Write to us mailto:a@b.org`: the address is the last word. */
-function linksOf(text: string): object[] {
+/** Parses one link per line. The last word is the URL: `Write to us mailto:a@b.org`. */
+function parseLinks(text: string): object[] {
   const lines = text.split('\n').filter((line) => line.trim() !== '')
   return lines.map((line) => {
     const [, label = '', href = line.trim()] = /^(.*)\s(\S+)$/.exec(line.trim()) ?? []
@@ -194,9 +196,9 @@ function linksOf(text: string): object[] {
   })
 }
 
-/** Only what differs from what would hold anyway, so that a later theme still counts for the rest. */
-async function brandOf(shop: Shop, typed: Typed, file: File | null): Promise<Brand> {
-  const base = inherited(shop)
+/** Keeps only values that differ from the inherited brand, so later theme changes still apply to the others. */
+async function formToBrand(shop: AppContext, typed: BrandFormValues, file: File | null): Promise<Brand> {
+  const base = inheritedBrand(shop)
   const fields = (['name', 'description', 'locale', 'accent', 'paper'] as const).flatMap((name) => {
     const value = typed[name] ?? ''
     return value === '' || value === base[name] ? [] : [[name, value] as const]
@@ -208,42 +210,43 @@ async function brandOf(shop: Shop, typed: Typed, file: File | null): Promise<Bra
   const isOwnFooter = text !== (base.footer?.text ?? '') || links !== linksText(base.footer ?? { links: [] })
   return checkBrand({
     ...Object.fromEntries(fields),
-    logo: await logoOf(typed, file, shop.replica.preferences.read(brandPreference).value.logo),
-    ...(isOwnFooter ? { footer: { text, links: linksOf(links) } } : {}),
+    logo: await resolveLogo(typed, file, shop.node.settings.read(brandSetting).value.logo),
+    ...(isOwnFooter ? { footer: { text, links: parseLinks(links) } } : {}),
     ...(texts.length === 0 ? {} : { texts: Object.fromEntries(texts) }),
   })
 }
 
-/** The form keeps what was typed. After a change by somebody else, saving again is meant. */
-function refusedView(shop: Shop, typed: Typed, fault: Fault): View {
-  const { revision } = shop.replica.preferences.read(brandPreference)
-  const isOvertaken = fault.code === 'precondition-failed'
-  const message = isOvertaken
+/** Re-renders the form with its input. After a conflict it carries the current revision, so saving again overwrites. */
+function saveErrorView(shop: AppContext, typed: BrandFormValues, error: SoukError): View {
+  const { revision } = shop.node.settings.read(brandSetting)
+  const isConflict = error.code === 'precondition-failed'
+  const message = isConflict
     ? html`Somebody else has changed the shop meanwhile. Nothing was saved.
         <a href="/admin/shop" target="_blank">See what they saved</a>, or save again to replace it with yours.`
-    : `Nothing was saved. ${fault.message.replace(/^shop: /, '')}.`
-  const next = isOvertaken ? { ...typed, revision: String(revision) } : typed
-  return { ...brandView(shop, next, alert(message)), status: problemKinds[fault.code].status }
+    : `Nothing was saved. ${error.message.replace(/^shop: /, '')}.`
+  const next = isConflict ? { ...typed, revision: String(revision) } : typed
+  return { ...brandView(shop, next, alert(message)), status: problemKinds[error.code].status }
 }
 
-async function save({ shop, context }: OfficeVisit): Promise<View | Response> {
-  const { typed, logo } = await formOf(context)
+async function save({ shop, context }: AdminVisit): Promise<View | Response> {
+  const { typed, logo } = await readBrandForm(context)
   try {
-    const brand = await brandOf(shop, typed, logo)
-    await shop.replica.preferences.write(brandPreference, brand, Number(typed['revision']))
+    const brand = await formToBrand(shop, typed, logo)
+    await shop.node.settings.write(brandSetting, brand, Number(typed['revision']))
     return seeOther(shop, '/admin/shop?saved=true')
   } catch (error) {
-    if (!isFault(error) || error.code === 'internal') throw error
-    return refusedView(shop, typed, error)
+    if (!isSoukError(error) || error.code === 'internal') throw error
+    return saveErrorView(shop, typed, error)
   }
 }
 
+/** The admin page that edits the branding. */
 export const brandPages: readonly Page[] = [
-  office.get('/admin/shop', ({ shop, context }) => {
-    const { value, revision } = shop.replica.preferences.read(brandPreference)
+  adminPage.get('/admin/shop', ({ shop, context }) => {
+    const { value, revision } = shop.node.settings.read(brandSetting)
     const isSaved = context.req.query('saved') === 'true'
     const message = isSaved ? html`<p class="notice" role="status">Saved. Every page shows it now.</p>` : null
-    return brandView(shop, typedOf(shop, revision, value), message)
+    return brandView(shop, brandToFormValues(shop, revision, value), message)
   }),
-  office.post('/admin/shop', save),
+  adminPage.post('/admin/shop', save),
 ]

@@ -1,19 +1,18 @@
-/** Reads and changes how the shop looks. */
 import { z } from '@hono/zod-openapi'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
-import { check, invalidRequest } from '../kit/input.ts'
-import { numberToMatch } from '../kit/versions.ts'
-import type { Shop } from '../shop.ts'
-import { textProblem } from '../words/check.ts'
-import { brandBody, brandPreference, brandSchema, brandSizeBytesMax } from './brand.ts'
+import { check, invalidRequest } from '../common/input.ts'
+import { readIfMatch } from '../common/versions.ts'
+import type { AppContext } from '../context.ts'
+import { validateMessage } from '../i18n/check.ts'
+import { brandBody, brandSetting, brandSchema, brandSizeBytesMax } from './brand.ts'
 import type { Brand } from './brand.ts'
 
-/** Fault `invalid-request` names the field, and says what is wrong with a text. */
+/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
 export function checkBrand(value: unknown): Brand {
   const brand = check(brandBody, value, 'shop')
   const errors = Object.entries(brand.texts ?? {}).flatMap(([name, text]) => {
-    const message = textProblem(name, text)
+    const message = validateMessage(name, text)
     return message === null ? [] : [{ path: `texts.${name}`, message }]
   })
   const first = errors[0]
@@ -21,16 +20,17 @@ export function checkBrand(value: unknown): Brand {
   return brand
 }
 
-function brandAnswer({ answers, replica }: Shop): Response {
-  const { value, revision } = replica.preferences.read(brandPreference)
+function brandResponse({ responses: answers, node }: AppContext): Response {
+  const { value, revision } = node.settings.read(brandSetting)
   return answers.json(value, 200, { ETag: `"${revision}"` })
 }
 
+/** The endpoints that read and replace the branding. */
 export const brandRoutes: readonly Endpoint[] = [
   administrator.get('/api/admin/shop', {
     summary: 'Name, logo, colours, footer, texts and language of the shop, as the merchant has set them',
     answers: { 200: brandSchema },
-    handler: ({ shop }) => brandAnswer(shop),
+    handler: ({ shop }) => brandResponse(shop),
   }),
   administrator.put('/api/admin/shop', {
     summary: 'Replaces them. Every server shows the change within a second',
@@ -40,10 +40,10 @@ export const brandRoutes: readonly Endpoint[] = [
     answers: { 200: brandSchema },
     problems: ['precondition-failed', 'no-primary', 'outcome-unknown', 'conflict'],
     handler: async ({ shop, context, body }) => {
-      const { preferences } = shop.replica
-      const revision = numberToMatch(context) ?? preferences.read(brandPreference).revision
-      await preferences.write(brandPreference, checkBrand(body), revision)
-      return brandAnswer(shop)
+      const { settings } = shop.node
+      const revision = readIfMatch(context) ?? settings.read(brandSetting).revision
+      await settings.write(brandSetting, checkBrand(body), revision)
+      return brandResponse(shop)
     },
   }),
 ]

@@ -1,13 +1,13 @@
-/** The operator's way to make a shop its own: a directory with theme.json, a logo, and texts. */
+/** Loads the `--theme` directory (theme.json, texts.json and a logo) and publishes it to the cluster. */
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { Logger } from '../../node/kit/clock.ts'
-import { Fault, isFault } from '../../node/kit/faults.ts'
-import type { Replica } from '../../node/api.ts'
-import { parseJson } from '../kit/input.ts'
-import { logoSizeBytesMax, themePreference } from './brand.ts'
+import type { Logger } from '../../node/util/clock.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import type { NodeApi } from '../../node/api.ts'
+import { parseJson } from '../common/input.ts'
+import { logoSizeBytesMax, themeSetting } from './brand.ts'
 import type { Brand, LogoType } from './brand.ts'
 import { checkBrand } from './routes.ts'
 
@@ -17,64 +17,69 @@ const logos: { readonly [file: string]: LogoType } = {
   'logo.webp': 'image/webp',
   'logo.jpg': 'image/jpeg',
 }
-/** An election takes a second or two. Members of an earlier release may take a day. */
-const againMs = { min: 1_000, max: 60_000 }
+/** Retry backoff. An election takes seconds, but members on an older release can block the write for a day. */
+const retryDelayMs = { min: 1_000, max: 60_000 }
 
-/** Throws Fault `invalid-request` with a sentence that names the file. */
+/** Reads and validates a theme directory. @throws `invalid-request`, naming the file or field at fault */
 export function readTheme(directory: string): Brand {
-  const files = new Set(reading('the directory', () => readdirSync(directory)))
-  const read = (name: string): Buffer => reading(name, () => readFileSync(join(directory, name)))
+  const files = new Set(readOrThrow('the directory', () => readdirSync(directory)))
+  const read = (name: string): Buffer => readOrThrow(name, () => readFileSync(join(directory, name)))
   const json = (name: string): object =>
     files.has(name) ? (parseJson(read(name).toString(), name) as object) : {}
   const [logo, another] = Object.keys(logos).filter((name) => files.has(name))
-  if (another !== undefined) throw new Fault('invalid-request', `there are two logos: ${logo} and ${another}`)
+  if (another !== undefined)
+    throw new SoukError('invalid-request', `there are two logos: ${logo} and ${another}`)
   const theme = json('theme.json')
   const texts = json('texts.json')
   if (logo === undefined) return checkBrand({ texts, ...theme })
   const bytes = read(logo)
   if (bytes.length > logoSizeBytesMax)
-    throw new Fault('invalid-request', `${logo} has more than ${logoSizeBytesMax / 1024} kB`)
+    throw new SoukError('invalid-request', `${logo} has more than ${logoSizeBytesMax / 1024} kB`)
   return checkBrand({ texts, ...theme, logo: { type: logos[logo], base64: bytes.toString('base64') } })
 }
 
-function reading<T>(what: string, read: () => T): T {
+function readOrThrow<T>(what: string, read: () => T): T {
   try {
     return read()
   } catch (cause) {
-    throw new Fault('invalid-request', `${what} can’t be read`, {}, { cause })
+    throw new SoukError('invalid-request', `${what} can’t be read`, {}, { cause })
   }
 }
 
-/** Gives all nodes the theme that this one has read last. */
+/** Writes this node's theme to the replicated settings, retrying until it succeeds or a newer theme replaces it. */
 export class ThemePublisher {
-  readonly #preferences: Replica['preferences']
+  readonly #settings: NodeApi['settings']
   readonly #logger: Logger
   #theme: Brand | null = null
 
-  constructor(preferences: Replica['preferences'], logger: Logger) {
-    this.#preferences = preferences
+  constructor(settings: NodeApi['settings'], logger: Logger) {
+    this.#settings = settings
     this.#logger = logger
   }
 
   publish(theme: Brand): void {
     this.#theme = theme
-    void this.#bring(theme)
+    void this.#publishWithRetry(theme)
   }
 
-  /** Nothing more is published. */
+  /** Cancels pending retries. */
   stop(): void {
     this.#theme = null
   }
 
-  async #bring(theme: Brand): Promise<void> {
-    for (let pauseMs = againMs.min; this.#theme === theme; pauseMs = Math.min(2 * pauseMs, againMs.max)) {
-      const { value, revision } = this.#preferences.read(themePreference)
+  async #publishWithRetry(theme: Brand): Promise<void> {
+    for (
+      let pauseMs = retryDelayMs.min;
+      this.#theme === theme;
+      pauseMs = Math.min(2 * pauseMs, retryDelayMs.max)
+    ) {
+      const { value, revision } = this.#settings.read(themeSetting)
       if (isDeepStrictEqual(value, theme)) return
       try {
-        await this.#preferences.write(themePreference, theme, revision)
+        await this.#settings.write(themeSetting, theme, revision)
         this.#logger.info({}, 'all nodes have the theme of --theme')
       } catch (error) {
-        if (!isFault(error)) throw error
+        if (!isSoukError(error)) throw error
         this.#logger.debug({ reason: error.message }, 'the theme could not be set yet')
         await sleep(pauseMs, null, { ref: false })
       }

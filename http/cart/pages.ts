@@ -1,45 +1,45 @@
-/** The cart, and the forms that change it. */
+/** The shopping cart page and its forms. */
 import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import { quantityMax } from '../../node/carts/cart.ts'
-import type { CartItemView, CartView } from '../../node/carts/cart.ts'
-import { Fault, isFault } from '../../node/kit/faults.ts'
-import { skuSchema } from '../../node/kit/id-schemas.ts'
-import { newGuest } from '../accounts/routes.ts'
-import type { Shopper } from '../guard/auth.ts'
-import { withChosenSku } from '../catalog/product-page.ts'
-import { check } from '../kit/input.ts'
-import { keyField } from '../kit/schemas.ts'
-import { picture } from '../page/picture.ts'
-import type { Html, View } from '../page/layout.ts'
-import type { Page } from '../page/pages.ts'
-import { answerTo, readForm, seeOther, visitors } from '../page/pages.ts'
-import { alert, hidden } from '../page/parts.ts'
-import type { Shop } from '../shop.ts'
-import type { Words } from '../words/words.ts'
-import { addedPart, refusedPart } from './added.ts'
-import { numberCookie } from './number.ts'
-import { changeCart, keyOfPart, quantityChange } from './routes.ts'
+import { quantityMax } from '../../node/shop/carts/cart.ts'
+import type { CartItemView, CartView } from '../../node/shop/carts/cart.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { skuSchema } from '../../node/util/id-schemas.ts'
+import { createGuest } from '../accounts/routes.ts'
+import type { Shopper } from '../security/auth.ts'
+import { resolveSku } from '../catalog/product-page.ts'
+import { check } from '../common/input.ts'
+import { keyField } from '../common/request-schemas.ts'
+import { productImage } from '../ui/image.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { renderStorefront, readForm, seeOther, visitors } from '../ui/pages.ts'
+import { alert, hidden } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
+import type { Words } from '../i18n/messages.ts'
+import { addedNotice, addFailedNotice } from './added-notice.ts'
+import { itemCountCookie } from './item-count.ts'
+import { changeCart, deriveIdempotencyKey, quantityChange } from './routes.ts'
 
-/** Null for what is no number. */
+/** Parses a quantity field to a number, or to null if it is not one to three digits. */
 const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
 const addForm = z.object({ key: keyField, sku: skuSchema, quantity })
 const changeForm = addForm.extend({
-  /** Buttons for one more and one less, in browsers without scripts. */
+  /** Set by the plus and minus buttons, which work without JavaScript. */
   step: z
     .enum(['1', '-1'])
     .transform((text) => Number(text))
     .optional(),
   remove: z.literal('true').optional(),
-  /** The line as the shopper saw it, so that the answer can name the change. */
+  /** The line's previous title and quantity (`was`), for the status message and for undoing a removal. */
   title: z.string().max(1_100).default(''),
   was: z.string().max(9).default(''),
 })
 
-/** Changes the cart in its place. The first button is the one that Enter presses. */
-function changing(content: Html): Html {
+/** Wraps `content` in a form that updates the cart in place with htmx. Enter submits with the first button. */
+function cartChangeForm(content: Html): Html {
   return html`<form
     class="change"
     method="post"
@@ -75,7 +75,7 @@ function quantityField(words: Words, { sku, title, quantity: count, forSale }: C
       aria-label="${words.say('cart.quantityOf', { title })}"
     />
     ${step('1', '+', words.say('cart.more', { title }))}`
-  return changing(
+  return cartChangeForm(
     html`${hidden({ key: randomUUID(), sku, title, was: String(count) })}
       ${forSale ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
       <button
@@ -98,7 +98,7 @@ function itemRow(words: Words, item: CartItemView, currency: string): Html {
   const href = `/products/${encodeURIComponent(item.handle)}`
   return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="gone"')}>
     <a class="thumb" href="${href}" tabindex="-1" aria-hidden="true"
-      >${picture(item.image, title, '', 'thumbnail')}</a
+      >${productImage(item.image, title, '', 'thumbnail')}</a
     >
     <div class="what">
       <a href="${href}">${title}</a>
@@ -112,9 +112,9 @@ function itemRow(words: Words, item: CartItemView, currency: string): Html {
 
 function notices(words: Words, { complete, merged, ordering, items }: CartView): Html {
   const notice = (text: Html | string): Html => html`<p class="notice">${text}</p>`
-  const titleOf = (sku: string): string => items.find((item) => item.sku === sku)?.title ?? sku
+  const findTitle = (sku: string): string => items.find((item) => item.sku === sku)?.title ?? sku
   const listed = (some: readonly { sku: string; quantity: number }[]): string =>
-    some.map(({ sku, quantity: count }) => `${count} × ${titleOf(sku)}`).join(', ')
+    some.map(({ sku, quantity: count }) => `${count} × ${findTitle(sku)}`).join(', ')
   return html`${complete ? '' : notice(words.say('cart.incomplete'))}
   ${merged.length === 0 ? '' : notice(words.say('cart.merged', { items: listed(merged) }))}
   ${ordering.map(({ order, items: ordered }) => {
@@ -144,13 +144,13 @@ function cartList(words: Words, { items, total, currency }: CartView): Html {
     </div>`
 }
 
-type Said = {
-  readonly wrong?: Html | string
-  /** Announces the change to people who don't see the cart. */
+type CartMessages = {
+  readonly error?: Html | string
+  /** Announces the change to screen readers. */
   readonly done?: Html | string
 }
 
-function cartView(words: Words, cart: CartView, { wrong, done = '' }: Said = {}): View {
+function cartView(words: Words, cart: CartView, { error: wrong, done = '' }: CartMessages = {}): View {
   const body = html`<section id="cart">
     <h1 tabindex="-1">${words.say('cart.title')}</h1>
     <div class="said" role="status">${done}</div>
@@ -160,8 +160,8 @@ function cartView(words: Words, cart: CartView, { wrong, done = '' }: Said = {})
   return { title: words.say('cart.title'), body }
 }
 
-/** In words for the shopper; null for faults that have a page of their own. */
-function refusalText(words: Words, { code }: Fault): string | null {
+/** Returns the shopper-facing message for a cart error, or null if the error gets the generic error page. */
+function cartErrorMessage(words: Words, { code }: SoukError): string | null {
   switch (code) {
     case 'not-for-sale':
     case 'not-found':
@@ -175,107 +175,113 @@ function refusalText(words: Words, { code }: Fault): string | null {
   }
 }
 
-/** htmx and our own script put the answer into the page. */
-function isPart(context: Context): boolean {
+/** Returns whether htmx or the cart script sent the request and expects an HTML fragment. */
+function wantsFragment(context: Context): boolean {
   return context.req.header('hx-request') === 'true'
 }
 
-type Asked<Form> = {
-  readonly shop: Shop
+type CartFormRequest<Form> = {
+  readonly shop: AppContext
   readonly context: Context
   readonly shopper: Shopper
   readonly form: Form
 }
-type Done = { readonly cart: CartView; readonly answer: View | Response }
+type CartFormResult = { readonly cart: CartView; readonly response: View | Response }
 
-/** A form that changes the cart. A new visitor becomes a guest. */
+/** Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session. */
 function cartForm<Form extends z.ZodType>(
   path: string,
   schema: Form,
-  run: (asked: Asked<z.output<Form>>) => Promise<Done>,
+  run: (request: CartFormRequest<z.output<Form>>) => Promise<CartFormResult>,
 ): Page {
   return visitors.post(path, async ({ shop, context, shopper: known }) => {
-    const chosen = withChosenSku(shop, await readForm(context))
+    const chosen = resolveSku(shop, await readForm(context))
     if ('page' in chosen) return seeOther(shop, chosen.page)
     const form = check(schema, chosen.fields, 'form')
     const shopper = known ?? (await guestSession(shop, context))
-    const { cart, answer: made } = await run({ shop, context, shopper, form })
-    const answer = await answerTo(shop, shopper, made)
-    answer.headers.append('Set-Cookie', numberCookie(shop, context, cart))
-    if (known === null) answer.headers.append('Set-Cookie', shop.gate.cookie(context, shopper))
-    return answer
+    const { cart, response: made } = await run({ shop, context, shopper, form })
+    const response = await renderStorefront(shop, shopper, made)
+    response.headers.append('Set-Cookie', itemCountCookie(shop, context, cart))
+    if (known === null) response.headers.append('Set-Cookie', shop.auth.createSessionCookie(context, shopper))
+    return response
   })
 }
 
-async function guestSession(shop: Shop, context: Context): Promise<Shopper> {
-  const { user, sessionsSince } = await newGuest(shop, context)
+async function guestSession(shop: AppContext, context: Context): Promise<Shopper> {
+  const { user, sessionsSince } = await createGuest(shop, context)
   return shop.tokens.issue(user.id, sessionsSince)
 }
 
-/** The cart as it is, and why it did not change. */
-async function refused(
-  { shop, context, shopper }: Asked<unknown>,
+/** Renders the unchanged cart with an error message. Rethrows errors that have no such message. */
+async function cartErrorResult(
+  { shop, context, shopper }: CartFormRequest<unknown>,
   error: unknown,
-  part: (view: View, text: string) => View | Promise<Response>,
-): Promise<Done> {
-  const text = isFault(error) ? refusalText(shop.words, error) : null
+  renderFragment: (view: View, text: string) => View | Promise<Response>,
+): Promise<CartFormResult> {
+  const text = isSoukError(error) ? cartErrorMessage(shop.words, error) : null
   if (text === null) throw error
-  const cart = await shop.replica.carts.view(shopper.claims.user)
-  const view = cartView(shop.words, cart, { wrong: text })
-  if (isPart(context)) return { cart, answer: await part(view, text) }
-  const status = isFault(error) && error.code === 'invalid-request' ? 400 : 409
-  return { cart, answer: { ...view, status } }
+  const cart = await shop.node.carts.view(shopper.claims.user)
+  const view = cartView(shop.words, cart, { error: text })
+  if (wantsFragment(context)) return { cart, response: await renderFragment(view, text) }
+  const status = isSoukError(error) && error.code === 'invalid-request' ? 400 : 409
+  return { cart, response: { ...view, status } }
 }
 
-/** Fault `invalid-request`. */
-function countOf(typed: number | null, min: number): number {
-  if (typed === null || typed < min) throw new Fault('invalid-request', 'quantity: not a number of items')
+/** @throws `invalid-request` */
+function requireQuantity(typed: number | null, min: number): number {
+  if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a number of items')
   return typed
 }
 
-async function add(asked: Asked<z.output<typeof addForm>>): Promise<Done> {
-  const { shop, context, shopper, form } = asked
+async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<CartFormResult> {
+  const { shop, context, shopper, form } = request
   try {
-    const count = countOf(form.quantity, 1)
+    const count = requireQuantity(form.quantity, 1)
     const change = { kind: 'add', sku: form.sku, quantity: count } as const
     const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
-    const answer = isPart(context) ? await addedPart(shop, cart, form.sku, count) : seeOther(shop, '/cart')
-    return { cart, answer }
+    const answer = wantsFragment(context)
+      ? await addedNotice(shop, cart, form.sku, count)
+      : seeOther(shop, '/cart')
+    return { cart, response: answer }
   } catch (error) {
-    return await refused(asked, error, (_view, text) => refusedPart(shop, text))
+    return await cartErrorResult(request, error, (_view, text) => addFailedNotice(shop, text))
   }
 }
 
-/** Says what has changed, and lets the shopper put back what was removed. */
+/** Describes the change. After a removal it adds an undo button. */
 function changedText(words: Words, cart: CartView, { sku, title, was }: z.output<typeof changeForm>): Html {
   const total = words.money(cart.total, cart.currency)
   const item = cart.items.find((one) => one.sku === sku)
   if (item !== undefined)
     return html`${words.say('cart.changed', { title: item.title, quantity: item.quantity, total })}`
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
-  const back = changing(
+  const back = cartChangeForm(
     html`${hidden({ key: randomUUID(), sku, title, was: '0', quantity })}
       <button class="link" id="put-back">${words.say('cart.putBack')}</button>`,
   )
   return html`<span>${words.say('cart.removed', { title, total })}</span> ${back}`
 }
 
-async function change(asked: Asked<z.output<typeof changeForm>>): Promise<Done> {
-  const { shop, context, shopper, form } = asked
+async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
+  const { shop, context, shopper, form } = request
   const { key, sku, quantity: typed, step = 0, remove } = form
   try {
-    const count = remove === undefined ? Math.min(countOf(typed, 0) + step, quantityMax) : 0
-    // The form is sent again for each number typed, so the number is part of the key.
-    const ownKey = keyOfPart(key, String(count))
+    const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
+    // The form is resubmitted with the same key on every edit, so the idempotency key must include the quantity.
+    const idempotencyKey = deriveIdempotencyKey(key, String(count))
     const user = shopper.claims.user
-    const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), ownKey)
+    const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), idempotencyKey)
     const done = changedText(shop.words, cart, form)
-    return { cart, answer: isPart(context) ? cartView(shop.words, cart, { done }) : seeOther(shop, '/cart') }
+    return {
+      cart,
+      response: wantsFragment(context) ? cartView(shop.words, cart, { done }) : seeOther(shop, '/cart'),
+    }
   } catch (error) {
-    return await refused(asked, error, (view) => view)
+    return await cartErrorResult(request, error, (view) => view)
   }
 }
 
+/** The `/cart` page and the routes of its forms. */
 export const cartPages: readonly Page[] = [
   visitors.get('/cart', async ({ shop, context, shopper }) => {
     const { words } = shop
@@ -285,10 +291,10 @@ export const cartPages: readonly Page[] = [
         body: html`<h1>${words.say('cart.title')}</h1>
           ${emptyCart(words)}`,
       }
-    const cart = await shop.replica.carts.view(shopper.claims.user)
+    const cart = await shop.node.carts.view(shopper.claims.user)
     const leftOut = context.req.query('missing') === 'true'
-    const view = cartView(words, cart, leftOut ? { wrong: words.say('cart.leftOut') } : {})
-    return { ...view, headers: { 'Set-Cookie': numberCookie(shop, context, cart) } }
+    const view = cartView(words, cart, leftOut ? { error: words.say('cart.leftOut') } : {})
+    return { ...view, headers: { 'Set-Cookie': itemCountCookie(shop, context, cart) } }
   }),
   cartForm('/cart/items', addForm, add),
   cartForm('/cart/change', changeForm, change),

@@ -1,40 +1,39 @@
-/** The storefront. Each node serves it from its own copy of the catalog. */
+/** The storefront's product list and search, served from the local replica of the catalog. */
 import { html } from 'hono/html'
-import type { Replica } from '../../node/api.ts'
-import type { Product } from '../../node/catalog/product.ts'
-import type { FacetCount, ProductPage, ProductQuery } from '../../node/catalog/queries.ts'
-import { checkQuery } from '../kit/input.ts'
-import { listLimitDefault, listLimitMax } from '../kit/limits.ts'
-import { productsQuery } from '../kit/schemas.ts'
-import { queryText } from '../page/format.ts'
-import { picture } from '../page/picture.ts'
-import type { Html, View } from '../page/layout.ts'
-import { visitors } from '../page/pages.ts'
-import type { Page, Visit } from '../page/pages.ts'
-import { hidden, select } from '../page/parts.ts'
-import type { Words } from '../words/words.ts'
-import type { Filter, Panel } from './filters.ts'
-import { chosen, facetPanel, filledIn, filterOf } from './filters.ts'
-import { priceOf, priceText } from './price.ts'
+import type { NodeApi } from '../../node/api.ts'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import type { FacetCount, ProductPage, ProductQuery } from '../../node/shop/catalog/queries.ts'
+import { checkQuery } from '../common/input.ts'
+import { listLimitDefault, listLimitMax } from '../common/limits.ts'
+import { productsQuery } from '../common/request-schemas.ts'
+import { toQueryString } from '../ui/format.ts'
+import { productImage } from '../ui/image.ts'
+import type { Html, View } from '../ui/layout.ts'
+import { visitors } from '../ui/pages.ts'
+import type { Page, Visit } from '../ui/pages.ts'
+import { hidden, select } from '../ui/components.ts'
+import type { Words } from '../i18n/messages.ts'
+import type { Filter, FacetPanel } from './filters.ts'
+import { activeFilters, facetPanel, parseFilterParams, toFilter } from './filters.ts'
+import { findLowestPrice, formatListPrice } from './price.ts'
 import { productPage } from './product-page.ts'
-import { productQueryOf } from './routes.ts'
+import { toProductQuery } from './routes.ts'
 import { suggestionsList } from './suggestions.ts'
 
-/** Categories that an empty list offers. */
-const offeredMax = 12
+const suggestedCategoriesMax = 12
 
 function card(words: Words, product: Product): Html {
   const image = product.images[0]
   return html`<a class="card" href="/products/${encodeURIComponent(product.handle)}">
-    ${picture(image?.src, product.title, '')}
+    ${productImage(image?.src, product.title, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
-      <span class="card-price">${priceText(words, priceOf(product))}</span>
+      <span class="card-price">${formatListPrice(words, findLowestPrice(product))}</span>
     </span>
   </a>`
 }
 
-/** A list is asked for again and takes the place of the present one, so that the rest of the page stays. */
+/** htmx attributes that replace only the result list, leaving the rest of the page in place. */
 const swaps = html`hx-target="#results" hx-select="#results" hx-swap="outerMorph"`
 
 function sortForm(words: Words, { sort, ...rest }: Filter): Html {
@@ -67,10 +66,10 @@ function sortForm(words: Words, { sort, ...rest }: Filter): Html {
 }
 
 /**
- * The same list with more products, so that a shopper who comes back finds the place where they were. A list that has become
- * long goes on at a page of its own.
+ * "Show more" reloads the list with a higher limit, so the Back button restores the scroll position. At the maximum limit
+ * it switches to cursor pagination.
  */
-function pages(
+function pagination(
   words: Words,
   filter: Filter,
   shown: ProductPage,
@@ -79,7 +78,7 @@ function pages(
   const { next, total, items } = shown
   const { limit, cursor } = query
   const first =
-    cursor === undefined ? '' : html`<a href="/${queryText(filter)}">${words.say('catalog.first')}</a>`
+    cursor === undefined ? '' : html`<a href="/${toQueryString(filter)}">${words.say('catalog.first')}</a>`
   const isLong = limit >= listLimitMax
   const more = isLong
     ? { ...filter, cursor: next ?? '' }
@@ -88,8 +87,8 @@ function pages(
   const link = html`<a
     role="button"
     class="next"
-    href="/${queryText(more)}${isLong ? '' : `#product-${items.length}`}"
-    ${isLong ? '' : html`hx-get="/${queryText(more)}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
+    href="/${toQueryString(more)}${isLong ? '' : `#product-${items.length}`}"
+    ${isLong ? '' : html`hx-get="/${toQueryString(more)}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
     >${words.say(isLong ? 'catalog.next' : 'catalog.more')}</a
   >`
   return html`<nav class="pages">
@@ -98,20 +97,20 @@ function pages(
 }
 
 function categoryLinks(categories: readonly FacetCount[]): Html {
-  const most = [...categories].sort((a, b) => b.count - a.count).slice(0, offeredMax)
+  const most = [...categories].sort((a, b) => b.count - a.count).slice(0, suggestedCategoriesMax)
   return html`<ul class="offered">
     ${most.map(
       ({ name, count }) =>
         html`<li>
-          <a href="/${queryText({ category: name })}">${name} <small>${count}</small></a>
+          <a href="/${toQueryString({ category: name })}">${name} <small>${count}</small></a>
         </li>`,
     )}
   </ul>`
 }
 
-/** Nothing was found: what would be found with fewer choices, and where else to look. */
-function helpOut(
-  catalog: Replica['catalog'],
+/** Renders the empty state: a link to the search without filters, and suggested categories. */
+function noResults(
+  catalog: NodeApi['catalog'],
   words: Words,
   { q, sort, limit }: ProductQuery,
   filter: Filter,
@@ -124,17 +123,17 @@ function helpOut(
     limit,
   })
   const isTooNarrow = total > 0 && Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
-  const said = isTooNarrow
+  const message = isTooNarrow
     ? words.say('catalog.noneFiltered')
     : q === undefined
       ? words.say('catalog.empty')
       : words.say('catalog.none', { q })
   const everywhere = html`<p>
-    <a role="button" href="/${queryText({ q })}">${words.say('catalog.everywhere', { count: total })}</a>
+    <a role="button" href="/${toQueryString({ q })}">${words.say('catalog.everywhere', { count: total })}</a>
   </p>`
   const categories = catalog.categories()
   return html`<div class="nothing">
-    <p>${said}</p>
+    <p>${message}</p>
     ${isTooNarrow ? everywhere : ''}
     ${
       categories.length === 0
@@ -145,7 +144,7 @@ function helpOut(
   </div>`
 }
 
-function note(words: Words, q: string, { nearest }: ProductPage): Html | '' {
+function correctionNotice(words: Words, q: string, { nearest }: ProductPage): Html | '' {
   if (nearest === null) return ''
   const text =
     nearest.fits === 'all'
@@ -155,14 +154,14 @@ function note(words: Words, q: string, { nearest }: ProductPage): Html | '' {
 }
 
 function browse({ shop, context }: Visit): View {
-  const { words, replica } = shop
-  const { catalog } = replica
+  const { words, node } = shop
+  const { catalog } = node
   const currency = catalog.currency()
-  const query = checkQuery(filledIn(context.req.url, currency), productsQuery)
-  const wanted = { ...productQueryOf(query, 'active'), nearest: true }
+  const query = checkQuery(parseFilterParams(context.req.url, currency), productsQuery)
+  const wanted = { ...toProductQuery(query, 'active'), nearest: true }
   const found = catalog.products(wanted)
-  const filter = filterOf(query)
-  const panel: Panel = { path: '/', filter, currency, words }
+  const filter = toFilter(query)
+  const panel: FacetPanel = { path: '/', filter, currency, words }
   const q = query.q?.trim() ?? ''
   const named = query.category ?? query.tag ?? query.vendor
   const title = q === '' ? (named ?? words.say('catalog.title')) : words.say('catalog.quoted', { q })
@@ -176,18 +175,19 @@ function browse({ shop, context }: Visit): View {
     <section class="facets" aria-label="${words.say('catalog.filters')}">
       ${facetPanel(panel, catalog.facets(wanted))} ${found.total === 0 ? '' : sortForm(words, filter)}
     </section>
-    ${chosen(panel)} ${note(words, q, found)}
-    ${found.total === 0 ? helpOut(catalog, words, wanted, filter) : ''}
+    ${activeFilters(panel)} ${correctionNotice(words, q, found)}
+    ${found.total === 0 ? noResults(catalog, words, wanted, filter) : ''}
     <ul class="grid-cards">
       ${found.items.map((text, place) => html`<li id="product-${place}">${card(words, JSON.parse(text) as Product)}</li>`)}
     </ul>
-    ${found.total === 0 ? '' : pages(words, filter, found, query)}
+    ${found.total === 0 ? '' : pagination(words, filter, found, query)}
   </section>`
-  // Search engines keep what a menu would lead to, not each search and filter.
-  const isListed = Object.keys(filter).every((name) => name === 'category') && query.cursor === undefined
-  return { title, body, q, ...(isListed ? { canonical: `/${queryText(filter)}` } : {}) }
+  // Only the home page and category pages are indexed by search engines, not searches or other filters.
+  const isIndexable = Object.keys(filter).every((name) => name === 'category') && query.cursor === undefined
+  return { title, body, q, ...(isIndexable ? { canonical: `/${toQueryString(filter)}` } : {}) }
 }
 
+/** The product list, product and search suggestion pages. */
 export const catalogPages: readonly Page[] = [
   visitors.get('/', browse),
   visitors.get('/products/:handle', productPage),

@@ -1,22 +1,22 @@
-/** The page of one product. The server finds the variant for each choice, so it works the same without scripts. */
+/** The product detail page. The server resolves the variant, so the page also works without JavaScript. */
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
-import type { Product } from '../../node/catalog/product.ts'
-import { singleVariantTitle } from '../../node/catalog/product.ts'
-import { Fault } from '../../node/kit/faults.ts'
-import { parseHandle } from '../../node/kit/ids.ts'
-import { queryText, safeDescription } from '../page/format.ts'
-import { picture } from '../page/picture.ts'
-import type { Html, View } from '../page/layout.ts'
-import type { Visit } from '../page/pages.ts'
-import { alert, hidden } from '../page/parts.ts'
-import type { Shop } from '../shop.ts'
-import type { Words } from '../words/words.ts'
-import { chosenOf, pictureOf, wantedText } from './options.ts'
-import type { Chosen, OptionChoice } from './options.ts'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import { singleVariantTitle } from '../../node/shop/catalog/product.ts'
+import { SoukError } from '../../node/util/errors.ts'
+import { parseHandle } from '../../node/util/ids.ts'
+import { toQueryString, safeDescription } from '../ui/format.ts'
+import { productImage } from '../ui/image.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Visit } from '../ui/pages.ts'
+import { alert, hidden } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
+import type { Words } from '../i18n/messages.ts'
+import { selectVariant, findVariantImage, formatSelection } from './options.ts'
+import type { VariantSelection, OptionChoice } from './options.ts'
 import { activeProduct, isActive } from './routes.ts'
 
-const pathOf = (handle: string): string => `/products/${encodeURIComponent(handle)}`
+const productPath = (handle: string): string => `/products/${encodeURIComponent(handle)}`
 
 function radio(
   name: string,
@@ -47,7 +47,7 @@ function optionChoice(words: Words, { name, field, values }: OptionChoice): Html
   </fieldset>`
 }
 
-function variantChoice(words: Words, product: Product, { variant, options }: Chosen): Html {
+function variantChoice(words: Words, product: Product, { variant, options }: VariantSelection): Html {
   if (product.variants.length === 1) return html`${hidden({ sku: variant.sku })}`
   if (options !== null)
     return html`${hidden({ product: product.handle })} ${options.map((option) => optionChoice(words, option))}`
@@ -57,9 +57,9 @@ function variantChoice(words: Words, product: Product, { variant, options }: Cho
   </fieldset>`
 }
 
-/** A choice shows price and picture at once; without scripts, they follow when the product is added. */
-function buyForm(words: Words, product: Product, chosen: Chosen, quantity = '1'): Html {
-  const path = pathOf(product.handle)
+/** With JavaScript, changing an option updates price and image at once. Without it, the variant is resolved on submit. */
+function buyForm(words: Words, product: Product, chosen: VariantSelection, quantity = '1'): Html {
+  const path = productPath(product.handle)
   const { price } = chosen.variant
   return html`<p class="price" aria-live="polite">${words.money(price.amount, price.currency)}</p>
     <form class="add" method="post" action="/cart/items" autocomplete="off">
@@ -92,78 +92,80 @@ function buyForm(words: Words, product: Product, chosen: Chosen, quantity = '1')
     </form>`
 }
 
-function adjusted(
+function substitutionMessage(
   words: Words,
   product: Product,
-  chosen: Chosen,
+  chosen: VariantSelection,
   query: { [name: string]: string },
 ): string | null {
   if (chosen.isExact) return null
   const { title, sku } = chosen.variant
-  const wanted = wantedText(product, query) || (query['sku'] ?? '')
+  const wanted = formatSelection(product, query) || (query['sku'] ?? '')
   const instead = ['', singleVariantTitle].includes(title) ? sku : title
   return words.say('product.adjusted', { wanted, instead })
 }
 
+/** Renders a product with the variant that the query selects. @throws `not-found` */
 export function productPage({ shop, context }: Visit): View {
   const { words } = shop
   const product = JSON.parse(activeProduct(shop, context)) as Product
   const { handle, title, category, tags, vendor } = product
   const query = context.req.query()
-  const chosen = chosenOf(product, query)
-  const image = pictureOf(product, chosen.variant)
+  const chosen = selectVariant(product, query)
+  const image = findVariantImage(product, chosen.variant)
   const others = product.images.filter((one) => one !== image)
   const body = html`<nav class="crumbs" aria-label="${words.say('product.crumbs')}">
       <ul>
         <li><a href="/">${words.say('catalog.home')}</a></li>
-        ${category === '' ? '' : html`<li><a href="/${queryText({ category })}">${category}</a></li>`}
+        ${category === '' ? '' : html`<li><a href="/${toQueryString({ category })}">${category}</a></li>`}
       </ul>
     </nav>
     <article class="product" id="product">
       <div class="product-images">
-        ${picture(image?.src, title, image?.alt || title, 'page')}
-        ${others.map(({ src, alt }) => picture(src, title, alt))}
+        ${productImage(image?.src, title, image?.alt || title, 'page')}
+        ${others.map(({ src, alt }) => productImage(src, title, alt))}
       </div>
       <div>
         <hgroup>
           <h1>${title}</h1>
-          ${vendor === '' ? '' : html`<p><a href="/${queryText({ vendor })}">${vendor}</a></p>`}
+          ${vendor === '' ? '' : html`<p><a href="/${toQueryString({ vendor })}">${vendor}</a></p>`}
         </hgroup>
-        ${alert(adjusted(words, product, chosen, query))}
+        ${alert(substitutionMessage(words, product, chosen, query))}
         ${buyForm(words, product, chosen, query['quantity'])}
         <div class="description">${safeDescription(product.description)}</div>
         ${
           tags.length === 0
             ? ''
             : html`<nav class="tags" aria-label="${words.say('product.topics')}">
-                ${tags.map((tag) => html`<a href="/${queryText({ tag })}">${tag}</a> `)}
+                ${tags.map((tag) => html`<a href="/${toQueryString({ tag })}">${tag}</a> `)}
               </nav>`
         }
       </div>
     </article>`
-  // The address names the variant, for those who pass it on.
-  const own = `${pathOf(handle)}${product.variants.length === 1 ? '' : queryText({ sku: chosen.variant.sku })}`
-  const headers = context.req.header('hx-request') === 'true' ? { 'HX-Replace-Url': own } : {}
-  return { title, canonical: pathOf(handle), product, body, headers }
+  // Put the SKU in the URL, so that a shared link opens the same variant.
+  const variantUrl = `${productPath(handle)}${product.variants.length === 1 ? '' : toQueryString({ sku: chosen.variant.sku })}`
+  const headers = context.req.header('hx-request') === 'true' ? { 'HX-Replace-Url': variantUrl } : {}
+  return { title, canonical: productPath(handle), product, body, headers }
 }
 
 type Fields = { [name: string]: string }
 
 /**
- * The fields of a form that adds a product, with the SKU that its options lead to. Where no variant has them all: the address of a
- * page that says so and offers another one. Fault `not-found`.
+ * Resolves the options of an add-to-cart form to a SKU. If no variant matches, returns instead the URL of the product page,
+ * which offers the closest variant.
+ * @throws `not-found`
  */
-export function withChosenSku(
-  shop: Shop,
+export function resolveSku(
+  shop: AppContext,
   fields: Fields,
 ): { readonly fields: Fields } | { readonly page: string } {
   const { product: name, ...others } = fields
   if (name === undefined) return { fields }
-  const text = shop.replica.catalog.productJson(parseHandle(name))
-  if (text === null || !isActive(text)) throw new Fault('not-found', 'there is no such product')
+  const text = shop.node.catalog.productJson(parseHandle(name))
+  if (text === null || !isActive(text)) throw new SoukError('not-found', 'there is no such product')
   const product = JSON.parse(text) as Product
-  const { variant, isExact } = chosenOf(product, fields)
+  const { variant, isExact } = selectVariant(product, fields)
   if (isExact) return { fields: { ...others, sku: variant.sku } }
   const typed = Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field))
-  return { page: `${pathOf(product.handle)}${queryText(Object.fromEntries(typed))}` }
+  return { page: `${productPath(product.handle)}${toQueryString(Object.fromEntries(typed))}` }
 }

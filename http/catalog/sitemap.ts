@@ -1,17 +1,16 @@
-/** Tells search engines what is here: /robots.txt, and /sitemap.xml with a page for each part of a large catalog. */
 import type { Context } from 'hono'
-import { Fault } from '../../node/kit/faults.ts'
-import { ownPageHref } from '../brand/own-page.ts'
-import { queryText } from '../page/format.ts'
-import { packable } from '../kit/compression.ts'
+import { SoukError } from '../../node/util/errors.ts'
+import { contentPageHref } from '../brand/content-page.ts'
+import { toQueryString } from '../ui/format.ts'
+import { markCompressible } from '../common/compression.ts'
 import { serve } from '../requests.ts'
-import type { Shop } from '../shop.ts'
+import type { AppContext } from '../context.ts'
 
-/** Search engines take 50,000. These take a few milliseconds. */
-const addressesPerPage = 10_000
+/** The sitemap protocol allows 50,000 URLs per file; 10,000 render in a few milliseconds. */
+const urlsPerPage = 10_000
 
-/** Pages that are a visitor's own, or make no sense without a click. */
-const closed = [
+/** Private pages and fragments that crawlers should skip. */
+const disallowedPaths = [
   '/admin',
   '/cluster',
   '/api/',
@@ -27,58 +26,59 @@ const closed = [
   '/new-password',
 ] as const
 
-/** The address of the shop, or the one under which the search engine has found it. */
-function baseOf({ publicUrl }: Shop, context: Context): string {
+/** Returns the configured public URL, or else the origin of the request. */
+function getBaseUrl({ publicUrl }: AppContext, context: Context): string {
   return publicUrl ?? new URL(context.req.url).origin
 }
 
-function activeCount({ replica }: Shop): number {
-  return replica.catalog.products({ status: 'active', sort: 'title', limit: 1 }).total
+function activeCount({ node }: AppContext): number {
+  return node.catalog.products({ status: 'active', sort: 'title', limit: 1 }).total
 }
 
 const escapes: { readonly [character: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
 
-function listOf(kind: 'urlset' | 'sitemapindex', addresses: readonly string[]): string {
+function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string[]): string {
   const item = kind === 'urlset' ? 'url' : 'sitemap'
-  const items = addresses.map(
-    (address) =>
-      `<${item}><loc>${address.replace(/[&<>]/g, (character) => escapes[character] ?? '')}</loc></${item}>`,
+  const items = urls.map(
+    (url) =>
+      `<${item}><loc>${url.replace(/[&<>]/g, (character) => escapes[character] ?? '')}</loc></${item}>`,
   )
   const xmlns = 'http://www.sitemaps.org/schemas/sitemap/0.9'
   return `<?xml version="1.0" encoding="UTF-8"?>\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
 }
 
-/** The first page has the home page, the categories and the merchant's own pages too. */
-function sitemapPage(shop: Shop, base: string, page: number): string {
-  const { catalog } = shop.replica
-  const first = (page - 1) * addressesPerPage
-  const products = catalog.activeHandles(first, addressesPerPage)
-  if (products.length === 0 && page > 1) throw new Fault('not-found', 'the sitemap has no such page')
+/** Page 1 also lists the home page, the categories and the content pages. */
+function sitemapPage(shop: AppContext, base: string, page: number): string {
+  const { catalog } = shop.node
+  const first = (page - 1) * urlsPerPage
+  const products = catalog.activeHandles(first, urlsPerPage)
+  if (products.length === 0 && page > 1) throw new SoukError('not-found', 'the sitemap has no such page')
   const categories = catalog.categories().filter(({ name }) => name !== '')
   const others = [
     '/',
-    ...categories.map(({ name }) => `/${queryText({ category: name })}`),
-    ...shop.look.pages.map(ownPageHref),
+    ...categories.map(({ name }) => `/${toQueryString({ category: name })}`),
+    ...shop.branding.pages.map(contentPageHref),
   ]
   const more = page > 1 ? [] : others.map((path) => base + path)
   const links = products.map((handle) => `${base}/products/${encodeURIComponent(handle)}`)
-  return listOf('urlset', [...more, ...links])
+  return renderSitemapXml('urlset', [...more, ...links])
 }
 
-function sitemap(shop: Shop, context: Context): string {
-  const base = baseOf(shop, context)
+function sitemap(shop: AppContext, context: Context): string {
+  const base = getBaseUrl(shop, context)
   const page = context.req.query('page')
   if (page !== undefined) {
-    if (!/^[1-9]\d{0,5}$/.test(page)) throw new Fault('not-found', 'the sitemap has no such page')
+    if (!/^[1-9]\d{0,5}$/.test(page)) throw new SoukError('not-found', 'the sitemap has no such page')
     return sitemapPage(shop, base, Number(page))
   }
-  const pages = Math.ceil(activeCount(shop) / addressesPerPage)
+  const pages = Math.ceil(activeCount(shop) / urlsPerPage)
   if (pages <= 1) return sitemapPage(shop, base, 1)
-  const addresses = Array.from({ length: pages }, (_, index) => `${base}/sitemap.xml?page=${index + 1}`)
-  return listOf('sitemapindex', addresses)
+  const urls = Array.from({ length: pages }, (_, index) => `${base}/sitemap.xml?page=${index + 1}`)
+  return renderSitemapXml('sitemapindex', urls)
 }
 
-export function searchEngineRoutes(shop: Shop): void {
+/** Registers /robots.txt and /sitemap.xml, which becomes a sitemap index for a large catalog. */
+export function searchEngineRoutes(shop: AppContext): void {
   const text = (path: string, type: string, make: (context: Context) => string): void =>
     serve(shop, 'get', path, (context) => {
       const headers = {
@@ -87,15 +87,15 @@ export function searchEngineRoutes(shop: Shop): void {
         Vary: 'Accept-Encoding',
       }
       const made = make(context)
-      return packable(shop.answers.raw(made, 200, headers), made)
+      return markCompressible(shop.responses.raw(made, 200, headers), made)
     })
   text('/sitemap.xml', 'application/xml; charset=utf-8', (context) => sitemap(shop, context))
   text('/robots.txt', 'text/plain; charset=utf-8', (context) =>
     [
       'User-agent: *',
-      ...closed.map((path) => `Disallow: ${path}`),
+      ...disallowedPaths.map((path) => `Disallow: ${path}`),
       '',
-      `Sitemap: ${baseOf(shop, context)}/sitemap.xml`,
+      `Sitemap: ${getBaseUrl(shop, context)}/sitemap.xml`,
       '',
     ].join('\n'),
   )

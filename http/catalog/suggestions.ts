@@ -1,24 +1,25 @@
-/** Suggestions while somebody types: as a document, and as a list below the search box (assets/search.js). */
+/** Search-as-you-type suggestions, as JSON and as an HTML listbox. */
 import { html } from 'hono/html'
-import type { Replica } from '../../node/api.ts'
-import type { Product } from '../../node/catalog/product.ts'
-import type { FacetCount, Nearest } from '../../node/catalog/queries.ts'
-import type { Money } from '../../node/kit/money.ts'
-import { checkQuery } from '../kit/input.ts'
-import { suggestionsQuery } from '../kit/schemas.ts'
-import { serializeMoney } from '../kit/views.ts'
-import { queryText } from '../page/format.ts'
-import { picture } from '../page/picture.ts'
-import type { Html } from '../page/layout.ts'
-import type { Visit } from '../page/pages.ts'
-import type { Words } from '../words/words.ts'
-import { priceOf, priceText } from './price.ts'
+import type { NodeApi } from '../../node/api.ts'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import type { FacetCount, SearchFallback } from '../../node/shop/catalog/queries.ts'
+import type { Money } from '../../node/util/money.ts'
+import { checkQuery } from '../common/input.ts'
+import { suggestionsQuery } from '../common/request-schemas.ts'
+import { serializeMoney } from '../common/serializers.ts'
+import { toQueryString } from '../ui/format.ts'
+import { productImage } from '../ui/image.ts'
+import type { Html } from '../ui/layout.ts'
+import type { Visit } from '../ui/pages.ts'
+import type { Words } from '../i18n/messages.ts'
+import { findLowestPrice, formatListPrice } from './price.ts'
 
 const productsMax = 6
 const categoriesMax = 3
-/** A shopper who deletes a letter gets the same answer again without a request. */
-const keptSeconds = 60
+/** Lets the browser reuse earlier suggestions when the shopper deletes a letter. */
+const maxAgeSeconds = 60
 
+/** The top products and categories for a partial query. */
 export type Suggestions = {
   readonly products: readonly {
     readonly handle: string
@@ -29,10 +30,11 @@ export type Suggestions = {
   }[]
   readonly categories: readonly FacetCount[]
   readonly total: number
-  readonly nearest: Nearest | null
+  readonly nearest: SearchFallback | null
 }
 
-export function suggest(catalog: Replica['catalog'], typed: string): Suggestions {
+/** Returns the suggestions for a partial query. */
+export function suggest(catalog: NodeApi['catalog'], typed: string): Suggestions {
   const q = typed.trim()
   if (q === '') return { products: [], categories: [], total: 0, nearest: null }
   const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const
@@ -40,14 +42,14 @@ export function suggest(catalog: Replica['catalog'], typed: string): Suggestions
   const products = items.map((text) => {
     const product = JSON.parse(text) as Product
     const { handle, title, images } = product
-    const { price, hasOtherPrices } = priceOf(product)
+    const { price, hasOtherPrices } = findLowestPrice(product)
     const image = images[0]?.src ?? null
     return { handle, title, image, price: serializeMoney(price.amount, catalog.currency()), hasOtherPrices }
   })
   return { products, categories: catalog.facets(query).category.slice(0, categoriesMax), total, nearest }
 }
 
-/** An option of the list. The focus stays in the search box, so nobody tabs through it. */
+/** Options are not tab stops, because the focus stays in the search box (ARIA combobox pattern). */
 function option(href: string, content: Html): Html {
   return html`<a role="option" aria-selected="false" tabindex="-1" href="${href}">${content}</a>`
 }
@@ -66,23 +68,24 @@ function list(words: Words, q: string, found: Suggestions): Html {
       ${products.map((product) =>
         option(
           `/products/${encodeURIComponent(product.handle)}`,
-          html`${picture(product.image, product.title, '', 'thumbnail')}<span>${product.title}</span>
-            <strong>${priceText(words, product)}</strong>`,
+          html`${productImage(product.image, product.title, '', 'thumbnail')}<span>${product.title}</span>
+            <strong>${formatListPrice(words, product)}</strong>`,
         ),
       )}
       ${categories.map(({ name, count }) =>
         option(
-          `/${queryText({ q: searched, category: name })}`,
+          `/${toQueryString({ q: searched, category: name })}`,
           html`<span>${words.say('suggestions.in', { q: searched, category: name })}</span
             ><small>${count}</small>`,
         ),
       )}
-      ${total === 0 ? '' : option(`/${queryText({ q })}`, html`<span>${words.say('suggestions.all', { count: total })}</span>`)}
+      ${total === 0 ? '' : option(`/${toQueryString({ q })}`, html`<span>${words.say('suggestions.all', { count: total })}</span>`)}
     </div>`
 }
 
+/** Responds with the suggestions as an HTML fragment. */
 export async function suggestionsList({ shop, context }: Visit): Promise<Response> {
   const { q } = checkQuery(context.req.query(), suggestionsQuery)
-  const text = await list(shop.words, q.trim(), suggest(shop.replica.catalog, q))
-  return shop.answers.html(text.toString(), 200, { 'Cache-Control': `private, max-age=${keptSeconds}` })
+  const text = await list(shop.words, q.trim(), suggest(shop.node.catalog, q))
+  return shop.responses.html(text.toString(), 200, { 'Cache-Control': `private, max-age=${maxAgeSeconds}` })
 }

@@ -1,25 +1,25 @@
-/** The words that the merchant says mean the same: "sofa = couch, settee". One line of text is one group. */
+/** Search synonyms: the JSON API and the admin page, which takes one group per line ("sofa = couch, settee"). */
 import { html } from 'hono/html'
 import { z } from '@hono/zod-openapi'
-import { isFault } from '../../node/kit/faults.ts'
+import { isSoukError } from '../../node/util/errors.ts'
 import {
   synonymGroupsMax,
   synonymLengthMax,
   synonymsPerGroupMax,
   synonyms as preference,
-} from '../../node/catalog/synonyms.ts'
-import type { Synonyms } from '../../node/catalog/synonyms.ts'
+} from '../../node/shop/catalog/synonyms.ts'
+import type { Synonyms } from '../../node/shop/catalog/synonyms.ts'
 import { administrator } from '../endpoint.ts'
 import type { Endpoint } from '../endpoint.ts'
-import { productFormSizeBytesMax, productSizeBytesMax } from '../kit/limits.ts'
-import { office } from '../office/guard.ts'
-import { refused } from '../office/parts.ts'
-import type { View } from '../page/layout.ts'
-import type { Page } from '../page/pages.ts'
-import { readForm, seeOther } from '../page/pages.ts'
-import { alert, area, hidden } from '../page/parts.ts'
+import { productFormSizeBytesMax, productSizeBytesMax } from '../common/limits.ts'
+import { adminPage } from '../admin/login.ts'
+import { renderWithError } from '../admin/components.ts'
+import type { View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readForm, seeOther } from '../ui/pages.ts'
+import { alert, textarea, hidden } from '../ui/components.ts'
 
-const synonymsDocument = z
+const synonymsBodySchema = z
   .strictObject({
     groups: z
       .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
@@ -35,40 +35,42 @@ const synonymsDocument = z
   })
   .openapi('Synonyms')
 
+/** The endpoints that read and replace the search synonyms. */
 export const synonymRoutes: readonly Endpoint[] = [
   administrator.get('/api/admin/synonyms', {
     summary: 'Words that mean the same in searches',
-    answers: { 200: synonymsDocument },
+    answers: { 200: synonymsBodySchema },
     handler: ({ shop }) => {
-      const { value, revision } = shop.replica.preferences.read(preference)
-      return shop.answers.json({ groups: value, revision })
+      const { value, revision } = shop.node.settings.read(preference)
+      return shop.responses.json({ groups: value, revision })
     },
   }),
   administrator.put('/api/admin/synonyms', {
     summary: 'Replace them all',
-    body: synonymsDocument,
+    body: synonymsBodySchema,
     bodySizeBytesMax: productSizeBytesMax,
-    answers: { 200: synonymsDocument },
+    answers: { 200: synonymsBodySchema },
     problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, body: { groups, revision } }) =>
-      shop.answers.json({
+      shop.responses.json({
         groups,
-        revision: await shop.replica.preferences.write(preference, groups, revision),
+        revision: await shop.node.settings.write(preference, groups, revision),
       }),
   }),
 ]
 
-export function textOf(groups: Synonyms): string {
+/** Formats synonym groups as text, one group per line. */
+export function formatSynonyms(groups: Synonyms): string {
   return groups.map(([first, ...others]) => `${first} = ${others.join(', ')}`).join('\n')
 }
 
-/** The groups, or what is wrong with a line. */
-export function groupsOf(text: string): string[][] | string {
+/** Parses one synonym group per line. Returns an error message for invalid input. */
+export function parseSynonyms(text: string): string[][] | string {
   const groups: string[][] = []
-  for (const [place, line] of text.split(/\r?\n/).entries()) {
+  for (const [index, line] of text.split(/\r?\n/).entries()) {
     if (line.trim() === '') continue
     const words = [...new Set(line.split(/[=,]/).map((word) => word.trim()))].filter((word) => word !== '')
-    const wrong =
+    const problem =
       words.length < 2
         ? 'needs two words that mean the same, such as “sofa = couch”'
         : words.length > synonymsPerGroupMax
@@ -76,7 +78,7 @@ export function groupsOf(text: string): string[][] | string {
           : words.some((word) => word.length > synonymLengthMax)
             ? `has a word with more than ${synonymLengthMax} letters`
             : null
-    if (wrong !== null) return `Line ${place + 1} ${wrong}.`
+    if (problem !== null) return `Line ${index + 1} ${problem}.`
     groups.push(words)
   }
   return groups.length > synonymGroupsMax ? `There are more than ${synonymGroupsMax} lines.` : groups
@@ -91,37 +93,39 @@ function synonymsView(text: string, revision: number, message: string | null, is
     ${alert(message)}
     ${isSaved ? html`<p class="notice" role="status">Saved. Searches know these words now.</p>` : ''}
     <form method="post" action="/admin/synonyms">
-      ${hidden({ revision: String(revision) })} ${area('text', 'Words that mean the same', text, 'rows="12"')}
+      ${hidden({ revision: String(revision) })}
+      ${textarea('text', 'Words that mean the same', text, 'rows="12"')}
       <button>Save</button>
     </form>`
   return { title: 'Synonyms', body }
 }
 
-/** For people: a refusal that they can do something about. */
-const refusals: { readonly [code: string]: string } = {
+/** Messages by error code, for errors that the user can resolve. */
+const errorMessages: { readonly [code: string]: string } = {
   'precondition-failed':
     'Somebody else has changed the synonyms meanwhile. Yours are below and not saved yet: compare them with those of a new tab, and save again.',
   conflict: 'Some servers run an earlier release. Upgrade them first.',
 }
 
+/** The admin page that edits the search synonyms. */
 export const synonymPages: readonly Page[] = [
-  office.get('/admin/synonyms', ({ shop, context }) => {
-    const { value, revision } = shop.replica.preferences.read(preference)
-    return synonymsView(textOf(value), revision, null, context.req.query('saved') !== undefined)
+  adminPage.get('/admin/synonyms', ({ shop, context }) => {
+    const { value, revision } = shop.node.settings.read(preference)
+    return synonymsView(formatSynonyms(value), revision, null, context.req.query('saved') !== undefined)
   }),
-  office.post('/admin/synonyms', async ({ shop, context }) => {
+  adminPage.post('/admin/synonyms', async ({ shop, context }) => {
     const { text = '', revision: seen = '' } = await readForm(context, productFormSizeBytesMax)
     const revision = /^\d{1,15}$/.test(seen) ? Number(seen) : 0
-    const groups = groupsOf(text)
+    const groups = parseSynonyms(text)
     if (typeof groups === 'string') return { ...synonymsView(text, revision, groups), status: 400 }
-    const { preferences } = shop.replica
+    const { settings } = shop.node
     try {
-      await preferences.write(preference, groups, revision)
+      await settings.write(preference, groups, revision)
     } catch (error) {
-      const code = isFault(error) ? error.code : ''
-      // Only then the next attempt is made in knowledge of the other change.
-      const next = code === 'precondition-failed' ? preferences.read(preference).revision : revision
-      return refused(error, (reason) => synonymsView(text, next, refusals[code] ?? reason))
+      const code = isSoukError(error) ? error.code : ''
+      // Adopt the current revision only after showing the conflict, so that overwriting it is deliberate.
+      const next = code === 'precondition-failed' ? settings.read(preference).revision : revision
+      return renderWithError(error, (reason) => synonymsView(text, next, errorMessages[code] ?? reason))
     }
     return seeOther(shop, '/admin/synonyms?saved=')
   }),

@@ -1,9 +1,8 @@
-/** Small charts of the last hour, drawn as SVG. */
 import { html } from 'hono/html'
-import type { Measure, Series, VitalsHistory } from '../../node/cluster/operators/vitals.ts'
-import type { Html } from '../page/layout.ts'
+import type { Measure, Series, StatsSeries } from '../../node/core/cluster/monitoring/stats.ts'
+import type { Html } from '../ui/layout.ts'
 
-/** A point stands for three values, of which the highest is drawn: thinner lines hide no peak. */
+/** Each point shows the maximum of this many values, so downsampling hides no peak. */
 const valuesPerPoint = 3
 const minuteMs = 60_000
 const height = 40
@@ -13,13 +12,13 @@ type Chart = {
   readonly title: string
   readonly unit: string
   readonly lines: readonly Line[]
-  /** The scale reaches this far at least, so that a quiet hour looks quiet. */
+  /** The minimum top of the y-axis, so that small values do not fill the chart. */
   readonly topMin: number
-  /** Values from here on are a problem. */
+  /** The chart is highlighted when the current value reaches this threshold. */
   readonly badFrom: number
 }
 
-/** The increase during the minute that ends at each value. */
+/** Returns the rolling sum over the minute that ends at each value. */
 function perMinute(series: Series, intervalMs: number): Series {
   const count = minuteMs / intervalMs
   return series.map((value, end) => {
@@ -35,15 +34,15 @@ function highest(values: readonly (number | null)[]): number | null {
   return known.length === 0 ? null : Math.max(...known)
 }
 
-function thin(series: Series): Series {
+function downsample(series: Series): Series {
   const points: (number | null)[] = []
   for (let end = series.length; end > 0; end -= valuesPerPoint)
     points.unshift(highest(series.slice(Math.max(0, end - valuesPerPoint), end)))
   return points
 }
 
-/** Points on one level need no words of their own. A gap begins a new stroke. */
-function pathOf(points: Series, top: number): string {
+/** Returns SVG path data. Points inside a flat run are omitted, and a gap starts a new subpath. */
+function toSvgPath(points: Series, top: number): string {
   const levels = points.map((value) =>
     value === null ? null : Math.round((height - (Math.min(value, top) / top) * height) * 10) / 10,
   )
@@ -56,19 +55,22 @@ function pathOf(points: Series, top: number): string {
     .join('')
 }
 
-/** 1, 2 or 5 and zeros. */
+/** Rounds up to 1, 2 or 5 times a power of ten. */
 function roundUp(value: number): number {
   const unit = 10 ** Math.floor(Math.log10(value))
   return ([1, 2, 5, 10].find((step) => step * unit >= value) ?? 10) * unit
 }
 
-function numberText(value: number): string {
+function formatNumber(value: number): string {
   return value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 })
 }
 
-/** The line that is highest now stands out, with its node's name. So the odd one is seen at once, among any number of nodes. */
+/**
+ * Renders a chart. The line with the highest current value is highlighted and labeled with its node, so that an outlier is
+ * easy to spot.
+ */
 function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
-  const drawn = lines.map((line) => ({ ...line, points: thin(line.series) }))
+  const drawn = lines.map((line) => ({ ...line, points: downsample(line.series) }))
   const ranked = drawn.toSorted((one, other) => (one.series.at(-1) ?? -1) - (other.series.at(-1) ?? -1))
   const worst = ranked.at(-1)
   const now = worst?.series.at(-1) ?? null
@@ -80,7 +82,7 @@ function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
     worst?.node === null || worst === undefined || now === null || now === 0 ? '' : ` at ${worst.node}`
   return html`<figure class="chart ${isBad ? 'bad' : ''}">
     <figcaption>
-      ${title} <strong>${now === null ? '–' : numberText(now)}<small>${unit}</small></strong>
+      ${title} <strong>${now === null ? '–' : formatNumber(now)}<small>${unit}</small></strong>
     </figcaption>
     <svg
       viewBox="0 0 ${width} ${height}"
@@ -90,19 +92,20 @@ function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
     >
       ${ranked.map(
         (line) =>
-          html`<path class="${line === worst ? 'worst' : ''}" d="${pathOf(line.points, top)}">
+          html`<path class="${line === worst ? 'worst' : ''}" d="${toSvgPath(line.points, top)}">
             <title>${line.node ?? title}</title>
           </path>`,
       )}
     </svg>
-    <small class="scale"><span>up to ${numberText(top)}</span><span>${at}</span></small>
+    <small class="scale"><span>up to ${formatNumber(top)}</span><span>${at}</span></small>
   </figure>`
 }
 
-export function chartsHtml({ intervalMs, orders, members }: VitalsHistory): Html {
-  const linesOf = (measure: Measure): Line[] =>
+/** Renders SVG charts of the last hour: orders, failed requests, p95 latency, load and disk usage. */
+export function chartsHtml({ intervalMs, orders, members }: StatsSeries): Html {
+  const toLines = (measure: Measure): Line[] =>
     members.map((member) => ({ node: member.node, series: member[measure] }))
-  const failures = linesOf('failures').map((line) => ({
+  const failures = toLines('failures').map((line) => ({
     ...line,
     series: perMinute(line.series, intervalMs),
   }))
@@ -116,9 +119,9 @@ export function chartsHtml({ intervalMs, orders, members }: VitalsHistory): Html
       badFrom: never,
     },
     { title: 'Failed requests', unit: ' a minute', lines: failures, topMin: 5, badFrom: 1 },
-    { title: 'Answer time of 95 %', unit: ' ms', lines: linesOf('slowMs'), topMin: 50, badFrom: 1_000 },
-    { title: 'Load', unit: ' %', lines: linesOf('loadPercent'), topMin: 100, badFrom: 90 },
-    { title: 'Disk', unit: ' % full', lines: linesOf('diskPercent'), topMin: 100, badFrom: 90 },
+    { title: 'Answer time of 95 %', unit: ' ms', lines: toLines('slowMs'), topMin: 50, badFrom: 1_000 },
+    { title: 'Load', unit: ' %', lines: toLines('loadPercent'), topMin: 100, badFrom: 90 },
+    { title: 'Disk', unit: ' % full', lines: toLines('diskPercent'), topMin: 100, badFrom: 90 },
   ]
   return html`<div class="charts">${charts.map(chartHtml)}</div>`
 }

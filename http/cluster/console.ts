@@ -1,24 +1,27 @@
-/** The operations console: how the cluster is, what to do, and what happened. */
 import { html } from 'hono/html'
-import type { ClusterEvent } from '../../node/cluster/operators/event.ts'
-import { neverHeardMs } from '../../node/cluster/view.ts'
-import type { ClusterView, MemberView } from '../../node/cluster/view.ts'
-import { durationText } from '../../node/kit/duration-text.ts'
-import type { Html, View } from '../page/layout.ts'
-import { facts } from '../page/parts.ts'
-import type { Shop } from '../shop.ts'
+import type { ClusterEvent } from '../../node/core/cluster/monitoring/event.ts'
+import { neverSeenMs } from '../../node/core/cluster/status.ts'
+import type { ClusterView, MemberStatus } from '../../node/core/cluster/status.ts'
+import { formatDuration } from '../../node/util/format-duration.ts'
+import type { Html, View } from '../ui/layout.ts'
+import { descriptionList } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
 import { chartsHtml } from './charts.ts'
 
 const eventsMax = 50
-/** A cart waits this long for a member that is restarted, and nothing is wrong. */
-const waitsForLongMs = 60_000
-const absences = new Set(['dead', 'silent', 'stopped'])
+/** A cart backlog younger than this is normal while a member restarts, and is not shown. */
+const backlogNoticeMs = 60_000
+const downKinds = new Set(['dead', 'silent', 'stopped'])
 
-type Look = { readonly view: ClusterView; readonly events: readonly ClusterEvent[]; readonly nowMs: number }
+type ConsoleState = {
+  readonly view: ClusterView
+  readonly events: readonly ClusterEvent[]
+  readonly nowMs: number
+}
 
-function conditionHtml({ condition }: ClusterView): Html {
+function healthHtml({ condition }: ClusterView): Html {
   const [worst, ...lesser] = condition.troubles
-  // The sentence names their nodes already, and each node says the rest.
+  // Omit problems whose nodes the headline already names. The nodes' cards show them.
   const others = lesser.filter(({ nodes }) => !nodes.every((node) => worst?.nodes.includes(node)))
   return html`<div class="condition ${condition.state}" role="status">
     <h1>${condition.sentence}</h1>
@@ -27,22 +30,25 @@ function conditionHtml({ condition }: ClusterView): Html {
   </div>`
 }
 
-/** How long the member has been away; null when nobody knows. */
-function awayMs({ events, nowMs }: Look, { node, lastSeenMs }: MemberView): number | null {
-  const left = events.findLast((event) => event.node === node && absences.has(event.kind))
+/** Returns how long the member has been down, or null if that is unknown. */
+function computeDowntimeMs(
+  { events, nowMs }: ConsoleState,
+  { node, lastSeenMs }: MemberStatus,
+): number | null {
+  const left = events.findLast((event) => event.node === node && downKinds.has(event.kind))
   if (left !== undefined) return Math.max(0, nowMs - Date.parse(left.at))
-  return lastSeenMs === neverHeardMs ? null : lastSeenMs
+  return lastSeenMs === neverSeenMs ? null : lastSeenMs
 }
 
-function stateText(look: Look, member: MemberView): string {
+function stateText(snapshot: ConsoleState, member: MemberStatus): string {
   if (member.alive) return member.draining ? 'drains' : 'is well'
-  const away = awayMs(look, member)
-  const state = member.troubles.find(({ kind }) => absences.has(kind))?.kind ?? 'not heard yet'
-  return away === null ? state : `${state} for ${durationText(away)}`
+  const away = computeDowntimeMs(snapshot, member)
+  const state = member.troubles.find(({ kind }) => downKinds.has(kind))?.kind ?? 'not heard yet'
+  return away === null ? state : `${state} for ${formatDuration(away)}`
 }
 
-/** A face in a ring that shows the load. */
-function faceHtml({ alive, node, loadPercent, troubles }: MemberView): Html {
+/** Renders a status icon inside a ring that shows the member's load. */
+function statusIconHtml({ alive, node, loadPercent, troubles }: MemberStatus): Html {
   const load = alive ? Math.min(100, Math.round(loadPercent)) : 0
   const mark = alive
     ? troubles.length === 0
@@ -65,7 +71,7 @@ function faceHtml({ alive, node, loadPercent, troubles }: MemberView): Html {
   </svg>`
 }
 
-function rolesOf(member: MemberView): Html[] {
+function renderRoles(member: MemberStatus): Html[] {
   const roles: [boolean, string, string][] = [
     [member.primary, 'primary', 'It writes the orders'],
     [member.voter, 'voter', 'It keeps the orders'],
@@ -78,21 +84,21 @@ function rolesOf(member: MemberView): Html[] {
     .map(([, role, title]) => html`<span class="badge ${role}" title="${title}">${role}</span> `)
 }
 
-/** The member's troubles with their remedies, then the notes that only inform. */
-function notesOf({ view }: Look, member: MemberView): Html[] {
+/** Renders the member's health problems with their remedies, then informational notes. */
+function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
   const wrong = member.troubles.map(
     ({ kind, sentence, remedy }) =>
-      // The state of the node says that it is away.
+      // The card's header already says that the member is down.
       html`<p class="wrong">
-        ${absences.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
+        ${downKinds.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
       </p>`,
   )
   if (!member.alive) return wrong
   const { undeliveredCarts, oldestUndeliveredMs, capacity, capacityInUse, catalogVersion } = member
   const carts = undeliveredCarts === 1 ? 'A cart waits' : `${undeliveredCarts} carts wait`
   const notes = [
-    oldestUndeliveredMs > waitsForLongMs &&
-      `${carts} for a copy on another node, for ${durationText(oldestUndeliveredMs)}. They travel as soon as all nodes are back.`,
+    oldestUndeliveredMs > backlogNoticeMs &&
+      `${carts} for a copy on another node, for ${formatDuration(oldestUndeliveredMs)}. They travel as soon as all nodes are back.`,
     capacityInUse < capacity && `Gets fewer shoppers for a while: ${capacityInUse} of ${capacity}.`,
     catalogVersion < view.catalog.version &&
       `Has catalog version ${catalogVersion} of ${view.catalog.version}.`,
@@ -103,11 +109,19 @@ function notesOf({ view }: Look, member: MemberView): Html[] {
   ]
 }
 
-function actionsOf({ node, alive, primary, voter, draining, replaceable, troubles }: MemberView): Html[] {
+function renderActions({
+  node,
+  alive,
+  primary,
+  voter,
+  draining,
+  replaceable,
+  troubles,
+}: MemberStatus): Html[] {
   const actions: [boolean, string, string][] = [
     [alive && voter && !primary && !draining, 'primary', 'Make primary'],
     [alive && !draining, 'drain', 'Drain'],
-    // One that drains by itself takes them again when its trouble is over.
+    // A member that drains because of a health problem resumes automatically, so it gets no button.
     [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Take shoppers'],
     [!alive && !replaceable, 'succeed', 'Disk is lost'],
     [true, 'remove', 'Remove'],
@@ -117,7 +131,7 @@ function actionsOf({ node, alive, primary, voter, draining, replaceable, trouble
     .map(([, action, label]) => html`<a href="/admin/cluster/${node}/${action}">${label}…</a> `)
 }
 
-function memberCard(look: Look, member: MemberView): Html {
+function memberCard(snapshot: ConsoleState, member: MemberStatus): Html {
   const { node, url, alive, users, carts, troubles } = member
   const count = (value: number, one: string): string => `${value} ${one}${value === 1 ? '' : 's'}`
   const isWrong = troubles.length > 0
@@ -128,18 +142,18 @@ function memberCard(look: Look, member: MemberView): Html {
     data-url="${url}"
   >
     <header>
-      ${faceHtml(member)}
+      ${statusIconHtml(member)}
       <h3>
         <a href="${url}/cluster">${node}</a>
-        <small>${stateText(look, member)}</small>
+        <small>${stateText(snapshot, member)}</small>
       </h3>
-      <span class="roles">${rolesOf(member)}</span>
+      <span class="roles">${renderRoles(member)}</span>
     </header>
-    ${notesOf(look, member)}
+    ${renderNotes(snapshot, member)}
     <p class="counts">
       ${alive ? html`${count(users, 'shopper')} · ${count(carts, 'cart')} · load ${Math.round(member.loadPercent)} %` : ''}
     </p>
-    <nav aria-label="Actions for ${node}">${actionsOf(member)}</nav>
+    <nav aria-label="Actions for ${node}">${renderActions(member)}</nav>
   </article>`
 }
 
@@ -148,13 +162,13 @@ function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
   return html`<li class="${kind}">
     <time datetime="${at}">${at.slice(11, 19)}</time>
     <span>${sentence}</span>
-    <small>${agoMs < 10_000 ? 'just now' : `${durationText(agoMs)} ago`}</small>
+    <small>${agoMs < 10_000 ? 'just now' : `${formatDuration(agoMs)} ago`}</small>
   </li>`
 }
 
 function detailsHtml(view: ClusterView): Html {
   const { primary, catalog, orders } = view
-  return facts({
+  return descriptionList({
     Primary: primary?.node ?? 'none right now',
     Orders: orders === null ? 'not a voter' : orders.count.toLocaleString('en'),
     Catalog: `version ${catalog.version}`,
@@ -164,10 +178,11 @@ function detailsHtml(view: ClusterView): Html {
   })
 }
 
-export function consoleView({ replica, now }: Shop): View {
-  const view = replica.cluster.view()
-  const events = replica.clusterEvents.after()
-  const look = { view, events, nowMs: now() }
+/** Renders the operations console: cluster health, members, charts and recent events. */
+export function consoleView({ node, now }: AppContext): View {
+  const view = node.cluster.view()
+  const events = node.clusterEvents.after()
+  const snapshot = { view, events, nowMs: now() }
   const aliveCount = view.members.filter(({ alive }) => alive).length
   const body = html`<section
     id="cluster"
@@ -176,18 +191,18 @@ export function consoleView({ replica, now }: Shop): View {
     hx-select="#cluster"
     hx-swap="outerMorph"
   >
-    ${conditionHtml(view)}
+    ${healthHtml(view)}
     <h2>Nodes <small>${aliveCount} of ${view.members.length} alive, as ${view.node} sees it</small></h2>
-    <div class="nodes">${view.members.map((member) => memberCard(look, member))}</div>
+    <div class="nodes">${view.members.map((member) => memberCard(snapshot, member))}</div>
     <h2>The last hour</h2>
-    ${chartsHtml(replica.history.read())}
+    ${chartsHtml(node.history.read())}
     <h2>Events <small>times in UTC, as in the logs</small></h2>
     <div role="log" aria-label="Events, newest first">
       <ol id="events" class="events">
         ${events
           .slice(-eventsMax)
           .toReversed()
-          .map((event) => eventHtml(look.nowMs, event))}
+          .map((event) => eventHtml(snapshot.nowMs, event))}
       </ol>
     </div>
     <h2>Details</h2>

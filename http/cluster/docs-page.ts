@@ -1,9 +1,8 @@
-/** The OpenAPI document as a page, without scripts. */
 import { html } from 'hono/html'
 import { openApiDocument } from '../openapi.ts'
-import type { Html, View } from '../page/layout.ts'
-import { table } from '../page/parts.ts'
-import type { Shop } from '../shop.ts'
+import type { Html, View } from '../ui/layout.ts'
+import { table } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
 
 type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
   readonly [name: string]: unknown
@@ -31,7 +30,7 @@ type Document = {
   readonly components?: { readonly schemas?: { readonly [name: string]: Schema } }
 }
 
-/** The document's texts mark only code, with backticks. */
+/** Renders text in backticks as code, the only markup in the OpenAPI descriptions. */
 function codeHtml(text: string): (Html | string)[] {
   return text.split('`').map((part, index) => (index % 2 === 0 ? part : html`<code>${part}</code>`))
 }
@@ -49,8 +48,8 @@ function contentHtml(content: Content | undefined): Html | string {
   )}`
 }
 
-/** `session or a key with the role operator or catalog` */
-function needsText({ security = [] }: Operation): string {
+/** Describes the accepted credentials, such as "session or a key with the role operator or catalog". */
+function describeSecurity({ security = [] }: Operation): string {
   const ways = security.flatMap((entry) => Object.entries(entry))
   const others = ways.filter(([, roles]) => roles.length === 0).map(([name]) => name)
   const roles = ways.flatMap(([, allowed]) => allowed)
@@ -60,7 +59,7 @@ function needsText({ security = [] }: Operation): string {
 }
 
 function operationHtml(path: string, method: string, operation: Operation): Html {
-  const needs = needsText(operation)
+  const needs = describeSecurity(operation)
   return html`<details class="operation">
     <summary>
       <span class="method ${method}">${method.toUpperCase()}</span>
@@ -88,7 +87,8 @@ function operationHtml(path: string, method: string, operation: Operation): Html
   </details>`
 }
 
-export function docsView(shop: Shop): View {
+/** Renders the OpenAPI document as an API reference that needs no scripts. */
+export function docsView(shop: AppContext): View {
   const document: Document = openApiDocument(shop)
   const operations = Object.entries(document.paths ?? {}).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),

@@ -1,13 +1,12 @@
-/** For balancers, monitoring and programs: health, metrics, the log level, and the OpenAPI document. */
 import { z } from '@hono/zod-openapi'
-import { Fault } from '../../node/kit/faults.ts'
-import { counter, gauge } from '../../node/kit/metric.ts'
-import type { Metric } from '../../node/kit/metric.ts'
+import { SoukError } from '../../node/util/errors.ts'
+import { counter, gauge } from '../../node/util/metric.ts'
+import type { Metric } from '../../node/util/metric.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator, anybody } from '../endpoint.ts'
-import { logLevelBody } from '../kit/schemas.ts'
+import { logLevelBody } from '../common/request-schemas.ts'
 import { openApiDocument } from '../openapi.ts'
-import type { Shop } from '../shop.ts'
+import type { AppContext } from '../context.ts'
 
 const readyQuery = z.object({
   orders: z.string().optional().openapi({
@@ -15,8 +14,14 @@ const readyQuery = z.object({
   }),
 })
 
-/** Of the guards and the log. */
-function metricsOf({ connections, bodies, streams, load, logger }: Shop): Metric[] {
+/** Returns the metrics for connections, streams and logged errors. */
+function collectHttpMetrics({
+  connections,
+  bodies,
+  streams,
+  loadShedder: load,
+  logger,
+}: AppContext): Metric[] {
   const { receivedBytes, sentBytes } = connections.traffic
   return [
     counter('http_received_bytes_total', 'Bytes that clients sent.', receivedBytes),
@@ -29,11 +34,12 @@ function metricsOf({ connections, bodies, streams, load, logger }: Shop): Metric
   ]
 }
 
+/** The endpoints for health checks, metrics, the log level and the OpenAPI document. */
 export const systemRoutes: readonly Endpoint[] = [
   anybody.get('/healthz', {
     summary: 'The process answers',
     answers: { 200: z.object({ status: z.literal('ok') }) },
-    handler: ({ shop }) => shop.answers.json({ status: 'ok' }),
+    handler: ({ shop }) => shop.responses.json({ status: 'ok' }),
   }),
   anybody.get('/readyz', {
     summary: 'A balancer may send requests to this node: it is a member, up to date, and not being stopped',
@@ -41,27 +47,27 @@ export const systemRoutes: readonly Endpoint[] = [
     answers: { 200: z.object({ status: z.literal('ready') }) },
     problems: ['no-primary'],
     handler: ({ shop, query }) => {
-      const { ready, reason } = shop.replica.cluster.ready()
-      if (!ready) throw new Fault('behind', `not ready: ${reason}`)
+      const { ready, reason } = shop.node.cluster.ready()
+      if (!ready) throw new SoukError('behind', `not ready: ${reason}`)
       if (query.orders !== undefined) {
-        const { state, sentence } = shop.replica.cluster.view().condition
-        if (state === 'waiting') throw new Fault('no-primary', sentence)
+        const { state, sentence } = shop.node.cluster.view().condition
+        if (state === 'waiting') throw new SoukError('no-primary', sentence)
       }
-      return shop.answers.json({ status: 'ready' })
+      return shop.responses.json({ status: 'ready' })
     },
   }),
   anybody.get('/metrics', {
     summary: 'Metrics in the Prometheus text format',
     answers: { 200: { 'text/plain': z.string() } },
     handler: async ({ shop }) => {
-      const { text, contentType } = await shop.metrics.text(metricsOf(shop))
-      return shop.answers.raw(text, 200, { 'Content-Type': contentType, 'Cache-Control': 'no-store' })
+      const { text, contentType } = await shop.metrics.text(collectHttpMetrics(shop))
+      return shop.responses.raw(text, 200, { 'Content-Type': contentType, 'Cache-Control': 'no-store' })
     },
   }),
   administrator.get('/api/admin/log-level', {
     summary: 'The log level of this node',
     answers: { 200: logLevelBody },
-    handler: ({ shop }) => shop.answers.json({ level: shop.logger.level }),
+    handler: ({ shop }) => shop.responses.json({ level: shop.logger.level }),
   }),
   administrator.put('/api/admin/log-level', {
     summary: 'Changes the log level of this node, until it ends or reads its files again',
@@ -69,12 +75,12 @@ export const systemRoutes: readonly Endpoint[] = [
     answers: { 200: logLevelBody },
     handler: ({ shop, body: { level } }) => {
       shop.logger.level = level
-      return shop.answers.json({ level })
+      return shop.responses.json({ level })
     },
   }),
   anybody.get('/openapi.json', {
     summary: 'This document',
     answers: { 200: z.looseObject({ openapi: z.string() }) },
-    handler: ({ shop }) => shop.answers.json(openApiDocument(shop)),
+    handler: ({ shop }) => shop.responses.json(openApiDocument(shop)),
   }),
 ]

@@ -1,11 +1,10 @@
-/** The console, the reference of the API, and what its problems mean. */
 import { html } from 'hono/html'
-import { Fault } from '../../node/kit/faults.ts'
-import { problemKinds } from '../kit/problems.ts'
-import type { View } from '../page/layout.ts'
-import type { Page } from '../page/pages.ts'
-import { operators } from '../page/pages.ts'
-import { table } from '../page/parts.ts'
+import { SoukError } from '../../node/util/errors.ts'
+import { problemKinds } from '../common/problems.ts'
+import type { View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { operators } from '../ui/pages.ts'
+import { table } from '../ui/components.ts'
 import { consoleView } from './console.ts'
 import { docsView } from './docs-page.ts'
 
@@ -21,7 +20,7 @@ function problemsView(): View {
 }
 
 function problemView(name: string): View {
-  if (!Object.hasOwn(problemKinds, name)) throw new Fault('not-found', 'there is no such problem')
+  if (!Object.hasOwn(problemKinds, name)) throw new SoukError('not-found', 'there is no such problem')
   const { title, status, meaning, remedy } = problemKinds[name as keyof typeof problemKinds]
   const body = html`<article>
     <hgroup>
@@ -37,6 +36,7 @@ function problemView(name: string): View {
   return { title, body }
 }
 
+/** The operations console, the API reference and the documentation of the problem types. */
 export const clusterPages: readonly Page[] = [
   operators.get('/cluster', ({ shop }) => consoleView(shop)),
   operators.get('/docs', ({ shop }) => docsView(shop)),

@@ -1,15 +1,19 @@
-/** The cluster as this node sees it, and what an operator may change. */
 import { z } from '@hono/zod-openapi'
-import { withoutAbsent } from '../../node/kit/id-schemas.ts'
-import { parseNodeName } from '../../node/kit/ids.ts'
+import { omitUndefined } from '../../node/util/id-schemas.ts'
+import { parseNodeName } from '../../node/util/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator, anybody } from '../endpoint.ts'
-import { clusterDocument, clusterHistoryDocument, handOverDocument, memberDocument } from './documents.ts'
-import { pathId } from '../kit/input.ts'
-import { handOverBody, logLevelBody, memberBody } from '../kit/schemas.ts'
+import {
+  clusterResponse,
+  clusterHistoryResponse,
+  primaryTransferResponse,
+  memberResponse,
+} from './response-schemas.ts'
+import { pathId } from '../common/input.ts'
+import { primaryTransferBody, logLevelBody, memberBody } from '../common/request-schemas.ts'
 import { clusterEvents } from './events.ts'
 
-const changingMember = {
+const memberChangeSpec = {
   query: z.object({
     confirm: z.enum(['one-disk', 'data-loss']).optional().openapi({
       description:
@@ -19,11 +23,12 @@ const changingMember = {
   problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
 } as const
 
+/** The endpoints for cluster status, membership changes and backups. */
 export const clusterRoutes: readonly Endpoint[] = [
   anybody.get('/api/cluster', {
     summary: 'The cluster as this node sees it',
-    answers: { 200: clusterDocument },
-    handler: ({ shop }) => shop.answers.json(shop.replica.cluster.view()),
+    answers: { 200: clusterResponse },
+    handler: ({ shop }) => shop.responses.json(shop.node.cluster.view()),
   }),
   administrator.get('/api/admin/backup', {
     summary:
@@ -31,35 +36,35 @@ export const clusterRoutes: readonly Endpoint[] = [
     answers: { 200: { 'application/octet-stream': z.string() } },
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, context }) =>
-      shop.answers.download(context, 'shop.backup', await shop.replica.backups.take(), {
+      shop.responses.download(context, 'shop.backup', await shop.node.backups.take(), {
         'Content-Type': 'application/octet-stream',
       }),
   }),
   clusterEvents,
   anybody.get('/api/cluster/history', {
     summary: 'How all members fared in the last hour, as this node heard it',
-    answers: { 200: clusterHistoryDocument },
-    handler: ({ shop }) => shop.answers.json(shop.replica.history.read()),
+    answers: { 200: clusterHistoryResponse },
+    handler: ({ shop }) => shop.responses.json(shop.node.history.read()),
   }),
   administrator.post('/api/admin/cluster/primary', {
     summary: 'Hands the lease over, to the node named or the best one',
-    body: handOverBody,
+    body: primaryTransferBody,
     isBodyOptional: true,
-    answers: { 200: handOverDocument },
+    answers: { 200: primaryTransferResponse },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, body }) =>
-      shop.answers.json(await shop.replica.cluster.handOver(body.node ?? null)),
+      shop.responses.json(await shop.node.cluster.handOver(body.node ?? null)),
   }),
   administrator.patch('/api/admin/cluster/members/{node}', {
-    ...changingMember,
+    ...memberChangeSpec,
     summary: 'Changes a member',
     body: memberBody,
-    answers: { 200: memberDocument },
+    answers: { 200: memberResponse },
     handler: async ({ shop, context, query, body }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
-      const patch = withoutAbsent(body)
-      return shop.answers.json(
-        await shop.replica.cluster.patchMember(
+      const patch = omitUndefined(body)
+      return shop.responses.json(
+        await shop.node.cluster.patchMember(
           node,
           patch,
           query.confirm !== undefined,
@@ -74,23 +79,19 @@ export const clusterRoutes: readonly Endpoint[] = [
     answers: { 200: logLevelBody },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body: { level } }) => {
-      await shop.replica.cluster.setLogLevel(pathId(context, 'node', parseNodeName, 'member'), level)
-      return shop.answers.json({ level })
+      await shop.node.cluster.setLogLevel(pathId(context, 'node', parseNodeName, 'member'), level)
+      return shop.responses.json({ level })
     },
   }),
   administrator.delete('/api/admin/cluster/members/{node}', {
-    ...changingMember,
+    ...memberChangeSpec,
     summary:
       'Removes a member for good. While other members still copy its data, the answer is `conflict` with `awaitedBy`',
     answers: { 204: 'Removed' },
     handler: async ({ shop, context, query }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
-      await shop.replica.cluster.removeMember(
-        node,
-        query.confirm !== undefined,
-        query.confirm === 'data-loss',
-      )
-      return shop.answers.empty(204)
+      await shop.node.cluster.removeMember(node, query.confirm !== undefined, query.confirm === 'data-loss')
+      return shop.responses.empty(204)
     },
   }),
 ]

@@ -1,26 +1,29 @@
-/** Opens event streams; the endpoint of a shopper’s own. */
+/** Helpers for server-sent event streams, and the shopper's stream of cart and order events. */
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { isGuest } from '../../node/kit/ids.ts'
+import { isGuest } from '../../node/util/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
-import { incomingOf } from '../guard/clients.ts'
-import type { Channel, EventStream, Frame, Listener } from '../kit/event-streams.ts'
-import type { Shop } from '../shop.ts'
-import { cartDocumentOf, ownOrderDocumentOf } from '../kit/views.ts'
+import { getIncoming } from '../security/client-ip.ts'
+import type { Channel, EventStream, ServerSentEvent, StreamClient } from '../common/event-streams.ts'
+import type { AppContext } from '../context.ts'
+import { serializeCart, serializeOrderForShopper } from '../common/serializers.ts'
 
-/** Every endpoint of a stream declares these. */
-export const streaming = {
+/** The part of an endpoint definition that all event streams share. */
+export const streamEndpoint = {
   headers: z.object({ 'Last-Event-ID': z.string().optional() }),
   answers: { 200: { 'text/event-stream': z.string() } },
 } as const
 
-/** Opens a stream that begins with `first`. `listen` feeds it, and returns how to stop that. */
+/**
+ * Opens an event stream that starts with the frames `first`. `listen` attaches the source and returns its unsubscribe
+ * function.
+ */
 export function openStream(
-  shop: Shop,
+  shop: AppContext,
   context: Context,
-  listener: Omit<Listener, 'address'>,
-  first: readonly Frame[],
+  listener: Omit<StreamClient, 'address'>,
+  first: readonly ServerSentEvent[],
   listen: (stream: EventStream) => () => void,
 ): Response {
   const headers = {
@@ -28,69 +31,77 @@ export function openStream(
     'Cache-Control': 'no-store',
     'X-Accel-Buffering': 'no',
   }
-  // Nobody would ever end the stream of a HEAD request.
-  if (context.req.method === 'HEAD') return shop.answers.raw(null, 200, headers)
-  const address = shop.clients.addressOf(incomingOf(context))
-  const isGood = listener.kind === 'administrator' ? shop.gate.keyCheck(context) : listener.isGood
+  // A HEAD response has no body, so its stream would never be closed.
+  if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
+  const address = shop.clientIps.resolve(getIncoming(context))
+  const isGood = listener.kind === 'administrator' ? shop.auth.createKeyCheck(context) : listener.isGood
   const stream = shop.streams.open({ ...listener, isGood, address }, () => end())
   const end = listen(stream)
   for (const frame of first) stream.send(frame)
-  if (first.length === 0) stream.comment()
-  return shop.answers.raw(stream.body, 200, headers)
+  if (first.length === 0) stream.sendKeepAlive()
+  return shop.responses.raw(stream.body, 200, headers)
 }
 
-type Source = Omit<Listener, 'address'> & {
+type Source = Omit<StreamClient, 'address'> & {
   readonly subscribe: (channel: Channel) => () => void
-  readonly snapshot: () => Promise<Omit<Frame, 'id'>[]>
+  readonly snapshot: () => Promise<Omit<ServerSentEvent, 'id'>[]>
 }
 
-/** Opens a stream: it begins with what the client missed, or with a snapshot. */
-export async function streamAnswer(shop: Shop, context: Context, source: Source): Promise<Response> {
+/** Opens an event stream that starts with the events missed since Last-Event-ID, or else with a snapshot. */
+export async function eventStreamResponse(
+  shop: AppContext,
+  context: Context,
+  source: Source,
+): Promise<Response> {
   const { channels } = shop
   const { subject, subscribe, snapshot } = source
   const channel = channels.get(subject, subscribe)
-  // Read before the snapshot: an event that arrives meanwhile is sent twice rather than lost.
+  // Read the id before the snapshot, so that a concurrent event is duplicated and not lost.
   const id = channel.newest
   const now = await snapshot()
   const missed = channel.since(context.req.header('last-event-id') ?? '')
-  const first = missed ?? [...now.map((frame) => ({ ...frame, id })), ...(channel.since(id) ?? channel.kept)]
+  const first = missed ?? [
+    ...now.map((frame) => ({ ...frame, id })),
+    ...(channel.since(id) ?? channel.buffered),
+  ]
   return openStream(shop, context, source, first, (stream) => {
     channel.add(stream)
-    channels.touched(subject)
+    channels.touch(subject)
     return () => {
       channel.remove(stream)
-      channels.touched(subject)
+      channels.touch(subject)
     }
   })
 }
 
-function frameOf(event: string, data: unknown): Omit<Frame, 'id'> {
+function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
   return { event, data: JSON.stringify(data) }
 }
 
+/** The endpoint that streams a shopper's cart and order events. */
 export const eventRoutes: readonly Endpoint[] = [
   shopper.get('/api/events', {
-    ...streaming,
+    ...streamEndpoint,
     summary: 'Server-sent events of the user: cart, order. The first is the cart as it is',
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: ({ shop, context, user, session }) => {
-      const { catalog, carts } = shop.replica
-      return streamAnswer(shop, context, {
+      const { catalog, carts } = shop.node
+      return eventStreamResponse(shop, context, {
         kind: isGuest(user) ? 'guest' : 'account',
         subject: user,
-        isGood: () => shop.gate.isGood(session.claims),
+        isGood: () => shop.auth.isSessionValid(session.claims),
         subscribe: (channel) =>
-          shop.replica.onUserEvent(user, ({ kind, data }) =>
+          shop.node.onUserEvent(user, ({ kind, data }) =>
             channel.publish(
               kind,
               JSON.stringify(
                 kind === 'cart'
-                  ? cartDocumentOf(data, catalog.currency())
-                  : ownOrderDocumentOf(data, catalog.currency()),
+                  ? serializeCart(data, catalog.currency())
+                  : serializeOrderForShopper(data, catalog.currency()),
               ),
             ),
           ),
-        snapshot: async () => [frameOf('cart', cartDocumentOf(await carts.view(user), catalog.currency()))],
+        snapshot: async () => [toFrame('cart', serializeCart(await carts.view(user), catalog.currency()))],
       })
     },
   }),

@@ -1,52 +1,54 @@
-/** A shopper's orders. */
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import { quantityMax } from '../../node/carts/cart.ts'
-import type { Fault } from '../../node/kit/faults.ts'
-import { isFault } from '../../node/kit/faults.ts'
-import { withoutAbsent } from '../../node/kit/id-schemas.ts'
-import { isGuest } from '../../node/kit/ids.ts'
-import type { OrderFound, OrderRecord } from '../../node/orders/order.ts'
+import { quantityMax } from '../../node/shop/carts/cart.ts'
+import type { SoukError } from '../../node/util/errors.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import { omitUndefined } from '../../node/util/id-schemas.ts'
+import { isGuest } from '../../node/util/ids.ts'
+import type { OrderReadResult, OrderRecord } from '../../node/shop/orders/order.ts'
 import { addressLines } from '../accounts/address.ts'
-import { savedAddresses } from '../accounts/known.ts'
-import { numberCookie } from '../cart/number.ts'
-import { changeCart, keyOfPart } from '../cart/routes.ts'
-import type { Shopper } from '../guard/auth.ts'
-import { incomingOf } from '../guard/clients.ts'
-import { check, pathOrder, readQuery } from '../kit/input.ts'
-import { keyField, ordersQuery } from '../kit/schemas.ts'
-import { staleHeaders } from '../kit/views.ts'
-import { queryText } from '../page/format.ts'
-import type { Html, View } from '../page/layout.ts'
-import type { Page, Visit } from '../page/pages.ts'
-import { readForm, seeOther, visitors } from '../page/pages.ts'
-import { alert, hidden, more, table } from '../page/parts.ts'
-import type { Shop } from '../shop.ts'
-import type { Words } from '../words/words.ts'
+import { savedAddresses } from '../accounts/prefill.ts'
+import { itemCountCookie } from '../cart/item-count.ts'
+import { changeCart, deriveIdempotencyKey } from '../cart/routes.ts'
+import type { Shopper } from '../security/auth.ts'
+import { getIncoming } from '../security/client-ip.ts'
+import { check, pathOrder, readQuery } from '../common/input.ts'
+import { keyField, ordersQuery } from '../common/request-schemas.ts'
+import { staleHeaders } from '../common/serializers.ts'
+import { toQueryString } from '../ui/format.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page, Visit } from '../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../ui/pages.ts'
+import { alert, hidden, nextPageLink, table } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
+import type { Words } from '../i18n/messages.ts'
 import { checkoutPages } from './checkout.ts'
-import { findForm, findingPages } from './finding.ts'
-import { orderContact, orderHistory, orderLines, staleNotice, statusBadge } from './parts.ts'
+import { lookupForm, lookupPages } from './lookup.ts'
+import { orderContact, orderHistory, orderLines, staleNotice, statusBadge } from './components.ts'
 import { payLink, payPages, paymentNotice } from './pay.ts'
-import { orderOf } from './routes.ts'
+import { requireOrder } from './routes.ts'
 import { shipmentHtml } from './shipment.ts'
 
-type Shown = {
-  /** It was placed a moment ago. */
+type OrderViewOptions = {
+  /** Show the confirmation of a just-placed order. */
   readonly isNew: boolean
   readonly isGuest: boolean
-  /** The address book lacks its address. */
+  /** The order's address is not in the address book. */
   readonly isAddressNew: boolean
-  /** How often this page was shown since the shopper came from the payment page; 0 for one who doesn't. */
+  /** The number of page loads since returning from the payment page, or 0 if the shopper did not come from there. */
   readonly paying: number
   readonly message?: string
 }
 
-/** Five minutes. Then a payment takes days, as a bank transfer does. */
-const lookedForPaymentMax = 150
+/** Five minutes at one poll per 2 s. A slower payment, such as a bank transfer, may take days. */
+const paymentPollsMax = 150
 
-/** Says what happens now. */
-function thanks(shop: Shop, order: OrderRecord, { isGuest: isForGuest, paying }: Shown): Html {
+function confirmation(
+  shop: AppContext,
+  order: OrderRecord,
+  { isGuest: isForGuest, paying }: OrderViewOptions,
+): Html {
   const { words, payments } = shop
   const { id, status, number, contact } = order
   const name = contact?.name
@@ -69,7 +71,7 @@ function thanks(shop: Shop, order: OrderRecord, { isGuest: isForGuest, paying }:
     ${isForGuest ? html`<p class="notice no-print">${words.write('order.register', { link: register })}</p>` : ''}`
 }
 
-/** The question comes before the button that does it. */
+/** The cancel button is inside a `<details>` element, which serves as the confirmation step. */
 function cancelForm(words: Words, { id, payment }: OrderRecord): Html {
   return html`<details class="ask">
     <summary role="button" class="secondary outline">${words.say('order.cancel')}</summary>
@@ -87,18 +89,26 @@ function headline(words: Words, order: OrderRecord): Html {
     ${reason === undefined ? '' : html`<p class="notice">${words.say(`order.because.${reason}`)}</p>`}`
 }
 
-/** While the order or its payment is on the way, the page asks again. A settled one must not be fetched at each click. */
-function askAgain({ payments }: Shop, order: OrderRecord, isNew: boolean, paying: number): Html | '' {
-  const isAwaited = paying > 0 && paying < lookedForPaymentMax && payments.urlFor(order) !== null
+/**
+ * Polls while the order is pending or its payment is awaited. Otherwise omits `hx-get`, which would default to firing on
+ * every click.
+ */
+function pollingAttributes(
+  { payments }: AppContext,
+  order: OrderRecord,
+  isNew: boolean,
+  paying: number,
+): Html | '' {
+  const isAwaited = paying > 0 && paying < paymentPollsMax && payments.urlFor(order) !== null
   if (order.status !== 'pending' && !isAwaited) return ''
-  const query = queryText({
+  const query = toQueryString({
     ...(isNew ? { new: 'true' } : {}),
     ...(paying > 0 ? { paying: String(paying + 1) } : {}),
   })
   return html`hx-get="/orders/${order.id}${query}" hx-trigger="every 2s"`
 }
 
-function orderView(shop: Shop, found: OrderFound, shown: Shown): View {
+function orderView(shop: AppContext, found: OrderReadResult, shown: OrderViewOptions): View {
   const { words } = shop
   const { order } = found
   const { id, number, status } = order
@@ -110,12 +120,12 @@ function orderView(shop: Shop, found: OrderFound, shown: Shown): View {
     class="order"
     data-status="${status}"
     ${raw(isNew ? 'data-new="true"' : '')}
-    ${askAgain(shop, order, isNew, shown.paying)}
+    ${pollingAttributes(shop, order, isNew, shown.paying)}
     hx-select="#order"
     hx-swap="outerMorph"
   >
     ${staleNotice(words, found)} ${alert(shown.message ?? null)}
-    ${isNew ? thanks(shop, order, shown) : html`${headline(words, order)} ${paymentNotice(shop, order, shown.paying > 0)}`}
+    ${isNew ? confirmation(shop, order, shown) : html`${headline(words, order)} ${paymentNotice(shop, order, shown.paying > 0)}`}
     ${shipmentHtml(words, order)} ${orderLines(words, order)} ${orderContact(words, order)}
     ${
       shown.isAddressNew
@@ -142,7 +152,7 @@ function orderView(shop: Shop, found: OrderFound, shown: Shown): View {
   return { title: number ?? words.say('order.title'), body, headers: staleHeaders(found) }
 }
 
-async function isAddressNew(shop: Shop, shopper: Shopper, { contact }: OrderRecord): Promise<boolean> {
+async function isAddressNew(shop: AppContext, shopper: Shopper, { contact }: OrderRecord): Promise<boolean> {
   if (isGuest(shopper.claims.user) || contact?.city === undefined) return false
   const lines = addressLines(shop.words, contact).join('\n')
   const saved = await savedAddresses(shop, shopper)
@@ -150,7 +160,7 @@ async function isAddressNew(shop: Shop, shopper: Shopper, { contact }: OrderReco
 }
 
 async function orderPage({ shop, context }: Visit, shopper: Shopper, message?: string): Promise<View> {
-  const found = await orderOf(shop, shopper.claims.user, pathOrder(context))
+  const found = await requireOrder(shop, shopper.claims.user, pathOrder(context))
   return orderView(shop, found, {
     isNew: context.req.query('new') === 'true',
     paying: Number(/^\d{1,4}$/.exec(context.req.query('paying') ?? '')?.[0] ?? 0),
@@ -160,15 +170,15 @@ async function orderPage({ shop, context }: Visit, shopper: Shopper, message?: s
   })
 }
 
-/** A guest may have ordered on another device, too. */
+/** A guest may also have orders under another device's session. */
 function otherOrders(words: Words, hasOrders: boolean): Html {
-  return hasOrders ? html`<p><a href="/find-order">${words.say('find.other')}</a></p>` : findForm(words)
+  return hasOrders ? html`<p><a href="/find-order">${words.say('find.other')}</a></p>` : lookupForm(words)
 }
 
 async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {
   const { words } = shop
-  const query = { user: claims.user, ...withoutAbsent(readQuery(context, ordersQuery)) }
-  const found = await shop.replica.orders.list(query)
+  const query = { user: claims.user, ...omitUndefined(readQuery(context, ordersQuery)) }
+  const found = await shop.node.orders.list(query)
   const rows = found.items.map((order) => [
     html`<a href="/orders/${order.id}">${order.number ?? words.say('order.title')}</a>`,
     words.day(order.createdAt),
@@ -179,37 +189,37 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   const body = html`<h1>${words.say('orders.title')}</h1>
     ${staleNotice(words, found)}
     ${rows.length === 0 ? html`<p>${words.say('orders.none')}</p>` : table('amounts', heads, rows)}
-    ${more('/orders', {}, found.next, words.say('catalog.next'))}
+    ${nextPageLink('/orders', {}, found.next, words.say('catalog.next'))}
     ${isGuest(claims.user) ? otherOrders(words, rows.length > 0) : ''}`
   return { title: words.say('orders.title'), body, headers: staleHeaders(found) }
 }
 
-/** Somebody without a session may have ordered on another device. */
-function strangersView({ shop: { words }, context }: Visit): View {
-  const link = html`<a href="/log-on${queryText({ next: context.req.path })}"
+/** Without a session, offers login and the guest order lookup. */
+function anonymousView({ shop: { words }, context }: Visit): View {
+  const link = html`<a href="/log-on${toQueryString({ next: context.req.path })}"
     >${words.say('orders.logOnLink')}</a
   >`
   const body = html`<h1>${words.say('orders.title')}</h1>
     <p>${words.write('orders.logOn', { link })}</p>
-    ${findForm(words)}`
+    ${lookupForm(words)}`
   return { title: words.say('orders.title'), body }
 }
 
-const againForm = z.object({ key: keyField })
-const changesAtOnce = 20
+const reorderForm = z.object({ key: keyField })
+const changeConcurrency = 20
 
-/** Puts the items of an order into the cart, except those that are no longer for sale. */
-async function orderAgain({ shop, context }: Visit, shopper: Shopper): Promise<Response> {
+/** Adds an order's items to the cart, skipping items that are no longer for sale. */
+async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Response> {
   const { user } = shopper.claims
-  const { order } = await orderOf(shop, user, pathOrder(context))
-  const { key } = check(againForm, await readForm(context), 'form')
-  const client = { address: shop.clients.addressOf(incomingOf(context)), user }
+  const { order } = await requireOrder(shop, user, pathOrder(context))
+  const { key } = check(reorderForm, await readForm(context), 'form')
+  const client = { address: shop.clientIps.resolve(getIncoming(context)), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
   const add = async ({ sku, quantity }: OrderRecord['lines'][number]): Promise<boolean> => {
     const change = { kind: 'add', sku, quantity: Math.min(quantity, quantityMax) } as const
     try {
-      await changeCart(shop, user, change, keyOfPart(key, sku))
+      await changeCart(shop, user, change, deriveIdempotencyKey(key, sku))
       return true
     } catch (error) {
       if (!isGone(error)) throw error
@@ -217,49 +227,52 @@ async function orderAgain({ shop, context }: Visit, shopper: Shopper): Promise<R
     }
   }
   const added: boolean[] = []
-  for (let at = 0; at < order.lines.length; at += changesAtOnce)
-    added.push(...(await Promise.all(order.lines.slice(at, at + changesAtOnce).map(add))))
+  for (let at = 0; at < order.lines.length; at += changeConcurrency)
+    added.push(...(await Promise.all(order.lines.slice(at, at + changeConcurrency).map(add))))
   const isMissing = added.includes(false)
-  const cart = await shop.replica.carts.view(user)
-  return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, numberCookie(shop, context, cart))
+  const cart = await shop.node.carts.view(user)
+  return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, itemCountCookie(shop, context, cart))
 }
 
-function isGone(error: unknown): error is Fault {
-  return isFault(error) && (error.code === 'not-for-sale' || error.code === 'not-found')
+function isGone(error: unknown): error is SoukError {
+  return isSoukError(error) && (error.code === 'not-for-sale' || error.code === 'not-found')
 }
 
-/** Shows the order. A shopper who returns from paying under another host name than that of their session is sent on to it. */
+/** Shows the order. If the session belongs to the other loopback host name, a return from payment is redirected there. */
 async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
   const otherUrl = shop.payments.findOtherReturnUrl(context.req.url)
-  if (shopper === null) return otherUrl === null ? strangersView(visit) : seeOther(shop, otherUrl)
+  if (shopper === null) return otherUrl === null ? anonymousView(visit) : seeOther(shop, otherUrl)
   try {
     return await orderPage(visit, shopper)
   } catch (error) {
-    if (otherUrl === null || !isFault(error) || error.code !== 'not-found') throw error
+    if (otherUrl === null || !isSoukError(error) || error.code !== 'not-found') throw error
     return seeOther(shop, otherUrl)
   }
 }
 
+/** The storefront pages for checkout, payment, order lookup and the shopper's orders. */
 export const orderPages: readonly Page[] = [
   ...checkoutPages,
-  ...findingPages,
+  ...lookupPages,
   ...payPages,
   visitors.get('/orders', async (visit) =>
-    visit.shopper === null ? strangersView(visit) : await ordersView(visit, visit.shopper),
+    visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),
   ),
   visitors.get('/orders/:id', showOrder),
   visitors.post('/orders/:id/cancel', async (visit) => {
     const { shop, context } = visit
-    const shopper = shop.gate.shopper(context)
+    const shopper = shop.auth.requireShopper(context)
     const id = pathOrder(context)
     try {
-      await shop.replica.orders.cancel(shopper.claims.user, id)
+      await shop.node.orders.cancel(shopper.claims.user, id)
       return seeOther(shop, `/orders/${id}`)
     } catch (error) {
-      if (!isFault(error) || error.code !== 'conflict') throw error
+      if (!isSoukError(error) || error.code !== 'conflict') throw error
       return { ...(await orderPage(visit, shopper, shop.words.say('order.cancelLate'))), status: 409 }
     }
   }),
-  visitors.post('/orders/:id/again', (visit) => orderAgain(visit, visit.shop.gate.shopper(visit.context))),
+  visitors.post('/orders/:id/again', (visit) =>
+    reorder(visit, visit.shop.auth.requireShopper(visit.context)),
+  ),
 ]

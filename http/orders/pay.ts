@@ -1,15 +1,18 @@
-/** How a shopper gets to the payment page, and what the shop says of a payment afterwards. */
+/** Links and redirects to the external payment page, and notices about the payment status. */
 import { html } from 'hono/html'
-import type { OrderRecord } from '../../node/orders/order.ts'
-import { pathOrder } from '../kit/input.ts'
-import type { Html, View } from '../page/layout.ts'
-import type { Page } from '../page/pages.ts'
-import { seeOther, visitors } from '../page/pages.ts'
-import type { Shop } from '../shop.ts'
-import { orderOf } from './routes.ts'
+import type { OrderRecord } from '../../node/shop/orders/order.ts'
+import { pathOrder } from '../common/input.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { seeOther, visitors } from '../ui/pages.ts'
+import type { AppContext } from '../context.ts'
+import { requireOrder } from './routes.ts'
 
-/** A plain link, because browsers let no form of the shop lead to another site. */
-export function payLink({ words, payments }: Shop, order: OrderRecord, isButton = true): Html | '' {
+/**
+ * Renders "Pay now" if the order is payable. It is a link because the CSP's `form-action` blocks forms that lead to another
+ * site.
+ */
+export function payLink({ words, payments }: AppContext, order: OrderRecord, isButton = true): Html | '' {
   const url = payments.urlFor(order)
   if (url === null) return ''
   return isButton
@@ -17,8 +20,11 @@ export function payLink({ words, payments }: Shop, order: OrderRecord, isButton 
     : html`<a href="${url}">${words.say('pay.now')}</a>`
 }
 
-/** `isAwaited`: the shopper comes from the payment page. The shop may hear of the payment later. */
-export function paymentNotice(shop: Shop, order: OrderRecord, isAwaited = false): Html | '' {
+/**
+ * Renders the payment status. `isAwaited` means that the shopper just returned from paying, so confirmation may still be on
+ * its way.
+ */
+export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
   const { words, payments } = shop
   const { payment } = order
   if (payment === 'refund-due') return html`<p class="notice">${words.say('pay.back')}</p>`
@@ -33,8 +39,8 @@ export function paymentNotice(shop: Shop, order: OrderRecord, isAwaited = false)
   </p>`
 }
 
-/** The page after the checkout: it goes on by itself, and has a link for browsers that don't. */
-function onwardView(shop: Shop, order: OrderRecord, url: string): View {
+/** Redirects to the payment page with a Refresh header, with a link as the fallback. */
+function paymentRedirectView(shop: AppContext, order: OrderRecord, url: string): View {
   const { words } = shop
   const body = html`<h1>${words.say('pay.title')}</h1>
     <p>${words.write('order.arrived', { number: html`<strong>${order.number}</strong>` })}</p>
@@ -43,12 +49,13 @@ function onwardView(shop: Shop, order: OrderRecord, url: string): View {
   return { title: words.say('pay.title'), body, headers: { Refresh: `0; url=${url}` } }
 }
 
+/** The page that forwards the shopper from checkout to payment. */
 export const payPages: readonly Page[] = [
   visitors.get('/orders/:id/pay', async ({ shop, context, shopper }) => {
     const id = pathOrder(context)
     if (shopper === null) return seeOther(shop, `/orders/${id}`)
-    const { order } = await orderOf(shop, shopper.claims.user, id)
+    const { order } = await requireOrder(shop, shopper.claims.user, id)
     const url = shop.payments.urlFor(order)
-    return url === null ? seeOther(shop, `/orders/${id}?new=true`) : onwardView(shop, order, url)
+    return url === null ? seeOther(shop, `/orders/${id}?new=true`) : paymentRedirectView(shop, order, url)
   }),
 ]

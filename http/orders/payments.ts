@@ -1,72 +1,75 @@
-/** The way to the payment page and back. The page is another program, and knows an order by a signed reference. */
 import { z } from 'zod'
-import { Fault } from '../../node/kit/faults.ts'
-import { orderIdSchema } from '../../node/kit/id-schemas.ts'
-import type { OrderId } from '../../node/kit/ids.ts'
-import type { OrderRecord } from '../../node/orders/order.ts'
-import { isUnpaid } from '../../node/orders/order.ts'
-import type { TokenSigner } from '../guard/tokens.ts'
-import { seal, unseal } from '../guard/tokens.ts'
-import { paymentLinkLifetimeMs } from '../kit/limits.ts'
+import { SoukError } from '../../node/util/errors.ts'
+import { orderIdSchema } from '../../node/util/id-schemas.ts'
+import type { OrderId } from '../../node/util/ids.ts'
+import type { OrderRecord } from '../../node/shop/orders/order.ts'
+import { isUnpaid } from '../../node/shop/orders/order.ts'
+import type { TokenSigner } from '../security/tokens.ts'
+import { signToken, verifyToken } from '../security/tokens.ts'
+import { paymentLinkLifetimeMs } from '../common/limits.ts'
 
-/** The payment page, and the shop to which it sends shoppers back. */
-export type PaymentAddresses = { readonly page: string; readonly shop: string }
+/** The URLs of the external payment page and of the shop to which it returns shoppers. */
+export type PaymentUrls = { readonly page: string; readonly shop: string }
 
-/** Browsers keep separate cookies for these two names of one machine. */
+/** Browsers treat these two loopback names as different hosts with separate cookies. */
 const otherLoopbackHost = new Map([
   ['localhost', '127.0.0.1'],
   ['127.0.0.1', 'localhost'],
 ])
 
-/** It names the order alone, so it opens nothing else to whoever holds it. */
+/** The claims of a payment reference: order id and expiry. It grants no access to the session or other orders. */
 const referenceSchema = z.object({ o: orderIdSchema, e: z.int() })
 
+/** Builds the URLs to and from the external payment page, which identifies an order by a signed reference. */
 export class Payments {
   readonly #signer: TokenSigner
-  /** Null: the shop sends nobody to pay. */
-  readonly #addresses: PaymentAddresses | null
+  /** Null if no payment page is configured. */
+  readonly #urls: PaymentUrls | null
   readonly #now: () => number
 
-  constructor(signer: TokenSigner, addresses: PaymentAddresses | null, now: () => number) {
+  constructor(signer: TokenSigner, urls: PaymentUrls | null, now: () => number) {
     this.#signer = signer
-    this.#addresses = addresses
+    this.#urls = urls
     this.#now = now
   }
 
-  /** Shoppers pay before the shop sends anything. */
-  get isFirst(): boolean {
-    return this.#addresses !== null
+  /** Whether orders must be paid before they ship, which is the case when a payment page is configured. */
+  get requiresPrepayment(): boolean {
+    return this.#urls !== null
   }
 
-  /** Where this order is paid; null when there is nothing to pay there. */
+  /** Returns the order's payment URL, or null if nothing is due or no payment page is configured. */
   urlFor(order: Pick<OrderRecord, 'id' | 'status' | 'payment' | 'total'>): string | null {
-    if (this.#addresses === null || !isUnpaid(order)) return null
-    const url = new URL(this.#addresses.page)
+    if (this.#urls === null || !isUnpaid(order)) return null
+    const url = new URL(this.#urls.page)
     const reference = { o: order.id, e: this.#now() + paymentLinkLifetimeMs }
-    url.searchParams.set('reference', seal(this.#signer, 'payment', reference))
+    url.searchParams.set('reference', signToken(this.#signer, 'payment', reference))
     return url.href
   }
 
-  /** Fault `not-found` for a reference that is forged, or too old. */
-  orderOf(reference: string): OrderId {
-    const { success, data } = referenceSchema.safeParse(unseal(this.#signer, 'payment', reference))
+  /**
+   * Returns the id of the order that a payment reference names.
+   * @throws `not-found` if the reference is forged or expired
+   */
+  resolveReference(reference: string): OrderId {
+    const { success, data } = referenceSchema.safeParse(verifyToken(this.#signer, 'payment', reference))
     if (success && data.e > this.#now()) return data.o
-    throw new Fault('not-found', 'this is no reference to an order, or it is too old')
+    throw new SoukError('not-found', 'this is no reference to an order, or it is too old')
   }
 
-  /** The shopper's page of the order, which says whether the payment has arrived. */
+  /** Returns the URL of the storefront order page, to which the payment page sends the shopper back. */
   returnUrl(id: OrderId, query = ''): string {
-    return `${this.#addresses?.shop ?? ''}/orders/${id}${query}`
+    return `${this.#urls?.shop ?? ''}/orders/${id}${query}`
   }
 
   /**
-   * Returns a return URL under the other name of the loopback address, where the shopper's session may be. Null for any other URL,
-   * also for the result, so that redirects cannot loop.
+   * Returns the return URL under the other loopback host name, which may hold the shopper's session. Null for any other
+   * URL, including its own result, so redirects cannot loop.
    */
   findOtherReturnUrl(requested: string): string | null {
-    if (this.#addresses === null) return null
+    if (this.#urls === null) return null
     const { hostname, pathname, search, searchParams } = new URL(requested)
-    const url = new URL(`${this.#addresses.shop}${pathname}${search}`)
+    const url = new URL(`${this.#urls.shop}${pathname}${search}`)
     const other = otherLoopbackHost.get(hostname)
     if (other === undefined || hostname !== url.hostname || !searchParams.has('new')) return null
     url.hostname = other

@@ -1,10 +1,10 @@
-/** The details of a parcel, for the shopper. */
 import { html } from 'hono/html'
-import type { OrderRecord } from '../../node/orders/order.ts'
-import { trackingUrl } from '../kit/carriers.ts'
-import type { Html } from '../page/layout.ts'
-import type { Words } from '../words/words.ts'
+import type { OrderRecord } from '../../node/shop/orders/order.ts'
+import { trackingUrl } from '../common/carriers.ts'
+import type { Html } from '../ui/layout.ts'
+import type { Words } from '../i18n/messages.ts'
 
+/** Renders an order's carrier and tracking number for the shopper. */
 export function shipmentHtml(words: Words, { shipment }: Pick<OrderRecord, 'shipment'>): Html | '' {
   if (shipment === undefined) return ''
   const { carrier, tracking = '' } = shipment

@@ -1,33 +1,32 @@
-/** `--backup-to`: the files of scheduled back-ups, and the accounts that were erased since. */
 import { appendFile, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { beaconSchema } from '../backup/beacons.ts'
-import type { Beacon } from '../backup/beacons.ts'
-import type { BackupPlace } from '../backup/schedule.ts'
-import { parseOrderId, parseUserId } from '../kit/ids.ts'
-import type { NodeName, OrderId, UserId } from '../kit/ids.ts'
-import { makeDirectory } from '../state/places.ts'
-import { ownerOnly, writeWhole } from './whole-file.ts'
+import { beaconSchema } from '../shop/backup/beacons.ts'
+import type { Beacon } from '../shop/backup/beacons.ts'
+import type { BackupStorage } from '../shop/backup/schedule.ts'
+import { parseOrderId, parseUserId } from '../util/ids.ts'
+import type { NodeName, OrderId, UserId } from '../util/ids.ts'
+import { makeDirectory } from '../core/state/storage.ts'
+import { ownerOnly, writeAtomically } from './atomic-write.ts'
 
 const filePattern = /^shop-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
-/** `shop-20260131T140000Z.backup` */
-function fileNameOf(atMs: number): string {
+/** Returns a name such as `shop-20260131T140000Z.backup`. */
+function toFileName(atMs: number): string {
   return `shop-${new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')}.backup`
 }
 
-function timeOf(name: string): number | null {
+function parseFileTime(name: string): number | null {
   const parts = filePattern.exec(name)?.slice(1).map(Number)
   if (parts === undefined) return null
   const [year, month, ...rest] = parts as [number, number, number, number, number, number]
   return Date.UTC(year, month - 1, ...rest)
 }
 
-/** Several nodes may share the directory. */
-export class BackupDirectory implements BackupPlace {
+/** The `--backup-to` directory: scheduled backups, beacons and lists of erased accounts. Nodes may share it. */
+export class BackupDirectory implements BackupStorage {
   readonly #path: string
   readonly #node: NodeName
 
@@ -38,16 +37,16 @@ export class BackupDirectory implements BackupPlace {
 
   async times(): Promise<number[]> {
     makeDirectory(this.#path)
-    const times = (await readdir(this.#path)).flatMap((name) => timeOf(name) ?? [])
+    const times = (await readdir(this.#path)).flatMap((name) => parseFileTime(name) ?? [])
     return times.sort((one, other) => other - one)
   }
 
-  /** Resolves with the size. The file has its name only when all of it is on the disk. */
+  /** Writes a backup atomically and returns its size in bytes. */
   async write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number> {
-    // One node takes one at a time, so a file of this name is what a crash left.
+    // A node writes one backup at a time, so an existing file of this name was left by a crash.
     const part = join(this.#path, `unfinished-${this.#node}.part`)
     await rm(part, { force: true })
-    return await writeWhole(join(this.#path, fileNameOf(atMs)), part, async (file) => {
+    return await writeAtomically(join(this.#path, toFileName(atMs)), part, async (file) => {
       let sizeBytes = 0
       for await (const piece of pieces) {
         await file.writeFile(piece)
@@ -58,7 +57,7 @@ export class BackupDirectory implements BackupPlace {
   }
 
   async delete(atMs: number): Promise<void> {
-    await rm(join(this.#path, fileNameOf(atMs)), { force: true })
+    await rm(join(this.#path, toFileName(atMs)), { force: true })
   }
 
   async noteErased(id: UserId | OrderId): Promise<void> {
@@ -73,7 +72,7 @@ export class BackupDirectory implements BackupPlace {
       try {
         beacons.push(beaconSchema.parse(JSON.parse(await readFile(join(this.#path, name), 'utf8'))))
       } catch {
-        // It is being written, and the next poll reads it.
+        // Probably a concurrent write. The next poll reads the file.
       }
     }
     return beacons
@@ -85,8 +84,8 @@ export class BackupDirectory implements BackupPlace {
   }
 }
 
-/** Users and orders that nodes noted as erased beside their back-ups. A line that a crash cut off is none. */
-export function erasedAccountsIn(directory: string): (UserId | OrderId)[] {
+/** Returns the ids of erased users and orders recorded in a backup directory. Skips lines truncated by a crash. */
+export function readErasedIds(directory: string): (UserId | OrderId)[] {
   const files = readdirSync(directory).filter((name) => erasedPattern.test(name))
   const lines = files.flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n'))
   return [...new Set(lines)].flatMap((line) => {

@@ -1,24 +1,28 @@
-/** Reads a command line by a table of flags. The help and the completion of a shell come from the same table. */
+/** Declarative command-line parsing. One flag table drives the parser, the help text and shell completion. */
 import { parseArgs } from 'node:util'
 import type { z } from 'zod'
 
-/** Somebody called the program wrongly. The message says what is wrong. */
+/** An invalid command line. The message is meant for the user. */
 export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
 type Flag = {
   readonly help: string
-  /** Stands for the value in the help. `csv|jsonl` allows only these. `URL[,…]` may also be given several times. A flag without it is a switch. */
+  /**
+   * The value's placeholder in the help. `csv|jsonl` restricts the choices, and `URL[,…]` allows repetition. Omitted for
+   * boolean flags.
+   */
   readonly value?: string
   readonly schema?: z.ZodType
   readonly fallback?: string
   readonly optional?: true
-  /** One letter: `f` for `-f`. */
+  /** The short option's letter: `f` for `-f`. */
   readonly short?: string
-  /** The environment can't set it: an operator must type it. */
+  /** The flag can't be set through an environment variable. */
   readonly typed?: true
 }
+/** Flag definitions by long name. */
 export type FlagTable = { readonly [name: string]: Flag }
 
 type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}`
@@ -31,24 +35,24 @@ type ValueOf<F extends Flag> = F extends { readonly value: infer Label extends s
   ? | (F extends { readonly schema: infer Schema extends z.ZodType } ? z.output<Schema> : ChoiceOf<Label>)
     | (F extends { readonly optional: true } ? null : never)
   : boolean
-/** `{'cart-acks': …}` becomes `{cartAcks: …}`. An optional flag that nobody gave is null. */
+/** The parsed values of a flag table, with camelCase keys. An omitted optional flag is null. */
 export type FlagValues<Table extends FlagTable> = {
   readonly [Name in keyof Table & string as CamelCase<Name>]: ValueOf<Table[Name]>
 }
 
 type CommandLine<Table extends FlagTable> = {
   readonly flags: Table
-  /** `NODE`, `[NODE]` when it may be left out, `debug|info` when only these words are allowed. */
+  /** Positional arguments: `NODE` is required, `[NODE]` is optional, and `debug|info` restricts the choices. */
   readonly operands: readonly string[]
 }
 type Environment = { readonly [name: string]: string | undefined }
 
-/** `cart-acks` → `SOUK_CART_ACKS`. */
+/** Returns a flag's environment variable: `cart-acks` → `SOUK_CART_ACKS`. */
 export function environmentName(flag: string): string {
   return `SOUK_${flag.toUpperCase().replaceAll('-', '_')}`
 }
 
-/** Variables that are no flags: those of the examples and the tests, and those that Kubernetes sets for a service `souk…`. */
+/** `SOUK_*` variables that are not flags: used by examples and tests, or set by Kubernetes for a `souk…` service. */
 const foreignVariable =
   /^SOUK_(KEY_FILE|TEST_\w+|ENTRY|KILLS|CHROMIUM|(\w+_)?(SERVICE_(HOST|PORT)|PORT_\d+_)\w*)$/
 
@@ -62,13 +66,13 @@ export function findUnknownVariables(environment: Environment, tables: readonly 
     .map(([name]) => name)
 }
 
-/** The words that a value or an operand may be; null when it may be any. */
-export function choicesOf(value: string): readonly string[] | null {
+/** Returns the choices of a placeholder such as `csv|jsonl`, or null if any value is allowed. */
+export function parseChoices(value: string): readonly string[] | null {
   const words = value.replace(/^\[(.*)\]$/, '$1').split('|')
   return words.length > 1 ? words : null
 }
 
-/** Throws UsageError. */
+/** Parses and validates flags and operands. Arguments take precedence over environment variables. @throws UsageError */
 export function parseCommandLine<Table extends FlagTable>(
   { flags, operands }: CommandLine<Table>,
   args: readonly string[],
@@ -77,18 +81,18 @@ export function parseCommandLine<Table extends FlagTable>(
   const { values, positionals } = splitCommandLine<FlagTable>(flags, args)
   checkOperands(operands, positionals)
   const read = Object.entries(flags).map(([name, flag]) => {
-    const outer = flag.typed === true ? undefined : environment[environmentName(name)]
+    const fromEnvironment = flag.typed === true ? undefined : environment[environmentName(name)]
     const value =
       flag.value === undefined
-        ? isOn(name, values[name], outer)
-        : readValue(name, flag, values[name] ?? outer)
+        ? parseBoolean(name, values[name], fromEnvironment)
+        : readValue(name, flag, values[name] ?? fromEnvironment)
     return [name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()), value]
   })
   return { flags: Object.fromEntries(read) as FlagValues<Table>, operands: positionals }
 }
 
-type Given = string | boolean | undefined
-type GivenFlags<Table extends FlagTable> = {
+type RawValue = string | boolean | undefined
+type RawFlags<Table extends FlagTable> = {
   readonly [Name in keyof Table]?: Table[Name] extends { readonly value: string } ? string : boolean
 }
 
@@ -96,11 +100,11 @@ function isList(value: string | undefined): boolean {
   return value?.endsWith('[,…]') === true
 }
 
-/** Tells flags from operands, without a look at their values. Throws UsageError. */
+/** Separates flags from operands without validating their values. @throws UsageError */
 export function splitCommandLine<Table extends FlagTable>(
   flags: Table,
   args: readonly string[],
-): { readonly values: GivenFlags<Table>; readonly positionals: readonly string[] } {
+): { readonly values: RawFlags<Table>; readonly positionals: readonly string[] } {
   const options = Object.entries(flags).map(([name, { value, short }]) => {
     const type = value === undefined ? ('boolean' as const) : ('string' as const)
     const multiple = isList(value)
@@ -116,9 +120,9 @@ export function splitCommandLine<Table extends FlagTable>(
       name,
       Array.isArray(value) ? value.join(',') : value,
     ])
-    return { values: Object.fromEntries(values) as GivenFlags<Table>, positionals: parsed.positionals }
+    return { values: Object.fromEntries(values) as RawFlags<Table>, positionals: parsed.positionals }
   } catch (error) {
-    // Node's own advice on how to write an argument that begins with a dash is of no use here.
+    // Keep the first sentence only, dropping Node's advice about arguments that begin with a dash.
     const [what = ''] = (error instanceof Error ? error.message : String(error)).split(/\. |\.?\n/)
     throw new UsageError(what, { cause: error })
   }
@@ -135,18 +139,18 @@ function checkOperands(wanted: readonly string[], given: readonly string[]): voi
 }
 
 function checkChoice(label: string, word: string): void {
-  const choices = choicesOf(label)
+  const choices = parseChoices(label)
   if (choices?.includes(word) === false) throw new UsageError(`${word} is none of ${choices.join(', ')}`)
 }
 
-/** Refuses a word that is neither yes nor no: a typing error would make a voter of a node that must never be one. */
-function isOn(name: string, given: Given, outer: string | undefined): boolean {
-  if (given === true || ['1', 'true'].includes(outer ?? '')) return true
-  if (['', '0', 'false'].includes(outer ?? '')) return false
+/** Parses a boolean flag strictly, so that a typo in `SOUK_NOT_ELIGIBLE` can't turn a node into a voter. */
+function parseBoolean(name: string, given: RawValue, fromEnvironment: string | undefined): boolean {
+  if (given === true || ['1', 'true'].includes(fromEnvironment ?? '')) return true
+  if (['', '0', 'false'].includes(fromEnvironment ?? '')) return false
   throw new UsageError(`${environmentName(name)}: 1 or true, 0 or false`)
 }
 
-function readValue(name: string, flag: Flag, given: Given): unknown {
+function readValue(name: string, flag: Flag, given: RawValue): unknown {
   const { value = '', fallback, optional, schema } = flag
   const raw = given === undefined || given === '' ? fallback : String(given)
   if (raw === undefined) {
@@ -154,7 +158,7 @@ function readValue(name: string, flag: Flag, given: Given): unknown {
     const other = flag.typed === true ? '' : ` (or ${environmentName(name)})`
     throw new UsageError(`--${name} ${value} is missing${other}`)
   }
-  const choices = choicesOf(value)
+  const choices = parseChoices(value)
   if (schema === undefined && choices?.includes(raw) === false)
     throw new UsageError(`--${name}: ${choices.join(', ')}`)
   if (schema === undefined) return raw
@@ -163,8 +167,8 @@ function readValue(name: string, flag: Flag, given: Given): unknown {
   return parsed.data
 }
 
-/** `--cart-acks N  disks that … (default 2)`, one line for each flag. */
-export function flagLines(flags: FlagTable): string[] {
+/** Returns the help text, one aligned line per flag. */
+export function formatFlagHelp(flags: FlagTable): string[] {
   const rows = Object.entries(flags).map(([name, { value, short, help, fallback }]) => {
     const names = `${short === undefined ? '' : `-${short}, `}--${name}`
     const more = fallback === undefined ? '' : ` (default ${fallback})`

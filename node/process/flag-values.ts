@@ -1,4 +1,4 @@
-/** Schemas for the values of flags. Their messages complete “--flag: …”. */
+/** Schemas for flag values. Their error messages are printed after `--flag: `. */
 import { z } from 'zod'
 import { isReachable } from './reachable.ts'
 
@@ -15,16 +15,17 @@ const unitsMs: { readonly [unit: string]: number } = {
   d: 86_400_000,
 }
 
-/** Dates reach further, but no plan does. */
+/** 100 years, which keeps computed dates in range. */
 const durationDaysMax = 36_500
 
-/** `500ms`, `2s`, `10m`, `1h`, `1d` → milliseconds. */
+/** Parses `500ms`, `2s`, `10m`, `1h` or `1d` into milliseconds. */
 export const duration = z
   .string()
   .regex(/^\d{1,9}(ms|s|m|h|d)$/, 'a duration such as 500ms, 2s, 10m or 1h')
   .transform((text) => Number.parseInt(text, 10) * (unitsMs[text.replace(/^\d+/, '')] ?? 1))
   .refine((ms) => ms <= durationDaysMax * 86_400_000, `at most ${durationDaysMax}d`)
 
+/** Returns a schema for an integer from `min` to `max`, inclusive. */
 export const wholeNumber = (min: number, max: number) =>
   z
     .string()
@@ -32,20 +33,21 @@ export const wholeNumber = (min: number, max: number) =>
     .transform(Number)
     .refine((value) => value >= min && value <= max, `a whole number from ${min} to ${max}`)
 
+/** An HTTP(S) base URL without a path. Strips a trailing slash. */
 export const url = z
   .string()
   .regex(/^https?:\/\/[^\s/]+\/?$/, 'a URL such as https://shop.example without a path')
   .refine(isReachable, 'an address that others can connect to')
   .transform((text) => text.replace(/\/$/, ''))
 
-/** As browsers write them: `https://Shop.example:443/` is `https://shop.example`. */
+/** A comma-separated list of origins, normalized as browsers do: `https://Shop.example:443/` → `https://shop.example`. */
 export const origins = z
   .string()
   .transform((text) => text.split(',').map((part) => part.trim()))
   .pipe(z.array(url))
   .transform((urls) => urls.map((one) => new URL(one).origin))
 
-/** A page on another site. It may have a path and a query. */
+/** An HTTP(S) URL that may have a path and a query. */
 export const pageUrl = z
   .string()
   .regex(/^https?:\/\/[^\s/@#]+(\/[^\s#]*)?$/, 'a URL such as https://pay.example/shop')

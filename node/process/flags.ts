@@ -1,59 +1,59 @@
-/** The flags of one node. */
 import { BlockList } from 'node:net'
 import { hostname } from 'node:os'
 import { z } from 'zod'
-import { defaultCurrencyCode } from '../kit/currencies.ts'
-import { zoneSchema } from '../kit/id-schemas.ts'
-import { currencySchema } from '../kit/money.ts'
-import type { LogLevel } from '../kit/log-level.ts'
-import type { Settings } from '../kit/settings.ts'
-import { parseNodeName } from '../kit/ids.ts'
+import { defaultCurrencyCode } from '../util/currencies.ts'
+import { zoneSchema } from '../util/id-schemas.ts'
+import { currencySchema } from '../util/money.ts'
+import type { LogLevel } from '../util/log-level.ts'
+import type { NodeConfig } from '../util/node-config.ts'
+import { parseNodeName } from '../util/ids.ts'
 import { parseCommandLine, UsageError } from './command-line.ts'
 import type { FlagTable, FlagValues } from './command-line.ts'
 import { duration, hostPort, origins, pageUrl, url, wholeNumber } from './flag-values.ts'
-import { isReachable, ownUrl, publicAddress } from './reachable.ts'
+import { isReachable, deriveNodeUrl, derivePublicAddress } from './reachable.ts'
 import { trustedProxies } from './trusted-proxies.ts'
 
 type Address = { readonly host: string; readonly port: number }
 
-/** The settings of the node, and what only `main.ts` needs. */
+/** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
 export type NodeFlags = {
-  readonly settings: Settings
+  readonly nodeConfig: NodeConfig
   readonly dataDirectory: string
   readonly http: Address
-  /** Null when `http` is for operators, too. */
+  /** Null if `http` also serves the admin endpoints. */
   readonly adminHttp: Address | null
-  /** Served together with the other nodes of this machine. */
+  /** The storefront address that all nodes on this machine share, or null. */
   readonly shop: Address | null
-  /** The address of the shop; null when no flag gives it. */
+  /** The shop's public base URL, or null if `--public-url` is not set. */
   readonly publicUrl: string | null
-  /** The same for links in mails. Without the flag they lead to this node, where it serves shoppers. */
+  /** The base URL for links in e-mails: `publicUrl`, or else this node's storefront address. */
   readonly shopUrl: string
-  /** Null when the shop sends nobody to pay. */
+  /** The payment provider's page, or null if checkout does not redirect to one. */
   readonly paymentUrl: string | null
   readonly stopDelayMs: number
   readonly trustedProxies: BlockList
   readonly shoppersPerAddress: number
   readonly disableBudgets: boolean
   readonly webhooksToPrivateAddresses: boolean
-  /** Sites whose scripts may use what shoppers use. */
+  /** Origins allowed to call the store API from a browser. */
   readonly corsOrigins: readonly string[]
-  /** Null: the shop looks as the back office says. */
+  /** Null if branding comes only from the admin settings. */
   readonly themeDirectory: string | null
   readonly p2pListen: string
   readonly secretFile: string
   readonly adminTokenFile: string
   readonly logLevel: LogLevel
-  /** Has the log level in the place of `logLevel`. */
+  /** A file whose content overrides `logLevel`. */
   readonly logLevelFile: string | null
-  /** Null: this node takes none by itself. */
+  /** The backup schedule, or null if this node takes no scheduled backups. */
   readonly backups: { readonly everyMs: number; readonly directory: string; readonly keep: number } | null
 }
 
-/** Each heartbeat wakes up all voters. */
+/** Upper bound of the default Raft heartbeat interval. Not lower, because each heartbeat wakes every voter. */
 const heartbeatMsMax = 200
 const backupKeepDefault = 24
 
+/** The command-line flags of a node. */
 export const nodeFlags = {
   name: {
     value: 'NAME',
@@ -259,9 +259,9 @@ export const nodeFlags = {
   },
 } as const satisfies FlagTable
 
-type Given = FlagValues<typeof nodeFlags>
+type ParsedFlags = FlagValues<typeof nodeFlags>
 
-/** Throws UsageError with a message for the operator. */
+/** Parses and validates a node's command line. @throws UsageError */
 export function parseFlags(
   args: readonly string[],
   environment: { readonly [name: string]: string | undefined } = {},
@@ -270,25 +270,25 @@ export function parseFlags(
   return checkFlags(parseCommandLine({ flags: nodeFlags, operands: [] }, args, environment).flags, hostName)
 }
 
-/** Checks the flags in combination. Throws UsageError. */
-export function checkFlags(given: Given, hostName = hostname()): NodeFlags {
-  const settings = settingsOf(given, hostName)
-  if (settings.electionTimeoutMaxMs < settings.electionTimeoutMinMs) {
+/** Validates combinations of flags and derives the node's configuration. @throws UsageError */
+export function checkFlags(given: ParsedFlags, hostName = hostname()): NodeFlags {
+  const nodeConfig = toNodeConfig(given, hostName)
+  if (nodeConfig.electionTimeoutMaxMs < nodeConfig.electionTimeoutMinMs) {
     throw new UsageError('--election-timeout-max must not be shorter than --election-timeout-min')
   }
-  if (settings.heartbeatMs * 3 > settings.electionTimeoutMinMs) {
+  if (nodeConfig.heartbeatMs * 3 > nodeConfig.electionTimeoutMinMs) {
     throw new UsageError('--election-timeout-min must be at least three heartbeats')
   }
   if (given.paymentUrl !== null && given.publicUrl === null)
     throw new UsageError('--payment-url: give --public-url, too, to which shoppers come back')
   return {
-    settings,
+    nodeConfig,
     dataDirectory: given.data,
     http: splitHostPort(given.http),
     adminHttp: given.adminHttp === null ? null : splitHostPort(given.adminHttp),
     shop: sharedAddress(given.shop, given.http),
     publicUrl: given.publicUrl,
-    shopUrl: given.publicUrl ?? ownUrl(given.shop ?? given.http, settings.p2p),
+    shopUrl: given.publicUrl ?? deriveNodeUrl(given.shop ?? given.http, nodeConfig.p2p),
     paymentUrl: given.paymentUrl,
     stopDelayMs: given.stopDelay,
     trustedProxies: given.trustedProxy ?? new BlockList(),
@@ -306,7 +306,7 @@ export function checkFlags(given: Given, hostName = hostname()): NodeFlags {
   }
 }
 
-function scheduledBackups({ backupEvery, backupTo, backupKeep }: Given): NodeFlags['backups'] {
+function scheduledBackups({ backupEvery, backupTo, backupKeep }: ParsedFlags): NodeFlags['backups'] {
   if (backupKeep !== null && backupEvery === null)
     throw new UsageError('--backup-keep has no effect without --backup-every')
   if (backupEvery === null && backupTo === null) return null
@@ -315,20 +315,23 @@ function scheduledBackups({ backupEvery, backupTo, backupKeep }: Given): NodeFla
   return { everyMs: backupEvery, directory: backupTo, keep: backupKeep ?? backupKeepDefault }
 }
 
-/** Refuses an address that others can't connect to. With 0.0.0.0 or port 0 all would look well until a connection is lost. */
-function reachable(address: string, flag: string, remedy: string): string {
+/**
+ * Rejects an advertised address that peers can't dial, such as 0.0.0.0 or port 0. Otherwise the mistake would surface only
+ * at the first reconnect.
+ */
+function requireReachable(address: string, flag: string, remedy: string): string {
   if (isReachable(address.includes('://') ? address : `http://${address}`)) return address
   throw new UsageError(`${flag}: nobody can connect to ${address}; ${remedy}`)
 }
 
-function settingsOf(given: Given, hostName: string): Settings {
+function toNodeConfig(given: ParsedFlags, hostName: string): NodeConfig {
   const join = (given.join ?? '').split(',').filter((address) => address !== '')
   for (const address of join) {
     if (!hostPort.safeParse(address).success) throw new UsageError(`--join: ${address} is not HOST:PORT`)
-    reachable(address, '--join', 'give the --p2p-public of each node')
+    requireReachable(address, '--join', 'give the --p2p-public of each node')
   }
-  const p2pAddress = reachable(
-    given.p2pPublic ?? publicAddress(given.p2p, join, hostName),
+  const p2pAddress = requireReachable(
+    given.p2pPublic ?? derivePublicAddress(given.p2p, join, hostName),
     given.p2pPublic === null ? '--p2p' : '--p2p-public',
     'give --p2p-public HOST:PORT, at which the other nodes reach this one',
   )
@@ -336,8 +339,8 @@ function settingsOf(given: Given, hostName: string): Settings {
     node: nodeName(given.name ?? hostName),
     nodeUrl:
       given.nodeUrl ??
-      reachable(
-        ownUrl(given.adminHttp ?? given.http, p2pAddress),
+      requireReachable(
+        deriveNodeUrl(given.adminHttp ?? given.http, p2pAddress),
         given.adminHttp === null ? '--http' : '--admin-http',
         'give --node-url URL, the address of this node itself',
       ),
@@ -361,7 +364,7 @@ function settingsOf(given: Given, hostName: string): Settings {
   }
 }
 
-function nodeName(raw: string): Settings['node'] {
+function nodeName(raw: string): NodeConfig['node'] {
   try {
     return parseNodeName(raw)
   } catch {

@@ -1,30 +1,29 @@
-/** The cluster secret. Every key signs, and one common key is enough to verify. */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
-import { Fault } from '../kit/faults.ts'
-import { Signal } from '../kit/signal.ts'
+import { SoukError } from '../util/errors.ts'
+import { Emitter } from '../util/emitter.ts'
 
-/** Shorter secrets can be guessed; 16 bytes are 128 bits. */
+/** 128 bits, to resist brute force. */
 const keySizeBytesMin = 16
-/** Longer ones are a mistake (another file), not more security. */
+/** A longer key most likely means that the wrong file was given. */
 const keySizeBytesMax = 1_024
-/** A rotation needs two keys; more than a few is a mistake. */
+/** Key rotation needs only two keys. */
 const keysMax = 16
-/** Every derived key is as long as the hash it is used with (RFC 5869 section 2.3, SHA-256). */
+/** The output size of SHA-256 (RFC 5869, section 2.3). */
 const derivedSizeBytes = 32
 const signatureSizeBytes = 32
 
 const keyIdPattern = /^[A-Za-z0-9._-]{1,32}$/
 const base64Pattern = /^[A-Za-z0-9+/]+={0,2}$/
 
-/** The uses of a key. Each has an independent key, derived from the secret (HKDF, RFC 5869). */
+/** Key purposes. Each gets its own key, derived from the secret with HKDF (RFC 5869). */
 const labels = ['session', 'payment', 'password', 'key', 'hello'] as const
 type KeyLabel = (typeof labels)[number]
 
 type Key = { readonly id: string; readonly secret: Buffer }
 
-function malformed(line: number, what: string): Fault {
-  // Never the line itself: it may hold the secret.
-  return new Fault('invalid-request', `cluster secret file, line ${line}: ${what}`)
+function malformed(line: number, what: string): SoukError {
+  // Never quote the line: it may contain the secret.
+  return new SoukError('invalid-request', `cluster secret file, line ${line}: ${what}`)
 }
 
 function parseLine(text: string, line: number): Key {
@@ -56,61 +55,62 @@ function parseKeys(text: string): Key[] {
     if (keys.length === keysMax) throw malformed(index + 1, `more than ${keysMax} keys`)
     keys.push(key)
   }
-  if (keys.length === 0) throw new Fault('invalid-request', 'the cluster secret file holds no key')
+  if (keys.length === 0) throw new SoukError('invalid-request', 'the cluster secret file holds no key')
   return keys
 }
 
-/** One key for each label, so that a proof can never pass for a session token. */
+/** Derives a key per label (domain separation), so that a handshake proof is never valid as a session token. */
 function derive(secret: Buffer, label: KeyLabel): Buffer {
   return Buffer.from(hkdfSync('sha256', secret, 'souk', `souk ${label} v1`, derivedSizeBytes))
 }
 
-/** The bytes of a signature; null unless it is written in the canonical way (RFC 4648, section 3.5). */
+/** Decodes a signature. Returns null unless it is canonical base64url (RFC 4648, section 3.5). */
 function decode(signature: string): Buffer | null {
   const bytes = Buffer.from(signature, 'base64url')
   return bytes.length === signatureSizeBytes && bytes.toString('base64url') === signature ? bytes : null
 }
 
-/** In the order of the file. */
+/** Keys are in file order. */
 type DerivedKeys = {
   readonly ids: readonly string[]
   readonly derived: ReadonlyMap<KeyLabel, readonly Buffer[]>
 }
 
+/** Signs and verifies with the cluster secret. To allow rotation, every key signs, and any one key verifies. */
 export class Keyring {
-  /** A node that runs has other keys now. */
-  readonly changed = new Signal()
+  /** Emits when `replaceKeys` changes the keys. */
+  readonly changed = new Emitter()
   #keys: DerivedKeys
 
-  /** Takes a secret file's text. Fault `invalid-request` that names the line and never a secret. */
+  /** Parses the text of a secret file. @throws `invalid-request`, with the line number but never the secret. */
   constructor(text: string) {
     const keys = parseKeys(text)
     const derived = labels.map((label) => [label, keys.map(({ secret }) => derive(secret, label))] as const)
     this.#keys = { ids: keys.map(({ id }) => id), derived: new Map(derived) }
   }
 
-  /** For logs. */
+  /** The key ids, which are safe to log. */
   get ids(): readonly string[] {
     return this.#keys.ids
   }
 
-  /** A signature by each key: HMAC-SHA-256, base64url without padding. */
+  /** Returns one signature per key: HMAC-SHA-256 in unpadded base64url. */
   sign(label: KeyLabel, payload: string): readonly string[] {
     return this.#macs(label, payload).map((mac) => mac.toString('base64url'))
   }
 
-  /** One of the signatures is by one of the keys. Constant time in the signatures. */
+  /** Returns whether any signature matches any key. Each comparison takes constant time. */
   verify(label: KeyLabel, payload: string, signatures: readonly string[]): boolean {
     const given = signatures.map(decode).filter((bytes) => bytes !== null)
     if (given.length === 0) return false
     return this.#macs(label, payload).some((mac) => given.some((bytes) => timingSafeEqual(bytes, mac)))
   }
 
-  /** Has the keys of the other one from now on, wherever this one is in use. */
-  become(other: Keyring): void {
+  /** Replaces the keys in place, so that all holders of this keyring use the new ones. */
+  replaceKeys(other: Keyring): void {
     const isSame = this.sign('hello', '').join() === other.sign('hello', '').join()
     this.#keys = other.#keys
-    if (!isSame) this.changed.tell()
+    if (!isSame) this.changed.emit()
   }
 
   #macs(label: KeyLabel, payload: string): Buffer[] {

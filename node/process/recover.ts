@@ -1,49 +1,49 @@
-/** `souk recover`: a majority of the voters is lost for ever, and a survivor becomes a cluster of its own. The README says how. */
-import { Fault, StoreFailure, assert } from '../kit/faults.ts'
-import { boundedAddresses, statementOf } from '../cluster/lives/succession-rules.ts'
-import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
-import type { ClusterId, LogIndex, Term } from '../kit/ids.ts'
-import type { MemberRecord } from '../cluster/member.ts'
-import type { Identity } from '../log/store.ts'
-import { numberText } from '../orders/orders-table.ts'
-import { Applier } from '../state/applier.ts'
-import { forkTimeline } from '../state/fork.ts'
-import { Counters } from '../kit/counters.ts'
-import type { RecoveryMarker } from '../state/places.ts'
-import type { Beginning, RecoveryStores } from '../state/recovery.ts'
-import type { Logger, Random } from '../kit/clock.ts'
+/** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
+import { SoukError, StorageError, assert } from '../util/errors.ts'
+import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
+import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
+import type { ClusterId, LogIndex, Term } from '../util/ids.ts'
+import type { MemberRecord } from '../core/cluster/member.ts'
+import type { Identity } from '../core/log/store.ts'
+import { formatOrderNumber } from '../shop/orders/orders-table.ts'
+import { Applier } from '../core/state/applier.ts'
+import { forkTimeline } from '../core/state/fork.ts'
+import { Counters } from '../util/counters.ts'
+import type { RecoveryMarker } from '../core/state/storage.ts'
+import type { LogStart, RecoveryStores } from '../core/state/recovery.ts'
+import type { Logger, Random } from '../util/clock.ts'
 
-/** Digits of the cluster id that the operator types: enough not to confuse two clusters. */
+/** Hex digits of the cluster id that the operator must type to confirm. */
 const confirmationDigits = 8
 
-/** The content of the survivor's directory. The new cluster begins with it. */
+/** A summary of the surviving node's data. */
 type Survivor = {
   readonly clusterId: ClusterId
   readonly member: MemberRecord
-  /** Holds every order and account through `lastIndex`: it was a voter, or was about to be one. */
+  /** Whether it has all orders and accounts through `lastIndex`, that is, it was a voter or learner. */
   readonly hasOrders: boolean
   readonly lastIndex: LogIndex
   readonly lastTerm: Term
-  /** The other members can't have committed other entries up to this index. */
+  /** Entries through this index are known to be committed. */
   readonly committedIndex: LogIndex
-  /** Notices of orders and accounts were taken in through this index, perhaps from members whose log was longer. */
-  readonly heardIndex: LogIndex
+  /** The highest log index of order and account changes pulled from other members. May exceed `lastIndex`. */
+  readonly pulledIndex: LogIndex
   readonly others: readonly string[]
-  /** Where they listened. */
+  /** The p2p addresses of the other members. */
   readonly addresses: readonly string[]
-  /** Why this directory must not be used any more: it is an old copy, or another survivor was recovered. Null if it may be. */
+  /** Why the directory is fenced (it is stale, or another survivor was recovered), or null. */
   readonly superseded: string | null
   readonly counts: { readonly [what in 'orders' | 'accounts' | 'carts' | 'outbox']: number }
   readonly catalogVersion: number
 }
 
 function refuse(reason: string): never {
-  throw new StoreFailure('recovery', reason)
+  throw new StorageError('recovery', reason)
 }
 
 /**
- * Returns the last entry that is known to be committed. The commit index is not stored, and a power cut may have taken applied rows
- * back, so other evidence counts too.
+ * Returns the highest index known to be committed. The commit index is not stored and a power failure may have rolled back
+ * applied rows, so this also uses other evidence.
  */
 function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const { index, config } = shop.applied()
@@ -51,15 +51,15 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const self = log.identity().memberId
   const lastIndex = log.lastIndex()
   if (log.termAt(lastIndex) !== term) return index
-  // The primary of this term sent the last entry, and two of three voters are a majority.
+  // This term's primary and this node both have the last entry, and two of at most three voters are a quorum.
   if (vote !== self && config.voters.includes(self) && config.voters.length <= 3)
     return Math.max(index, lastIndex)
   const soldIndex = local.carts.soldWatermark()
   return soldIndex <= lastIndex ? Math.max(index, soldIndex) : index
 }
 
-/** Changes nothing. Throws StoreFailure when this node can't be recovered from. */
-export function survey(stores: RecoveryStores): Survivor {
+/** Summarizes the survivor's data without changing it. @throws StoreFailure if recovery from this node is impossible. */
+export function inspectSurvivor(stores: RecoveryStores): Survivor {
   const { log, shop, local } = stores
   const clusterId = stores.marker()?.from ?? log.identity().clusterId
   const selfId = log.identity().memberId
@@ -70,7 +70,7 @@ export function survey(stores: RecoveryStores): Survivor {
   if (member === undefined)
     return refuse('this node is no member of its cluster: it was removed, or never joined')
   const applied = shop.applied()
-  const hasOrders = stores.marker()?.hasOrders ?? shop.feed() === 'log'
+  const hasOrders = stores.marker()?.hasOrders ?? shop.replicationMode() === 'log'
   if (hasOrders && applied.index < log.snapshotIndex())
     return refuse(
       `shop.db ends at entry ${applied.index}, and the log begins after ${log.snapshotIndex()}; the entries between were lost ` +
@@ -83,11 +83,11 @@ export function survey(stores: RecoveryStores): Survivor {
     lastIndex: Math.max(log.lastIndex(), applied.index),
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
     committedIndex: findCommittedIndex(stores),
-    heardIndex: Math.max(local.carts.soldWatermark(), local.endedSessions.watermark()),
+    pulledIndex: Math.max(local.carts.soldWatermark(), local.endedSessions.watermark()),
     others: members.filter(({ id }) => id !== selfId).map(({ node }) => node),
     addresses:
       stores.marker()?.addresses ??
-      boundedAddresses(members.filter(({ id }) => id !== selfId).map(({ p2p }) => p2p)),
+      truncateAddresses(members.filter(({ id }) => id !== selfId).map(({ p2p }) => p2p)),
     superseded: stores.superseded(),
     counts: {
       orders: stores.count('orders'),
@@ -99,14 +99,23 @@ export function survey(stores: RecoveryStores): Survivor {
   }
 }
 
-/** The text to type after `--confirm`. It names the cluster that is given up, and says when the orders are lost. */
+/** Returns the required `--confirm` text: a prefix of the old cluster id, plus a suffix if orders will be lost. */
 export function confirmationFor({ clusterId, hasOrders }: Survivor): string {
   return `${clusterId.slice(0, confirmationDigits)}${hasOrders ? '' : '-without-orders'}`
 }
 
-/** Says what this survivor has and what may be missing, one statement a line. */
-export function describe(survivor: Survivor): string[] {
-  const { member, clusterId, lastIndex, lastTerm, committedIndex, heardIndex, counts, others } = survivor
+/** Describes what the survivor has and what may be lost, one statement per line. */
+export function describeSurvivor(survivor: Survivor): string[] {
+  const {
+    member,
+    clusterId,
+    lastIndex,
+    lastTerm,
+    committedIndex,
+    pulledIndex: heardIndex,
+    counts,
+    others,
+  } = survivor
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
     `catalog version ${survivor.catalogVersion}, ${counts.carts} carts, ${counts.outbox} orders waiting for a decision`,
@@ -153,36 +162,36 @@ function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Lo
 type RecoveryPorts = {
   readonly random: Random
   readonly logger: Logger
-  /** Signs a text with the key that this member's id is made of. */
+  /** Signs a text with the member's private key. */
   readonly sign: (identity: Identity, text: string) => string
 }
 
 /**
- * Makes the survivor a cluster of its own, and returns its id. A recovery that was cut off anywhere goes on when this is
- * called again; Fault `disk-full` is such a case.
+ * Turns the survivor into a single-node cluster and returns the new cluster id. After a crash or a `disk-full` error,
+ * calling it again resumes the recovery.
  */
 export function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
-  const survivor = survey(stores)
-  const drawn = Buffer.from(ports.random.bytes(16)).toString('hex') as ClusterId
+  const survivor = inspectSurvivor(stores)
+  const newClusterId = Buffer.from(ports.random.bytes(16)).toString('hex') as ClusterId
   const { clusterId: from, hasOrders, addresses } = survivor
-  const marker = stores.marker() ?? { from, to: drawn, hasOrders, addresses }
+  const marker = stores.marker() ?? { from, to: newClusterId, hasOrders, addresses }
   stores.begin(marker)
-  if (stores.clusterIdOf('shop') !== marker.to) {
+  if (stores.readClusterId('shop') !== marker.to) {
     if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)
-    // The others may have committed different entries in place of the rest, so it belongs to the new timeline.
+    // The others may have committed different entries at the remaining indexes, so apply those after the fork.
     forkOnce(stores, marker)
     if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger)
     const member = { ...survivor.member, eligible: true, draining: false }
-    stores.rebindShop(marker.to, member, beginningOf(stores, survivor, marker.to))
+    stores.rebindShop(marker.to, member, computeLogStart(stores, survivor, marker.to))
   }
-  if (stores.clusterIdOf('local') !== marker.to) stores.rebindLocal(marker.to, survivor.member.id)
-  if (stores.clusterIdOf('log') !== marker.to) {
+  if (stores.readClusterId('local') !== marker.to) stores.rebindLocal(marker.to, survivor.member.id)
+  if (stores.readClusterId('log') !== marker.to) {
     const succession = { from: marker.from, to: marker.to, by: survivor.member.id }
-    const signature = ports.sign(stores.log.identity(), statementOf(succession))
+    const signature = ports.sign(stores.log.identity(), toSignedText(succession))
     stores.rebindLog({ ...succession, signature, addresses }, stores.shop.applied())
   }
   for (const name of ['log', 'shop', 'local'] as const)
-    assert(stores.clusterIdOf(name) === marker.to, 'a recovery ends with three files of one cluster')
+    assert(stores.readClusterId(name) === marker.to, 'a recovery ends with three files of one cluster')
   stores.finish()
   return marker.to
 }
@@ -192,18 +201,18 @@ function forkOnce({ shop }: RecoveryStores, { from, to }: RecoveryMarker): void 
   shop.transaction((tables) => forkTimeline(tables, { id: to, parent: from, members: shop.members.all() }))
 }
 
-/** The new log begins in the range of the new timeline, and in a new term. So no index means two things. */
-function beginningOf(
+/** Computes the start of the new log: a new term and an index in the new timeline's range, so no index is reused. */
+function computeLogStart(
   { log, shop }: RecoveryStores,
-  { lastIndex, heardIndex, member }: Survivor,
+  { lastIndex, pulledIndex: heardIndex, member }: Survivor,
   id: ClusterId,
-): Beginning {
+): LogStart {
   const known = [shop.members.version(), shop.orders.newestIndex(), shop.accounts.newestIndex()]
   const index = skipAhead('logIndex', Math.max(lastIndex, heardIndex, ...known), id)
   return { index, term: log.hardState().term + 1, config: { voters: [member.id], learners: [] } }
 }
 
-/** Returns a line for each order that got a new number. Shoppers and other programs may know it by the old one. */
+/** Returns one line per renumbered order. Shoppers and integrations may still use the old numbers. */
 function listRenumbered({ shop }: RecoveryStores): string[] {
   const timeline = shop.timelines.current()
   assert(timeline !== null, 'a recovery begins a timeline')
@@ -211,19 +220,23 @@ function listRenumbered({ shop }: RecoveryStores): string[] {
   const skippedTo = skipAhead('order', forkOrder, id)
   return Array.from(
     { length: shop.orders.numberCount() - skippedTo },
-    (_, index) => `Order ${numberText(forkOrder + index + 1)} is now ${numberText(skippedTo + index + 1)}.\n`,
+    (_, index) =>
+      `Order ${formatOrderNumber(forkOrder + index + 1)} is now ${formatOrderNumber(skippedTo + index + 1)}.\n`,
   )
 }
 
-/** The command: looks, refuses without the confirmation, recovers. Returns what to tell the operator. */
+/**
+ * Runs `souk recover` and returns its report.
+ * @throws `needs-confirmation` unless `confirm` matches; nothing is changed in that case.
+ */
 export function runRecovery(stores: RecoveryStores, confirm: string | null, ports: RecoveryPorts): string {
-  const survivor = survey(stores)
-  const facts = describe(survivor)
+  const survivor = inspectSurvivor(stores)
+  const facts = describeSurvivor(survivor)
     .map((line) => `  ${line}\n`)
     .join('')
   const expected = confirmationFor(survivor)
   if (confirm !== expected)
-    throw new Fault(
+    throw new SoukError(
       'needs-confirmation',
       `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; nothing was changed.\n${facts}` +
         `Only when the others are lost for ever: stop whatever is left of them, then repeat with --confirm ${expected}`,
@@ -238,8 +251,8 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
       'cluster.\n'
     )
   } catch (error) {
-    if (error instanceof Fault && error.code === 'disk-full')
-      throw new StoreFailure(
+    if (error instanceof SoukError && error.code === 'disk-full')
+      throw new StorageError(
         'recovery',
         'the disk is full; make space and repeat the command: it goes on where it stopped',
         error,

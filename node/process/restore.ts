@@ -1,35 +1,35 @@
-/** `souk restore`: says what is in a back-up, and begins a new cluster with it. */
+/** `souk restore`: inspects a backup and starts a new cluster from it. */
 import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { checkBackup } from '../backup/file.ts'
-import type { OpenFile, Summary } from '../backup/file.ts'
-import { restore } from '../backup/restore.ts'
-import type { RestorePorts } from '../backup/restore.ts'
-import { reading } from '../state/snapshots/jobs.ts'
-import { erasedAccountsIn } from './backup-directory.ts'
-import { picturesOf, restoringInto } from './picture-directory.ts'
+import { verifyBackup } from '../shop/backup/file.ts'
+import type { OpenFile, Summary } from '../shop/backup/file.ts'
+import { restore } from '../shop/backup/restore.ts'
+import type { RestorePorts } from '../shop/backup/restore.ts'
+import { createFileReader } from '../core/state/snapshots/jobs.ts'
+import { readErasedIds } from './backup-directory.ts'
+import { getImageDirectory, createImageWriter } from './image-directory.ts'
 
 const minuteMs = 60_000
 
-/** Lets `work` read the file from its start, as often as it likes. */
+/** Calls `work` with a function that opens the file for reading, and closes all descriptors afterward. */
 export function withFile<T>(path: string, work: (open: OpenFile) => T): T {
   const descriptors: number[] = []
   try {
     return work(() => {
       const descriptor = openSync(path, 'r')
       descriptors.push(descriptor)
-      return reading(descriptor)
+      return createFileReader(descriptor)
     })
   } finally {
     for (const descriptor of descriptors) closeSync(descriptor)
   }
 }
 
-function timeText(ms: number): string {
+function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }
 
-function ageText(ms: number): string {
+function formatAge(ms: number): string {
   const minutes = Math.max(0, Math.round(ms / minuteMs))
   const units = [
     [1_440, 'days'],
@@ -39,13 +39,13 @@ function ageText(ms: number): string {
   return `${Math.floor(minutes / size)} ${unit}`
 }
 
-/** One statement a line: what is in a back-up, and what is not. */
-export function describe(summary: Summary, nowMs: number): string[] {
+/** Describes what a backup contains and lacks, one statement per line. */
+export function describeBackup(summary: Summary, nowMs: number): string[] {
   const { atMs, cluster, index, orders, newestOrder, accounts, carts, catalogVersion } = summary
-  const { pictures, missingImages, unreached } = summary
+  const { pictures: images, missingImages, unreached } = summary
   const lines = [
-    `a back-up of ${timeText(atMs)}, ${ageText(nowMs - atMs)} old, of cluster ${cluster} through log entry ${index}`,
-    `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, pictures: ${pictures}`,
+    `a back-up of ${formatTime(atMs)}, ${formatAge(nowMs - atMs)} old, of cluster ${cluster} through log entry ${index}`,
+    `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, pictures: ${images}`,
     newestOrder === null
       ? 'not in it: all orders, and whatever else changed after that time'
       : `not in it: orders after ${newestOrder}, and whatever else changed after that time`,
@@ -58,8 +58,9 @@ export function describe(summary: Summary, nowMs: number): string[] {
 }
 
 /**
- * Checks the file, and begins a cluster with it in `directory`; null: only looks. Returns the lines to tell the operator. Throws
- * Fault for a damaged file, StoreFailure for a directory that is not empty.
+ * Verifies a backup and restores it into `directory` as a new cluster. With a null `directory`, only verifies. Returns the
+ * report's lines.
+ * @throws A `SoukError` if the file is corrupt, `StoreFailure` if the directory is not empty.
  */
 export function runRestore(
   path: string,
@@ -67,11 +68,11 @@ export function runRestore(
   ports: Omit<RestorePorts, 'erased' | 'keepPicture'>,
 ): string[] {
   return withFile(path, (open) => {
-    const backup = checkBackup(open)
-    const facts = describe(backup.summary, ports.nowMs)
+    const backup = verifyBackup(open)
+    const facts = describeBackup(backup.summary, ports.nowMs)
     if (directory === null) return facts
-    const erased = erasedAccountsIn(dirname(path))
-    const keepPicture = restoringInto(picturesOf(directory))
+    const erased = readErasedIds(dirname(path))
+    const keepPicture = createImageWriter(getImageDirectory(directory))
     const stores = restore(backup, directory, { ...ports, erased, keepPicture })
     const clusterId = stores.log.identity().clusterId
     const next = stores.shop.orders.newestNumber()

@@ -1,38 +1,37 @@
 /**
- * Decides what a process does when its storage fails:
- *
- * - A file was deleted or replaced: the node is fenced and stays up, because its descriptors may hold the last copy.
- * - `log.db` or `local.db` is damaged: the node is fenced, and an operator replaces it.
- * - A statement meets damage in `shop.db`: the process restarts itself, which rebuilds the file.
- * - The background check finds damage in `shop.db`: a snapshot replaces the file.
- * - The background check finds damage, and the shop needs this node: it stays in service, and `souk status` says so.
- * - An I/O error: the process exits.
+ * The process's policy for storage failures:
+ * - File deleted or replaced: fence the node but keep running, since open descriptors may hold the last copy.
+ * - `log.db` or `local.db` corrupt: fence the node; an operator must replace it.
+ * - A statement hits corruption in `shop.db`: restart, which rebuilds the file.
+ * - The integrity check finds corruption in `shop.db`: replace it with a snapshot.
+ * - The integrity check finds corruption on an indispensable node: keep serving, and report it in `souk status`.
+ * - I/O error: exit.
  */
 import { basename } from 'node:path'
-import type { Clock, Logger } from '../kit/clock.ts'
-import { DamagedDatabase, Fault, LostFile } from '../kit/faults.ts'
-import type { StoreFailure } from '../kit/faults.ts'
-import { every, pause } from '../kit/waits.ts'
-import { OpenFile } from '../sqlite/files.ts'
-import type { OpenedStores } from '../state/databases.ts'
-import { storeNames } from '../state/places.ts'
-import { findDamage } from '../state/scrubber/integrity.ts'
-import type { Scrubber } from '../state/scrubber/scrubber.ts'
-import { DamagedShop } from '../state/storage-monitor.ts'
-import type { StorageMonitor } from '../state/storage-monitor.ts'
+import type { Clock, Logger } from '../util/clock.ts'
+import { CorruptDatabaseError, SoukError, UnlinkedFileError } from '../util/errors.ts'
+import type { StorageError } from '../util/errors.ts'
+import { every, pause } from '../util/timing.ts'
+import { OpenFile } from '../core/sqlite/files.ts'
+import type { OpenedStores } from '../core/state/databases.ts'
+import { storeNames } from '../core/state/storage.ts'
+import { findDamage } from '../core/state/scrubber/integrity.ts'
+import type { Scrubber } from '../core/state/scrubber/scrubber.ts'
+import { DamagedShop } from '../core/state/storage-monitor.ts'
+import type { StorageMonitor } from '../core/state/storage-monitor.ts'
 
 const verifyIntervalMs = 1_000
-/** Requests come first after a start. */
+/** Keeps the first integrity check from competing with startup traffic. */
 const firstCheckDelayMs = 5_000
-/** The rest between two integrity checks is at least this long, and at least `restFactor` times as long as the last check. */
+/** The pause between integrity checks is at least this, and at least `pauseFactor` times the last check's duration. */
 const checkIntervalMs = 60_000
-const restFactor = 50
-/** Also the wait before the first attempt, so that an `rm -r` that is under way does not meet new files. */
+const pauseFactor = 50
+/** Also delays the first attempt, so that a running `rm -r` does not delete the rescued files. */
 const rescueIntervalMs = 250
 /** A failed attempt may have filled the disk. */
 const rescueRetryDelayMs = 5_000
-/** Damage this soon after a rebuild points to the disk, and another rebuild won't help. */
-const rebuildMemoryMs = 30 * 60_000
+/** Corruption this soon after a rebuild indicates a bad disk, so the node exits instead of rebuilding again. */
+const rebuildCooldownMs = 30 * 60_000
 
 const remedies = {
   lost: 'Restart the node once its log says that this loses nothing.',
@@ -41,25 +40,25 @@ const remedies = {
   unrepaired: 'See docs/operating.md, “Damage that is not repaired”.',
 }
 
-/** A running node, as its guard sees it. */
+/** The parts of a running node that `StorageGuard` needs. */
 export type GuardedNode = {
   readonly stores: OpenedStores
   readonly imageDirectory: string
   /** Stops the node synchronously. */
-  readonly fence: (fence: { readonly fault: Fault; readonly isSafeToKill: () => boolean }) => void
+  readonly fence: (fence: { readonly fault: SoukError; readonly isSafeToKill: () => boolean }) => void
   readonly scrubber: Pick<
     Scrubber,
     'isDispensable' | 'lacksWitnesses' | 'replaceDamagedFile' | 'setFilesDamaged'
   >
 }
-type Watched = GuardedNode & { readonly monitor: StorageMonitor; readonly images: OpenFile }
+type WatchedNode = GuardedNode & { readonly monitor: StorageMonitor; readonly images: OpenFile }
 
 /** Watches the files of a running node, and responds to their failure. */
 export class StorageGuard {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #exit: (error: unknown, what: string) => never
-  #watched: Watched | null = null
+  #watched: WatchedNode | null = null
   #rebuiltAtMs = Number.NEGATIVE_INFINITY
   #isFenced = false
   #isSafeToKill = false
@@ -72,13 +71,13 @@ export class StorageGuard {
     this.#exit = exit
   }
 
-  /** The node serves nothing any more, and only this guard may end the process. */
+  /** Whether the node has stopped serving. Only this guard may then end the process. */
   get isFenced(): boolean {
     return this.#isFenced
   }
 
-  /** Logs the repairs that opening the databases made. */
-  opened({ rescued, shopWasRebuilt }: OpenedStores): void {
+  /** Logs any repairs made while opening the databases. */
+  logRepairs({ rescued, shopWasRebuilt }: OpenedStores): void {
     if (rescued.length > 0)
       this.#logger.warn(
         { rescued },
@@ -96,21 +95,21 @@ export class StorageGuard {
   watch(node: GuardedNode): void {
     this.#watched = { ...node, monitor: node.stores.monitor, images: new OpenFile(node.imageDirectory) }
     every(this.#clock, verifyIntervalMs, () => this.#verify())
-    void this.#keepChecking(node)
+    void this.#runIntegrityChecks(node)
   }
 
-  /** Returns whether a clean stop may go on. If not, this guard ends the process after it has rescued the databases. */
+  /** Returns whether a graceful shutdown may proceed. If not, the guard exits after rescuing the databases. */
   beforeStop(): boolean {
     this.#isStopping = true
     this.#verify()
     return !this.#isFenced
   }
 
-  /** Responds to the first failure of the storage. Returns only if the node is fenced. */
-  failed(failure: StoreFailure): void {
+  /** Handles the first storage failure. Either fences the node and returns, or exits or restarts the process. */
+  onFailure(failure: StorageError): void {
     if (failure instanceof DamagedShop) this.#restart(failure)
-    const isLost = failure instanceof LostFile
-    if (this.#watched === null || !(isLost || failure instanceof DamagedDatabase))
+    const isLost = failure instanceof UnlinkedFileError
+    if (this.#watched === null || !(isLost || failure instanceof CorruptDatabaseError))
       this.#exit(failure, 'a database of this node can’t be trusted any more')
     const remedy = isLost ? remedies.lost : remedies.damaged
     this.#isFenced = true
@@ -118,13 +117,13 @@ export class StorageGuard {
       { reason: failure.message, remedy },
       'the files of this node are lost or damaged; it acknowledges nothing more',
     )
-    // Anybody can read the response, so it has no path.
+    // The error is sent to unauthenticated clients, so omit the path.
     const detail = `This node acknowledges nothing more. ${basename(failure.file)}: ${failure.reason}. ${remedy}`
     this.#watched.fence({
-      fault: new Fault('storage-failed', detail),
+      fault: new SoukError('storage-failed', detail),
       isSafeToKill: () => this.#isSafeToKill,
     })
-    void this.#keepRescued(this.#watched.monitor, failure)
+    void this.#runRescueLoop(this.#watched.monitor, failure)
   }
 
   #verify(): void {
@@ -135,11 +134,11 @@ export class StorageGuard {
     if (loss !== null) monitor.fail(loss)
   }
 
-  async #keepChecking(node: GuardedNode): Promise<void> {
+  async #runIntegrityChecks(node: GuardedNode): Promise<void> {
     const { connections, shop } = node.stores
-    for (let restMs = firstCheckDelayMs; ;) {
-      await pause(this.#clock, restMs)
-      // The thread opens the files by their paths.
+    for (let pauseMs = firstCheckDelayMs; ;) {
+      await pause(this.#clock, pauseMs)
+      // Verify first, because the worker thread opens the files by path.
       this.#verify()
       if (this.#isFenced || this.#isStopping) return
       const beganMs = this.#clock.monotonicMs()
@@ -152,15 +151,15 @@ export class StorageGuard {
         return []
       })
       if (this.#isFenced || this.#isStopping) return
-      restMs = Math.max(checkIntervalMs, restFactor * (this.#clock.monotonicMs() - beganMs))
+      pauseMs = Math.max(checkIntervalMs, pauseFactor * (this.#clock.monotonicMs() - beganMs))
       let isDamaged = false
       for (const damage of found) if (!(await this.#handleDamage(node, damage))) isDamaged = true
       node.scrubber.setFilesDamaged(isDamaged)
     }
   }
 
-  /** Resolves to false if the damage stays in service. No statement has run into it yet, so a node that the shop needs can go on. */
-  async #handleDamage({ stores, scrubber }: GuardedNode, damage: DamagedDatabase): Promise<boolean> {
+  /** Repairs or fences. Resolves to false if neither is possible and the node keeps serving with the corrupt file. */
+  async #handleDamage({ stores, scrubber }: GuardedNode, damage: CorruptDatabaseError): Promise<boolean> {
     if (this.#isFenced) return true
     const isShop = damage.file === stores.connections.shop.file
     if (isShop && (await scrubber.replaceDamagedFile(`shop.db: ${damage.reason}`))) return true
@@ -175,9 +174,9 @@ export class StorageGuard {
     return false
   }
 
-  /** Replaces the process by a new one with the same id, so the repair needs no supervisor. */
+  /** Restarts with `execve`, which keeps the process id, so the repair needs no supervisor. */
   #restart(failure: DamagedShop): never {
-    const isAgain = this.#clock.monotonicMs() - this.#rebuiltAtMs < rebuildMemoryMs
+    const isAgain = this.#clock.monotonicMs() - this.#rebuiltAtMs < rebuildCooldownMs
     if (isAgain || this.#isStopping || process.execve === undefined)
       this.#exit(failure, 'shop.db is damaged; the next start rebuilds it')
     this.#logger.error({ reason: failure.message }, 'shop.db is damaged; this node restarts to rebuild it')
@@ -188,13 +187,13 @@ export class StorageGuard {
     )
   }
 
-  /** Repeats until the process ends, because more files may be deleted, including the copies. */
-  async #keepRescued(monitor: StorageMonitor, failure: StoreFailure): Promise<never> {
+  /** Rescues lost databases until the process ends, because more files, including the copies, may be deleted. */
+  async #runRescueLoop(monitor: StorageMonitor, failure: StorageError): Promise<never> {
     for (;;) {
       await pause(this.#clock, rescueIntervalMs)
       try {
         const rescued = await monitor.rescue()
-        if (failure instanceof LostFile && (rescued.length > 0 || !this.#isSafeToKill))
+        if (failure instanceof UnlinkedFileError && (rescued.length > 0 || !this.#isSafeToKill))
           this.#logger.warn({ rescued }, 'the databases are in the data directory; a restart loses nothing')
         this.#isSafeToKill = true
       } catch (error) {

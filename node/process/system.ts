@@ -1,30 +1,34 @@
-/** Clock, chance, passwords and log in production. The simulator has its own. */
+/** Production implementations of the clock, randomness, password hashing and logging. */
 import { randomBytes, randomInt, scrypt, timingSafeEqual } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { destination, pino } from 'pino'
 import type { DestinationStream } from 'pino'
-import { Fault } from '../kit/faults.ts'
-import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../kit/clock.ts'
-import type { LogLevel, ProcessLog } from '../kit/log-level.ts'
+import { SoukError } from '../util/errors.ts'
+import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../util/clock.ts'
+import type { LogLevel, ProcessLog } from '../util/log-level.ts'
 
-/** Longer waits end together, because each time that an idle process wakes up costs more than what it does then. */
+/** Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's CPU use. */
 const wakeIntervalMs = 50
-/** A wait may end this much too early. Otherwise one that is repeated would miss every second time. */
+/** A timer may fire this much early. Otherwise a repeating timer would skip every other wakeup. */
 const earlyMsMax = 5
 
-/** One timer of the system, for all waits that end at a moment. `dueMs` is monotonic. */
-type Alarm = { readonly dueMs: number; readonly waits: Set<() => void>; readonly timeout: NodeJS.Timeout }
+/** One system timer shared by all callbacks due at the same time. `dueMs` is monotonic. */
+type TimerBucket = {
+  readonly dueMs: number
+  readonly waits: Set<() => void>
+  readonly timeout: NodeJS.Timeout
+}
 
-class Alarms {
-  /** By the wall clock. All nodes share it, so messages between them arrive while they are awake. */
-  readonly #byMoment = new Map<number, Alarm>()
+class CoalescedTimers {
+  /** Keyed by wall-clock time, so that all nodes wake together and their messages cause no extra wakeups. */
+  readonly #byMoment = new Map<number, TimerBucket>()
 
   wait(delayMs: number, callback: () => void): CancelTimer {
     const nowMs = Date.now()
     const momentMs = Math.ceil((nowMs + delayMs - earlyMsMax) / wakeIntervalMs) * wakeIntervalMs
-    const alarm = this.#alarmAt(momentMs, momentMs - nowMs)
-    // The same callback may wait twice.
+    const alarm = this.#getBucket(momentMs, momentMs - nowMs)
+    // Wrapped so that one callback can be scheduled twice.
     const wait = (): void => callback()
     alarm.waits.add(wait)
     return () => {
@@ -32,28 +36,29 @@ class Alarms {
     }
   }
 
-  #alarmAt(momentMs: number, delayMs: number): Alarm {
+  #getBucket(momentMs: number, delayMs: number): TimerBucket {
     const dueMs = performance.now() + delayMs
     const known = this.#byMoment.get(momentMs)
-    // After a jump of the wall clock it is another moment.
+    // After a wall-clock jump, the same key denotes a different monotonic time.
     if (known !== undefined && Math.abs(known.dueMs - dueMs) <= 1) return known
-    const ring = (): void => {
+    const fire = (): void => {
       this.#remove(momentMs, alarm)
       for (const wait of alarm.waits) wait()
     }
-    const alarm: Alarm = { dueMs, waits: new Set(), timeout: setTimeout(ring, delayMs) }
+    const alarm: TimerBucket = { dueMs, waits: new Set(), timeout: setTimeout(fire, delayMs) }
     this.#byMoment.set(momentMs, alarm)
     return alarm
   }
 
-  #remove(momentMs: number, alarm: Alarm): void {
+  #remove(momentMs: number, alarm: TimerBucket): void {
     clearTimeout(alarm.timeout)
     if (this.#byMoment.get(momentMs) === alarm) this.#byMoment.delete(momentMs)
   }
 }
 
+/** Returns the real clock, with timer coalescing. */
 export function systemClock(): Clock {
-  const alarms = new Alarms()
+  const alarms = new CoalescedTimers()
   return {
     isStopped: false,
     monotonicMs: () => performance.now(),
@@ -69,12 +74,13 @@ export function systemClock(): Clock {
   }
 }
 
-/** 2^48 - 1: the greatest range that `crypto.randomInt` draws from. */
+/** The largest range that `crypto.randomInt` supports. */
 const randomRange = 2 ** 48 - 1
 
-/** Drawn at once, because each call to the system takes some microseconds, and most want a few bytes. */
+/** Random bytes are fetched in bulk, because each call costs microseconds and most callers need only a few. */
 const poolSizeBytes = 4_096
 
+/** Returns a cryptographically secure source of randomness. */
 export function systemRandom(): Random {
   let pool = Buffer.alloc(0)
   return {
@@ -89,43 +95,42 @@ export function systemRandom(): Random {
   }
 }
 
-export function diskSpaceOf(directory: string): DiskSpace {
-  // `bavail`, not `bfree`: the rest is for root.
+/** Returns the free and total bytes of the file system that holds `directory`. */
+export function readDiskSpace(directory: string): DiskSpace {
+  // `bavail` excludes the blocks reserved for root, unlike `bfree`.
   const { bavail, blocks, bsize } = statfsSync(directory)
   return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize }
 }
-
-// ---------------------------------------------------------------- passwords
 
 /** OWASP's recommendation for scrypt with 32 MiB: N = 2^15, r = 8, p = 3 (Password Storage Cheat Sheet). */
 const scryptCost = { N: 2 ** 15, r: 8, p: 3 } as const
 const saltSizeBytes = 16
 const hashSizeBytes = 32
-/** scrypt needs 128 × N × r bytes; twice that leaves room for OpenSSL's own. */
+/** scrypt needs 128 × N × r bytes. Doubled to allow for OpenSSL's overhead. */
 const scryptMemoryBytesMax = 2 * 128 * scryptCost.N * scryptCost.r
-/** Each takes 32 MiB and one of libuv's four threads, which DNS needs too. */
+/** Each hash takes 32 MiB and one of libuv's four threads, which DNS lookups also need. */
 const hashesRunningMax = 2
-/** Each takes up to half a second on a busy machine, so a longer queue would answer too late. */
+/** A hash takes up to 500 ms on a busy machine, so requests in a longer queue would time out. */
 const hashesWaitingMax = 16
 const registrationsWaitingMax = 8
 
 const scryptAsync = promisify<string, Uint8Array, number, object, Buffer>(scrypt)
 const hashPattern = /^scrypt\$(\d{1,2})\$(\d{1,2})\$(\d{1,2})\$([A-Za-z0-9_-]{22})\$([A-Za-z0-9_-]{43})$/
 
-/** Runs `runningMax` at once and keeps `waitingMax` waiting. Refuses the rest (`overloaded`). */
-function bounded(runningMax: number, waitingMax: number): <T>(work: () => Promise<T>) => Promise<T> {
+/** Returns a concurrency limiter with a bounded queue. Work beyond the queue fails with `overloaded`. */
+function createLimiter(runningMax: number, waitingMax: number): <T>(work: () => Promise<T>) => Promise<T> {
   let running = 0
   const waiting: (() => void)[] = []
   return async (work) => {
     if (running >= runningMax) {
       if (waiting.length >= waitingMax)
-        throw new Fault(
+        throw new SoukError(
           'overloaded',
           'too many people are logging on or registering',
           {},
           { retryAfterSeconds: 2 },
         )
-      // The one that finishes hands its place over, so `running` stays as it is.
+      // A finishing task passes its slot on, so `running` does not change.
       await new Promise<void>((resolve) => waiting.push(resolve))
     } else {
       running += 1
@@ -141,23 +146,23 @@ function bounded(runningMax: number, waitingMax: number): <T>(work: () => Promis
 }
 
 /**
- * scrypt in self-describing strings `scrypt$log2(N)$r$p$SALT$HASH` (base64url), so that the cost can be raised
- * later. Fault `overloaded` when too many run at once.
+ * Returns an scrypt hasher that throws `overloaded` under excess load. Hashes have the form `scrypt$log2(N)$r$p$SALT$HASH`
+ * (base64url), so that the cost can be raised later.
  */
 export function systemPasswordHasher(): PasswordHasher {
-  const places = bounded(hashesRunningMax, hashesWaitingMax)
-  // Registrations use one place at a time, so that a flood of them leaves one for log-on.
-  const strangers = bounded(1, registrationsWaitingMax)
+  const limitHashes = createLimiter(hashesRunningMax, hashesWaitingMax)
+  // Registrations get at most one slot, so that a flood of them can't block logins.
+  const limitRegistrations = createLimiter(1, registrationsWaitingMax)
   return {
-    hash: (password, asker) => {
-      const work = (): Promise<string> => places(() => hashed(password))
-      return asker === 'stranger' ? strangers(work) : work()
+    hash: (password, requester) => {
+      const work = (): Promise<string> => limitHashes(() => hashPassword(password))
+      return requester === 'stranger' ? limitRegistrations(work) : work()
     },
-    verify: (password, hash) => places(() => verified(password, hash)),
+    verify: (password, hash) => limitHashes(() => verifyPassword(password, hash)),
   }
 }
 
-async function hashed(password: string): Promise<string> {
+async function hashPassword(password: string): Promise<string> {
   const salt = randomBytes(saltSizeBytes)
   const { N, r, p } = scryptCost
   const options = { N, r, p, maxmem: scryptMemoryBytesMax }
@@ -165,9 +170,9 @@ async function hashed(password: string): Promise<string> {
   return `scrypt$${Math.log2(N)}$${r}$${p}$${salt.toString('base64url')}$${hash.toString('base64url')}`
 }
 
-async function verified(password: string, hash: string | null): Promise<boolean> {
+async function verifyPassword(password: string, hash: string | null): Promise<boolean> {
   if (hash === null) {
-    await hashed(password)
+    await hashPassword(password)
     return false
   }
   const parts = hashPattern.exec(hash)
@@ -180,10 +185,8 @@ async function verified(password: string, hash: string | null): Promise<boolean>
   return timingSafeEqual(given, wanted)
 }
 
-// ---------------------------------------------------------------- log
-
-/** Fields that are cut out of log lines, at the top or one level down: secrets and personal data. */
-const secretNames = [
+/** Secrets and personal data that are redacted from log lines, at the top level and one level down. */
+const redactedFields = [
   'password',
   'token',
   'secret',
@@ -197,19 +200,19 @@ const secretNames = [
   'signature',
 ]
 
-/** Lines that wait while the disk under the log is full. */
-const waitingBytesMax = 1024 * 1024
+/** Buffer for log lines while stdout is unwritable. */
+const logBufferBytesMax = 1024 * 1024
 
-/** Loses lines that can't be written (a full disk, a closed terminal). The shop goes on. */
+/** Returns a stdout stream that drops lines on write errors (full disk, closed terminal) instead of crashing. */
 function standardOutput(): DestinationStream {
-  const lines = destination({ fd: 1, sync: true, maxLength: waitingBytesMax })
+  const lines = destination({ fd: 1, sync: true, maxLength: logBufferBytesMax })
   lines.on('error', () => undefined)
   return lines
 }
 
 /**
- * JSON lines on standard output (or `to`), written at once: a line that explains a crash must not die with it.
- * `base` goes into every line.
+ * Returns a logger that writes JSON lines to stdout or `to`, synchronously so that a crash loses none. The fields of `base`
+ * are added to every line.
  */
 export function systemLogger(options: { level: LogLevel; base: object; to?: DestinationStream }): ProcessLog {
   const logger = pino(
@@ -218,7 +221,7 @@ export function systemLogger(options: { level: LogLevel; base: object; to?: Dest
       base: options.base,
       timestamp: pino.stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
-      redact: { paths: secretNames.flatMap((name) => [name, `*.${name}`]), censor: '[redacted]' },
+      redact: { paths: redactedFields.flatMap((name) => [name, `*.${name}`]), censor: '[redacted]' },
     },
     options.to ?? standardOutput(),
   )

@@ -1,7 +1,4 @@
-/**
- * The cluster's directory on this machine: what is where in it, what it remembers, and its secrets.
- * Nothing here looks at processes.
- */
+/** The data directory of a local cluster (`--data`): its layout, its cluster.json and its secrets. */
 import { randomBytes } from 'node:crypto'
 import {
   chmodSync,
@@ -14,28 +11,28 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { makeDirectory } from '../../node/state/places.ts'
-import { codeOf, Failure, messageOf } from '../../command/failure.ts'
+import { makeDirectory } from '../../node/core/state/storage.ts'
+import { getErrorCode, CliError, getErrorMessage } from '../../cli/errors.ts'
 import { nodeIndexMax } from './options.ts'
 
-/** The content of cluster.json in DIR. */
+/** The contents of cluster.json. */
 export type ClusterRecord = {
   readonly format: 'souk-cluster-1'
   readonly basePort: number
-  /** Only nodes up to this index may become voters; null: all. */
+  /** Only nodes up to this index may become voters. Null means all. */
   readonly eligible: number | null
-  /** Indexes of the nodes of this cluster, in the order in which they were added. */
+  /** The indexes of the cluster's nodes, in the order in which they were added. */
   readonly nodes: readonly number[]
-  /** Goes up only: the index of a removed node is not given to another one. */
+  /** Only increases, so that a removed node's index is never reused. */
   readonly nextIndex: number
-  /** True once the first nodes were ready: from then on there is data that can be lost. */
+  /** True once the first nodes have been ready, after which there is data to lose. */
   readonly initialised: boolean
-  /** `wanted` until it is loaded, so that an interrupted first `up` is finished by the next one. */
+  /** Stays `wanted` until the sample catalog is loaded, so that the next `up` completes an interrupted one. */
   readonly sample: 'wanted' | 'loaded' | 'none'
 }
 
-/** One node of the cluster, as far as it follows from DIR and its index. */
-export type NodePlace = {
+/** The name, paths and ports of a node, derived from the data directory and its index. */
+export type LocalNode = {
   readonly index: number
   readonly name: string
   readonly directory: string
@@ -47,7 +44,8 @@ export type NodePlace = {
   readonly eligible: boolean
 }
 
-export type Files = {
+/** The paths of the cluster-wide files. */
+export type ClusterFiles = {
   readonly record: string
   readonly secret: string
   readonly adminToken: string
@@ -56,11 +54,12 @@ export type Files = {
 
 const basePortDefault = 8080
 const secretBytes = 32
-/** Everything that this tool puts into DIR, and nothing else: `--fresh` deletes by this pattern. */
+/** Matches exactly the entries that the launcher creates, which `--fresh` deletes. */
 const ownEntry =
   /^(n\d+|n\d+\.(log|log\.1|pid)|cluster\.json(\.new)?|cluster-secret|admin-token|launcher\.lock(-journal)?)$/
 
-export function filesOf(directory: string): Files {
+/** Returns the paths of the cluster-wide files in a data directory. */
+export function getClusterFiles(directory: string): ClusterFiles {
   return {
     record: join(directory, 'cluster.json'),
     secret: join(directory, 'cluster-secret'),
@@ -69,58 +68,58 @@ export function filesOf(directory: string): Files {
   }
 }
 
-/** The absolute path that process arguments are compared with, so symbolic links are resolved. */
+/** Returns the absolute path with symbolic links resolved, so that it can be compared with process arguments. */
 export function resolveDirectory(data: string): string {
   const path = resolve(data)
   return existsSync(path) ? realpathSync(path) : path
 }
 
-/** Makes DIR (for its owner only) unless it exists. A directory with strange content is refused. */
+/** Creates the data directory with owner-only access, unless it exists. @throws CliError if it has foreign contents. */
 export function claimDirectory(directory: string): void {
   try {
     makeDirectory(directory)
   } catch (error) {
-    throw new Failure(`can't make the directory ${directory}: ${messageOf(error)}`, { cause: error })
+    throw new CliError(`can't make the directory ${directory}: ${getErrorMessage(error)}`, { cause: error })
   }
-  // Listed before the record is looked for: another launcher writes the record first, then the rest.
+  // Lists the entries before reading cluster.json, because a concurrent launcher writes cluster.json first.
   const entries = readdirSync(directory)
   if (readRecord(directory) !== null) return
-  const strange = entries.find((entry) => !ownEntry.test(entry))
-  if (strange !== undefined) {
-    throw new Failure(
-      `${directory} is not a cluster's directory (it has no cluster.json, but ${strange}); give another --data`,
+  const foreign = entries.find((entry) => !ownEntry.test(entry))
+  if (foreign !== undefined) {
+    throw new CliError(
+      `${directory} is not a cluster's directory (it has no cluster.json, but ${foreign}); give another --data`,
     )
   }
   const node = entries.find((entry) => /^n\d+$/.test(entry))
   if (node !== undefined) {
-    throw new Failure(
+    throw new CliError(
       `${directory} has no cluster.json, but ${node}; put it back, or delete ${directory} by hand`,
     )
   }
   chmodSync(directory, 0o700)
 }
 
-/** Deletes what this tool has put into DIR; what it did not put there stays. */
+/** Deletes the launcher's files from the data directory, and nothing else. */
 export function deleteData(directory: string): void {
   for (const entry of readdirSync(directory)) {
-    // The lock is held while this runs; deleting it would let a second launcher in.
+    // The caller holds the lock. Deleting its file would let a second launcher in.
     if (!ownEntry.test(entry) || entry === 'launcher.lock') continue
     rmSync(join(directory, entry), { recursive: true, force: true })
   }
 }
 
-/** The record, or null when there is none. Throws Failure when it can't be read as one. */
+/** Reads cluster.json. Returns null if it does not exist. @throws CliError if it is unreadable or invalid. */
 export function readRecord(directory: string): ClusterRecord | null {
-  const path = filesOf(directory).record
+  const path = getClusterFiles(directory).record
   let text: string
   try {
     text = readFileSync(path, 'utf8')
   } catch (error) {
-    if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ENOTDIR') return null
-    throw new Failure(`can't read ${path}: ${messageOf(error)}`, { cause: error })
+    if (getErrorCode(error) === 'ENOENT' || getErrorCode(error) === 'ENOTDIR') return null
+    throw new CliError(`can't read ${path}: ${getErrorMessage(error)}`, { cause: error })
   }
   const record = parseRecord(text)
-  if (record === null) throw new Failure(`${path} is damaged; repair it, or delete the data in ${directory}`)
+  if (record === null) throw new CliError(`${path} is damaged; repair it, or delete the data in ${directory}`)
   return record
 }
 
@@ -134,7 +133,7 @@ function parseRecord(text: string): ClusterRecord | null {
   }
   const record = raw as Partial<ClusterRecord> | null
   const isIndex = (value: unknown): boolean => Number.isInteger(value) && (value as number) >= 1
-  const whole =
+  const isValid =
     record?.format === 'souk-cluster-1' &&
     isIndex(record.basePort) &&
     (record.eligible === null || isIndex(record.eligible)) &&
@@ -143,16 +142,17 @@ function parseRecord(text: string): ClusterRecord | null {
     isIndex(record.nextIndex) &&
     typeof record.initialised === 'boolean' &&
     ['wanted', 'loaded', 'none'].includes(record.sample ?? '')
-  return whole ? (record as ClusterRecord) : null
+  return isValid ? (record as ClusterRecord) : null
 }
 
-/** Replaces the record as a whole, so that a reader never meets half of one. */
+/** Writes cluster.json atomically. */
 export function writeRecord(directory: string, record: ClusterRecord): void {
-  const path = filesOf(directory).record
+  const path = getClusterFiles(directory).record
   writeFileSync(`${path}.new`, `${JSON.stringify(record, null, 2)}\n`, { mode: 0o600, flush: true })
   renameSync(`${path}.new`, path)
 }
 
+/** Returns the record of a new cluster without nodes. */
 export function newRecord(options: {
   readonly basePort: number | null
   readonly eligible: number | null
@@ -170,25 +170,25 @@ export function newRecord(options: {
 }
 
 /**
- * The record with what was asked for. DIR remembers base port and K: another port, or a K that changes what
- * a node is that exists already, is a mistake. Throws Failure then.
+ * Applies `--base-port` and `--eligible` to the record.
+ * @throws CliError if the port differs from the stored port, or an existing node's eligibility would change.
  */
-export function withAsked(
+export function applyOptions(
   directory: string,
   record: ClusterRecord,
-  asked: { readonly basePort: number | null; readonly eligible: number | null },
+  options: { readonly basePort: number | null; readonly eligible: number | null },
 ): ClusterRecord {
-  if (asked.basePort !== null && asked.basePort !== record.basePort) {
-    throw new Failure(
-      `the cluster in ${directory} has base port ${record.basePort}, not ${asked.basePort}; ` +
+  if (options.basePort !== null && options.basePort !== record.basePort) {
+    throw new CliError(
+      `the cluster in ${directory} has base port ${record.basePort}, not ${options.basePort}; ` +
         'leave --base-port out, or give another --data',
     )
   }
-  if (asked.eligible === null || asked.eligible === record.eligible) return record
-  const after = { ...record, eligible: asked.eligible }
+  if (options.eligible === null || options.eligible === record.eligible) return record
+  const after = { ...record, eligible: options.eligible }
   if (record.nodes.some((index) => isEligible(record, index) !== isEligible(after, index))) {
     const before = record.eligible === null ? 'without --eligible' : `with --eligible ${record.eligible}`
-    throw new Failure(`the cluster in ${directory} was made ${before}; leave it out, or give another --data`)
+    throw new CliError(`the cluster in ${directory} was made ${before}; leave it out, or give another --data`)
   }
   return after
 }
@@ -197,16 +197,17 @@ function isEligible(record: ClusterRecord, index: number): boolean {
   return record.eligible === null || index <= record.eligible
 }
 
-/** The record with `count` more nodes. Throws Failure when the machine has no more ports for them. */
+/** Returns the record with `count` more nodes. @throws CliError if that exceeds `nodeIndexMax`. */
 export function withMoreNodes(record: ClusterRecord, count: number): ClusterRecord {
   const added = Array.from({ length: count }, (_, position) => record.nextIndex + position)
   if (record.nextIndex + count - 1 > nodeIndexMax) {
-    throw new Failure(`no more than ${nodeIndexMax} nodes can ever be added to one cluster on one machine`)
+    throw new CliError(`no more than ${nodeIndexMax} nodes can ever be added to one cluster on one machine`)
   }
   return { ...record, nodes: [...record.nodes, ...added], nextIndex: record.nextIndex + count }
 }
 
-export function placeOf(directory: string, record: ClusterRecord, index: number): NodePlace {
+/** Returns the name, paths and ports of the node with this index. */
+export function getNode(directory: string, record: ClusterRecord, index: number): LocalNode {
   const name = `n${index}`
   const httpPort = record.basePort + index
   return {
@@ -222,29 +223,29 @@ export function placeOf(directory: string, record: ClusterRecord, index: number)
   }
 }
 
-/** Where all nodes serve the shop together. */
+/** Returns the host and port that all nodes share to serve the shop. */
 export function shopAddress({ basePort }: ClusterRecord): string {
   return `127.0.0.1:${basePort}`
 }
 
-export function placesOf(directory: string, record: ClusterRecord): NodePlace[] {
-  return record.nodes.map((index) => placeOf(directory, record, index))
+/** Returns all nodes of the cluster. */
+export function listNodes(directory: string, record: ClusterRecord): LocalNode[] {
+  return record.nodes.map((index) => getNode(directory, record, index))
 }
 
-/** True when the node has any of its databases, and so an identity of its own. */
-export function hasData(place: NodePlace): boolean {
-  // A node whose databases were deleted while it ran has saved copies, which its next start uses.
+/** Returns true if any of the node's databases exists, which means that it has an identity. */
+export function hasData(node: LocalNode): boolean {
+  // A node whose databases were deleted while it ran leaves `.rescued` copies for its next start.
   const files = ['log.db', 'shop.db', 'local.db'].flatMap((file) => [file, `${file}.rescued`])
-  return files.some((file) => existsSync(join(place.directory, file)))
+  return files.some((file) => existsSync(join(node.directory, file)))
 }
 
 /**
- * Makes the cluster secret (a keyring: one `KEYID:BASE64KEY` a line, the first line signs) and the admin token, both for
- * their owner only. They are not made again for nodes that have data, because running ones would go on with the lost
- * ones. Throws Failure then.
+ * Creates the cluster keyring (one `KEYID:BASE64KEY` per line) and the admin token with owner-only access, if missing.
+ * @throws CliError if a file is missing although nodes have data: running nodes would still use the lost secret.
  */
-export function ensureSecrets(directory: string, places: readonly NodePlace[]): void {
-  const files = filesOf(directory)
+export function ensureSecrets(directory: string, nodes: readonly LocalNode[]): void {
+  const files = getClusterFiles(directory)
   const key = `${randomBytes(4).toString('hex')}:${randomBytes(secretBytes).toString('base64')}`
   const wanted: [string, string][] = [
     [files.secret, key],
@@ -252,7 +253,7 @@ export function ensureSecrets(directory: string, places: readonly NodePlace[]): 
   ]
   for (const [path, content] of wanted) {
     if (existsSync(path)) continue
-    if (places.some(hasData)) throw new Failure(`${path} is missing though the cluster has data; put it back`)
+    if (nodes.some(hasData)) throw new CliError(`${path} is missing though the cluster has data; put it back`)
     writeFileSync(path, `${content}\n`, { mode: 0o600, flag: 'wx', flush: true })
   }
 }

@@ -1,27 +1,28 @@
-/** The launcher's requests to running nodes, beyond those of `souk`. */
-import type { ClusterView } from '../../node/cluster/view.ts'
-import { ask, ClusterClient, viewAt } from '../../command/client.ts'
-import { filesOf, type NodePlace } from './directory.ts'
+import type { ClusterView } from '../../node/core/cluster/status.ts'
+import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts'
+import { getClusterFiles, type LocalNode } from './directory.ts'
 
-/** A local node answers in milliseconds; one that takes longer is not ready for shoppers. */
-const askTimeoutMs = 1_000
+/** A local node responds in milliseconds. A slower node does not count as ready. */
+const requestTimeoutMs = 1_000
 
-export function clientOf(directory: string, place: NodePlace): ClusterClient {
-  return new ClusterClient(place.url, filesOf(directory).adminToken)
+/** Creates an admin client that connects to the node. */
+export function createClient(directory: string, node: LocalNode): ClusterClient {
+  return new ClusterClient(node.url, getClusterFiles(directory).adminToken)
 }
 
-export async function isReady(place: NodePlace): Promise<boolean> {
-  const answer = await ask(`${place.url}/readyz`, { timeoutMs: askTimeoutMs })
-  return answer?.status === 200
+/** Returns true if the node passes its readiness probe. */
+export async function isReady(node: LocalNode): Promise<boolean> {
+  const response = await tryFetch(`${node.url}/readyz`, { timeoutMs: requestTimeoutMs })
+  return response?.status === 200
 }
 
-/** The name of the node that answers there, if it is one. */
-export async function answeringNode(url: string): Promise<string | null> {
-  const answer = await ask(`${url}/healthz`, { timeoutMs: askTimeoutMs })
-  return answer?.headers.get('souk-node') ?? null
+/** Returns the name of the node that responds at `url`, or null if no Souk node does. */
+export async function fetchNodeName(url: string): Promise<string | null> {
+  const response = await tryFetch(`${url}/healthz`, { timeoutMs: requestTimeoutMs })
+  return response?.headers.get('souk-node') ?? null
 }
 
-/** How the node sees the cluster; null when it does not answer, or when another program does. */
-export async function clusterView(place: NodePlace): Promise<ClusterView | null> {
-  return await viewAt(place.url, askTimeoutMs)
+/** Returns the node's view of the cluster, or null if no Souk node responds at its URL. */
+export async function fetchClusterView(node: LocalNode): Promise<ClusterView | null> {
+  return await fetchClusterStatus(node.url, requestTimeoutMs)
 }

@@ -1,7 +1,6 @@
 /**
- * Exit code 0 when node_modules is what package-lock.json asks for, else 1. Compares with the record that
- * npm leaves in node_modules, so an installation by hand counts as well. Runs before anything is known to
- * be installed, so it imports nothing but Node.
+ * Exits with 0 if node_modules matches package-lock.json, otherwise 1. It compares npm's hidden lockfile, so a manual
+ * install counts too. It runs before dependencies are installed, so it imports only Node.js built-ins.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -9,20 +8,20 @@ import { fileURLToPath } from 'node:url'
 type Package = { version?: string; integrity?: string; optional?: boolean; devOptional?: boolean }
 type Lock = { packages?: { [path: string]: Package } }
 
-/** The first difference as a sentence, or null. Optional packages may be absent: most are for other platforms. */
+/** Describes the first difference between two lockfiles, or returns null. Optional packages may be missing. */
 export function lockDifference(wanted: Lock, present: Lock): string | null {
-  const here = present.packages ?? {}
-  const asked = wanted.packages ?? {}
-  for (const [path, entry] of Object.entries(asked)) {
+  const installed = present.packages ?? {}
+  const required = wanted.packages ?? {}
+  for (const [path, entry] of Object.entries(required)) {
     if (path === '') continue
-    const found = here[path]
+    const found = installed[path]
     if (found === undefined) {
       if (entry.optional === true || entry.devOptional === true) continue
       return `${path} is missing`
     }
     if (found.version !== entry.version || found.integrity !== entry.integrity) return `${path} differs`
   }
-  const extra = Object.keys(here).find((path) => asked[path] === undefined)
+  const extra = Object.keys(installed).find((path) => required[path] === undefined)
   return extra === undefined ? null : `${extra} is not in package-lock.json`
 }
 

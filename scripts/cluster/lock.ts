@@ -1,29 +1,29 @@
-/**
- * One launcher at a time changes a cluster's directory. The lock is SQLite's own file lock, because the
- * kernel gives it up when its holder dies, however it dies; a file that merely exists would outlive it.
- */
 import Database from 'better-sqlite3'
-import { codeOf, Failure } from '../../command/failure.ts'
+import { getErrorCode, CliError } from '../../cli/errors.ts'
 import { progress } from './progress.ts'
-import { filesOf } from './directory.ts'
-import { poll } from '../../command/wait.ts'
+import { getClusterFiles } from './directory.ts'
+import { poll } from '../../cli/wait.ts'
 
-/** A launcher holds the lock while it starts processes, which takes 25 nodes about a minute on 2 cores. */
+/** The lock is held while nodes start, which takes about a minute for 25 nodes on 2 cores. */
 const lockWaitMs = 120_000
 
-/** Runs the task while no other launcher does so for this directory. Throws Failure when it never gets free. */
+/**
+ * Runs `task` under an exclusive lock on the data directory. It uses SQLite's file lock, which the kernel releases if the
+ * holder crashes.
+ * @throws CliError on timeout.
+ */
 export async function withLock<T>(directory: string, task: () => Promise<T>): Promise<T> {
-  const database = new Database(filesOf(directory).lock, { timeout: 0 })
-  let told = false
+  const database = new Database(getClusterFiles(directory).lock, { timeout: 0 })
+  let isWaitReported = false
   try {
     const locked = await poll(() => {
       if (tryLock(database)) return true
-      if (!told) progress(`waiting for another launch-cluster.sh that is busy in ${directory}`)
-      told = true
+      if (!isWaitReported) progress(`waiting for another launch-cluster.sh that is busy in ${directory}`)
+      isWaitReported = true
       return null
     }, lockWaitMs)
     if (locked === null)
-      throw new Failure(`another launch-cluster.sh is still busy in ${directory}; try again`)
+      throw new CliError(`another launch-cluster.sh is still busy in ${directory}; try again`)
     return await task()
   } finally {
     database.close()
@@ -32,12 +32,12 @@ export async function withLock<T>(directory: string, task: () => Promise<T>): Pr
 
 function tryLock(database: Database.Database): boolean {
   try {
-    // Nothing is ever written, so the journal that SQLite would lay beside the file is of no use.
+    // Nothing is written, so no journal file is needed.
     database.pragma('journal_mode = MEMORY')
     database.exec('BEGIN EXCLUSIVE')
     return true
   } catch (error) {
-    if (codeOf(error) === 'SQLITE_BUSY') return false
+    if (getErrorCode(error) === 'SQLITE_BUSY') return false
     throw error
   }
 }

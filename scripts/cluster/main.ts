@@ -1,16 +1,16 @@
-/** launch-cluster.sh runs this once everything is installed: one verb, then the state of the cluster. */
-import { filesOf, readRecord, resolveDirectory } from './directory.ts'
-import { explain, Failure } from '../../command/failure.ts'
+/** Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status. */
+import { getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
+import { describeError, CliError } from '../../cli/errors.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { progress } from './progress.ts'
 import { parseOptions, usage, type Options } from './options.ts'
 import { clusterStatus, statusJson, statusTable } from './status.ts'
 import { up } from './up.ts'
-import { add, down, openCluster, runNodeVerb } from './verbs.ts'
+import { add, down, openCluster, runNodeCommand } from './commands.ts'
 
-async function runVerb(options: Options): Promise<void> {
-  const { verb } = options
-  if ('node' in verb) return runNodeVerb(options, verb.kind, verb.node)
+async function runCommand(options: Options): Promise<void> {
+  const { command: verb } = options
+  if ('node' in verb) return runNodeCommand(options, verb.kind, verb.node)
   switch (verb.kind) {
     case 'help':
       return
@@ -22,7 +22,7 @@ async function runVerb(options: Options): Promise<void> {
     case 'add':
       return add(options)
     case 'down':
-      // Nothing there is as down as it gets: a clean-up script may run twice.
+      // `down` is idempotent, because a cleanup script may run twice.
       return readRecord(resolveDirectory(options.data)) === null ? undefined : down(options)
     default: {
       const never: never = verb
@@ -31,16 +31,16 @@ async function runVerb(options: Options): Promise<void> {
   }
 }
 
-/** Standard output: JSON after every verb if asked for, else a table where a person expects one. */
+/** Prints the status: as JSON after any command with `--json`, otherwise as a table after `up`, `status` and `add`. */
 async function report(options: Options): Promise<void> {
-  const { verb } = options
+  const { command: verb } = options
   const tabular = verb.kind === 'up' || verb.kind === 'status' || verb.kind === 'add'
   if (!options.json && !tabular) return
   const directory = resolveDirectory(options.data)
   const record = readRecord(directory)
   if (record === null) {
     if (!options.json) return
-    const { adminToken } = filesOf(directory)
+    const { adminToken } = getClusterFiles(directory)
     console.log(JSON.stringify({ shop: null, nodes: [], primary: null, adminTokenFile: adminToken }))
     return
   }
@@ -50,19 +50,19 @@ async function report(options: Options): Promise<void> {
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2))
-  if (options.verb.kind === 'help') return console.log(usage)
+  if (options.command.kind === 'help') return console.log(usage)
   try {
-    await runVerb(options)
+    await runCommand(options)
   } catch (error) {
-    if (!(error instanceof Failure)) throw error
-    tell(error)
+    if (!(error instanceof CliError)) throw error
+    reportError(error)
   }
   await report(options)
 }
 
-function tell(error: unknown): void {
-  const { text, exitCode } = explain(error)
-  // The whole help would push the one line that matters off the screen.
+function reportError(error: unknown): void {
+  const { text, exitCode } = describeError(error)
+  // Prints only a hint, because the full help would push the error off the screen.
   const hint = error instanceof UsageError ? '\nlaunch-cluster.sh --help lists all verbs and options' : ''
   progress(`${text}${hint}`)
   process.exitCode = exitCode
@@ -71,5 +71,5 @@ function tell(error: unknown): void {
 try {
   await main()
 } catch (error) {
-  tell(error)
+  reportError(error)
 }

@@ -1,5 +1,9 @@
-/** The command line of launch-cluster.sh: options may stand before or after the verb. */
-import { flagLines, splitCommandLine, UsageError, type FlagTable } from '../../node/process/command-line.ts'
+import {
+  formatFlagHelp,
+  splitCommandLine,
+  UsageError,
+  type FlagTable,
+} from '../../node/process/command-line.ts'
 
 const flags = {
   data: { value: 'DIR', help: 'where the cluster lives (default ./.souk)' },
@@ -18,6 +22,7 @@ const flags = {
   help: { help: 'prints this text', short: 'h' },
 } as const satisfies FlagTable
 
+/** The help text of launch-cluster.sh. */
 export const usage = `usage: launch-cluster.sh [up] [N]      start a cluster of N nodes (default 3), or what is down of it,
                                        and add nodes up to N; never removes any
        launch-cluster.sh status        the nodes, their processes and roles
@@ -31,44 +36,47 @@ export const usage = `usage: launch-cluster.sh [up] [N]      start a cluster of 
        launch-cluster.sh down          stop all nodes; data and membership stay
 
 options (before or after the verb)
-${flagLines(flags).join('\n')}
+${formatFlagHelp(flags).join('\n')}
 
 Exit code 0: done, 1: failed, 2: wrong usage, 3: not done, it asks for --yes. Nodes are named n1, n2, ...`
 
-const nodeVerbs = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
-const plainVerbs = ['status', 'add', 'down'] as const
-export type NodeVerb = (typeof nodeVerbs)[number]
+const nodeCommands = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
+const clusterCommands = ['status', 'add', 'down'] as const
+/** A launcher command that acts on one node. */
+export type NodeCommand = (typeof nodeCommands)[number]
 
-export type Verb =
+/** A launcher command with its arguments. */
+export type LauncherCommand =
   | { readonly kind: 'up'; readonly count: number }
-  | { readonly kind: (typeof plainVerbs)[number] }
-  | { readonly kind: NodeVerb; readonly node: string }
+  | { readonly kind: (typeof clusterCommands)[number] }
+  | { readonly kind: NodeCommand; readonly node: string }
   | { readonly kind: 'help' }
 
+/** The parsed command line of launch-cluster.sh. */
 export type Options = {
-  readonly verb: Verb
+  readonly command: LauncherCommand
   readonly data: string
-  /** null: what DIR remembers, else the default. */
+  /** Null means the value stored in cluster.json, or else the default. */
   readonly basePort: number | null
   readonly eligible: number | null
   readonly fresh: boolean
   readonly sample: boolean
   readonly follow: boolean
-  /** The operator has agreed to what the verb asks. */
+  /** True if the operator has confirmed a destructive action. */
   readonly yes: boolean
   readonly json: boolean
 }
 
 const countDefault = 3
-/** More processes than any one machine is known to carry; libp2p's ports start 1000 above HTTP's. */
+/** The highest node index. It keeps HTTP ports below the libp2p ports, which start 1000 higher. */
 export const nodeIndexMax = 200
-/** Leaves room for the libp2p port of the last node below 65536. */
+/** Keeps the last node's libp2p port below 65536. */
 const basePortMax = 65_535 - 1000 - nodeIndexMax
 
-/** Parses the arguments after the script's name. Throws UsageError. */
+/** Parses the launcher's arguments. Options may precede or follow the command. @throws UsageError */
 export function parseOptions(args: readonly string[]): Options {
   const { values, positionals } = splitCommandLine(flags, args)
-  const verb: Verb = values.help === true ? { kind: 'help' } : parseVerb(positionals)
+  const verb: LauncherCommand = values.help === true ? { kind: 'help' } : parseCommand(positionals)
   if (values.fresh === true && verb.kind !== 'up') throw new UsageError('--fresh goes with up only')
   if (values['no-sample'] === true && verb.kind !== 'up')
     throw new UsageError('--no-sample goes with up only')
@@ -78,7 +86,7 @@ export function parseOptions(args: readonly string[]): Options {
   const { data = '.souk' } = values
   if (data === '') throw new UsageError('--data needs a directory')
   return {
-    verb,
+    command: verb,
     data,
     basePort: parseNumber('--base-port', values['base-port'], basePortMax),
     eligible: parseNumber('--eligible', values.eligible, nodeIndexMax),
@@ -90,17 +98,17 @@ export function parseOptions(args: readonly string[]): Options {
   }
 }
 
-function parseVerb(positionals: readonly string[]): Verb {
+function parseCommand(positionals: readonly string[]): LauncherCommand {
   const [first = 'up', ...rest] = positionals
   if (first === 'help') return { kind: 'help' }
   if (first === 'up') return parseUp(rest)
   if (/^[+-]?\d/.test(first)) return parseUp(positionals)
-  const plain = plainVerbs.find((verb) => verb === first)
+  const plain = clusterCommands.find((verb) => verb === first)
   if (plain !== undefined) {
     if (rest.length > 0) throw new UsageError(`${plain} takes no argument, got ${rest.join(' ')}`)
     return { kind: plain }
   }
-  const kind = nodeVerbs.find((verb) => verb === first)
+  const kind = nodeCommands.find((verb) => verb === first)
   if (kind === undefined) throw new UsageError(`unknown verb ${first}`)
   const [node, ...extra] = rest
   if (node === undefined) throw new UsageError(`${kind} needs a node, such as n1`)
@@ -108,7 +116,7 @@ function parseVerb(positionals: readonly string[]): Verb {
   return { kind, node }
 }
 
-function parseUp(rest: readonly string[]): Verb {
+function parseUp(rest: readonly string[]): LauncherCommand {
   if (rest.length > 1) throw new UsageError(`up takes one number, got ${rest.join(' ')}`)
   return { kind: 'up', count: parseNumber('N', rest[0], nodeIndexMax) ?? countDefault }
 }

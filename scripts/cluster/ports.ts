@@ -1,28 +1,30 @@
-/** Are the ports of the nodes that are about to start free? Asked before anything is started. */
 import { createServer } from 'node:net'
-import { codeOf, Failure } from '../../command/failure.ts'
-import { placesOf, type ClusterRecord, type NodePlace } from './directory.ts'
+import { getErrorCode, CliError } from '../../cli/errors.ts'
+import { listNodes, type ClusterRecord, type LocalNode } from './directory.ts'
 import { livePid } from './process.ts'
-import { poll } from '../../command/wait.ts'
+import { poll } from '../../cli/wait.ts'
 
 const host = '127.0.0.1'
-/** A process that was just killed is gone before the kernel has closed its sockets, on a busy machine by a second. */
+/** On a busy machine, the kernel may take a second to close the sockets of a killed process. */
 const releaseWaitMs = 3_000
 
 type Port = { readonly port: number; readonly use: string }
 
-/** Throws Failure that names every port that can't be had, and for what it was wanted. */
+/**
+ * Checks that the ports of nodes about to start are free.
+ * @throws CliError listing each unavailable port and its purpose.
+ */
 export async function checkPorts(
   directory: string,
   record: ClusterRecord,
-  places: readonly NodePlace[],
+  nodes: readonly LocalNode[],
 ): Promise<void> {
-  const wanted = places.flatMap(({ name, httpPort, p2pPort }): Port[] => [
+  const wanted = nodes.flatMap(({ name, httpPort, p2pPort }): Port[] => [
     { port: httpPort, use: `HTTP of ${name}` },
     { port: p2pPort, use: `libp2p of ${name}` },
   ])
-  // Nodes that run have it already.
-  if (placesOf(directory, record).every((place) => livePid(place) === null))
+  // The shop's shared port is legitimately in use while any node runs.
+  if (listNodes(directory, record).every((node) => livePid(node) === null))
     wanted.unshift({ port: record.basePort, use: 'address of the shop' })
   let taken: string[] = []
   const free = async (): Promise<true | null> => {
@@ -30,7 +32,7 @@ export async function checkPorts(
     return taken.length === 0 ? true : null
   }
   if ((await poll(free, releaseWaitMs)) === true) return
-  throw new Failure(
+  throw new CliError(
     `${taken.join('\n  ')}\n  nothing was started; free it, or use another --base-port and --data`,
   )
 }
@@ -46,11 +48,11 @@ async function takenPorts(wanted: readonly Port[]): Promise<string[]> {
   return taken
 }
 
-/** The error code of listening there for a moment, or null. */
+/** Briefly listens on the port. Returns the error code, or null if the port is free. */
 function listenError(port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const server = createServer()
-    server.once('error', (error) => resolve(codeOf(error) ?? 'unknown error'))
+    server.once('error', (error) => resolve(getErrorCode(error) ?? 'unknown error'))
     server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(null)))
   })
 }

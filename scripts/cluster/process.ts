@@ -1,57 +1,54 @@
-/**
- * The operating system's view of a node's process. A pid file alone proves nothing: it may be left over,
- * and its number may be another program's by now. So the process's own arguments are read each time.
- */
+/** Inspects and signals node processes. A pid may have been reused, so every lookup verifies the process's arguments. */
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
-import { codeOf, Failure } from '../../command/failure.ts'
-import type { NodePlace } from './directory.ts'
-import { poll } from '../../command/wait.ts'
+import { getErrorCode, CliError } from '../../cli/errors.ts'
+import type { LocalNode } from './directory.ts'
+import { poll } from '../../cli/wait.ts'
 
 type ProcessState =
   | { readonly kind: 'running'; readonly pid: number }
   | { readonly kind: 'paused'; readonly pid: number }
-  /** It ended without `stop` or `down`; the pid file is still there. */
+  /** Exited without `stop` or `down`: the pid file still exists. */
   | { readonly kind: 'dead' }
-  /** It ended by `stop` or `down`, or was never started. */
+  /** Stopped by `stop` or `down`, or never started. */
   | { readonly kind: 'stopped' }
 
-/** A signal is delivered at once; this covers a machine that is swapping. */
+/** Generous, in case the machine is swapping. */
 const signalWaitMs = 10_000
 
-/** The state of the process that the pid file names, if that process is this node at all. */
-export function processState(place: NodePlace): ProcessState {
-  const pid = readPid(place)
+/** Returns the state of the node's process. A pid that now belongs to another program counts as dead. */
+export function processState(node: LocalNode): ProcessState {
+  const pid = readPid(node)
   if (pid === null) return { kind: 'stopped' }
-  const seen = process.platform === 'linux' ? lookLinux(pid) : lookElsewhere(pid)
-  if (seen === null || !isNode(seen.commandLine, place)) return { kind: 'dead' }
-  return { kind: seen.paused ? 'paused' : 'running', pid }
+  const info = process.platform === 'linux' ? inspectWithProc(pid) : inspectWithPs(pid)
+  if (info === null || !isNode(info.commandLine, node)) return { kind: 'dead' }
+  return { kind: info.paused ? 'paused' : 'running', pid }
 }
 
-/** The pid of the live process of this node, or null. */
-export function livePid(place: NodePlace): number | null {
-  const state = processState(place)
+/** Returns the pid of the node's running or paused process, or null. */
+export function livePid(node: LocalNode): number | null {
+  const state = processState(node)
   return 'pid' in state ? state.pid : null
 }
 
-type Look = { readonly commandLine: string; readonly paused: boolean }
+type ProcessInfo = { readonly commandLine: string; readonly paused: boolean }
 
-/** Arguments are compared joined by NUL, as Linux gives them; elsewhere by blanks, as ps does. */
-function isNode(commandLine: string, place: NodePlace): boolean {
+/** Arguments are separated by NUL in Linux's /proc, and by spaces in the output of ps. */
+function isNode(commandLine: string, node: LocalNode): boolean {
   const separator = process.platform === 'linux' ? '\0' : ' '
-  const needle = ['--name', place.name, '--data', place.directory].join(separator)
+  const needle = ['--name', node.name, '--data', node.directory].join(separator)
   return `${commandLine}${separator}`.includes(`${separator}${needle}${separator}`)
 }
 
-function readPid(place: NodePlace): number | null {
-  const text = readOrNull(place.pidFile)
+function readPid(node: LocalNode): number | null {
+  const text = readOrNull(node.pidFile)
   if (text === null) return null
   const pid = Number(text.trim())
-  // A damaged pid file still says that the node was started; 0 is no process's number.
+  // A corrupt pid file still shows that the node was started. 0 matches no process.
   return Number.isInteger(pid) && pid > 0 ? pid : 0
 }
 
-function lookLinux(pid: number): Look | null {
+function inspectWithProc(pid: number): ProcessInfo | null {
   const commandLine = readOrNull(`/proc/${pid}/cmdline`)
   if (commandLine === null) return null
   const threads = threadStates(pid)
@@ -59,7 +56,7 @@ function lookLinux(pid: number): Look | null {
   return { commandLine, paused: threads.every((state) => state === 'T' || state === 't') }
 }
 
-/** One letter a thread (proc(5), "stat"); a process is stopped only when all its threads are. */
+/** Returns each thread's state letter (see `stat` in proc(5)). A process is paused only when all its threads are. */
 function threadStates(pid: number): string[] {
   let threads: string[]
   try {
@@ -71,27 +68,27 @@ function threadStates(pid: number): string[] {
   const states: string[] = []
   for (const thread of threads) {
     const stat = readOrNull(`/proc/${pid}/task/${thread}/stat`)
-    // The name in brackets may itself hold brackets and blanks: the state follows the last bracket.
+    // The command name may contain parentheses and spaces, so the state is read after the last parenthesis.
     if (stat !== null) states.push(stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3))
   }
   return states
 }
 
-function lookElsewhere(pid: number): Look | null {
+function inspectWithPs(pid: number): ProcessInfo | null {
   if (pid === 0) return null
   try {
     const text = execFileSync('ps', ['-ww', '-o', 'state=,command=', '-p', String(pid)], { encoding: 'utf8' })
     const [, state = '', commandLine = ''] = /^(\S+)\s+(.*)/s.exec(text.trim()) ?? []
     return state.startsWith('Z') ? null : { commandLine: commandLine.trim(), paused: state.startsWith('T') }
   } catch (error) {
-    // ps ends with 1 when there is no such process; anything else is a broken machine.
+    // ps exits with 1 if there is no such process.
     if (error instanceof Error && 'status' in error && error.status === 1) return null
     throw error
   }
 }
 
 function isGone(error: unknown): boolean {
-  return ['ENOENT', 'ESRCH', 'ENOTDIR'].includes(codeOf(error) ?? '')
+  return ['ENOENT', 'ESRCH', 'ENOTDIR'].includes(getErrorCode(error) ?? '')
 }
 
 function readOrNull(path: string): string | null {
@@ -103,40 +100,40 @@ function readOrNull(path: string): string | null {
   }
 }
 
-/** Sends the signal to the node, if it lives. True when it was sent. */
-export function signalNode(place: NodePlace, signal: NodeJS.Signals): boolean {
-  const pid = livePid(place)
+/** Sends a signal to the node's process. Returns false if it is not running. */
+export function signalNode(node: LocalNode, signal: NodeJS.Signals): boolean {
+  const pid = livePid(node)
   if (pid === null) return false
   try {
     process.kill(pid, signal)
     return true
   } catch (error) {
-    if (codeOf(error) === 'ESRCH') return false
-    throw new Failure(`can't signal ${place.name} (pid ${pid}): ${codeOf(error) ?? 'unknown error'}`, {
+    if (getErrorCode(error) === 'ESRCH') return false
+    throw new CliError(`can't signal ${node.name} (pid ${pid}): ${getErrorCode(error) ?? 'unknown error'}`, {
       cause: error,
     })
   }
 }
 
-/** True when the process is gone within the time. */
-export async function waitGone(place: NodePlace, timeoutMs: number): Promise<boolean> {
-  return (await poll(() => (livePid(place) === null ? true : null), timeoutMs)) === true
+/** Waits for the node's process to exit. Returns false on timeout. */
+export async function waitForExit(node: LocalNode, timeoutMs: number): Promise<boolean> {
+  return (await poll(() => (livePid(node) === null ? true : null), timeoutMs)) === true
 }
 
-/** SIGKILL, and wait until it is gone. Also for a node that is paused or dead already. Throws Failure. */
-export async function killNode(place: NodePlace): Promise<void> {
-  const pid = livePid(place)
-  signalNode(place, 'SIGKILL')
-  if (!(await waitGone(place, signalWaitMs))) throw new Failure(`${place.name} survives SIGKILL`)
-  // Until its last thread has ended the system still gives it connections, which nobody answers.
+/** Sends SIGKILL and waits for the process to exit, if there is one. @throws CliError on timeout. */
+export async function killNode(node: LocalNode): Promise<void> {
+  const pid = livePid(node)
+  signalNode(node, 'SIGKILL')
+  if (!(await waitForExit(node, signalWaitMs))) throw new CliError(`${node.name} survives SIGKILL`)
+  // Until its last thread exits, the kernel still routes connections to the process's listening socket.
   const isTakenDown = (): true | null =>
     pid === null || threadStates(pid).every((state) => state === 'Z' || state === 'X') ? true : null
   await poll(isTakenDown, signalWaitMs)
 }
 
-/** SIGSTOP, and wait until every thread has stopped. Throws Failure when there is nothing to pause. */
-export async function pauseNode(place: NodePlace): Promise<void> {
-  if (!signalNode(place, 'SIGSTOP')) throw new Failure(`${place.name} is not running`)
-  const paused = (): true | null => (processState(place).kind === 'paused' ? true : null)
-  if ((await poll(paused, signalWaitMs)) === null) throw new Failure(`${place.name} did not stop on SIGSTOP`)
+/** Sends SIGSTOP and waits until every thread has stopped. @throws CliError if the node is not running. */
+export async function pauseNode(node: LocalNode): Promise<void> {
+  if (!signalNode(node, 'SIGSTOP')) throw new CliError(`${node.name} is not running`)
+  const paused = (): true | null => (processState(node).kind === 'paused' ? true : null)
+  if ((await poll(paused, signalWaitMs)) === null) throw new CliError(`${node.name} did not stop on SIGSTOP`)
 }

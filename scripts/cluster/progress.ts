@@ -1,4 +1,4 @@
-/** Progress goes to standard error, because standard output may be read by a program (`--json`). */
+/** Prints a progress message to stderr, so that stdout stays parseable with `--json`. */
 export function progress(message: string): void {
   console.error(`launch-cluster: ${message}`)
 }

@@ -1,46 +1,47 @@
-/** The state of the cluster, as a table for people and as JSON for programs. */
-import { filesOf, placesOf, shopAddress, type ClusterRecord, type NodePlace } from './directory.ts'
-import type { ClusterView } from '../../node/cluster/view.ts'
-import { clusterView, isReady } from './http.ts'
+/** The state of a node's process. */
+import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
+import type { ClusterView } from '../../node/core/cluster/status.ts'
+import { fetchClusterView, isReady } from './http.ts'
 import { processState } from './process.ts'
 
-export type StateWord = 'ready' | 'starting' | 'paused' | 'stopped' | 'dead'
+export type NodeState = 'ready' | 'starting' | 'paused' | 'stopped' | 'dead'
 type Role = 'primary' | 'voter' | 'member' | 'not admitted' | 'unknown'
 
+/** The process state of a node, and its view of the cluster if it is ready. */
 export type NodeStatus = {
-  readonly place: NodePlace
+  readonly place: LocalNode
   readonly pid: number | null
-  readonly state: StateWord
+  readonly state: NodeState
   readonly view: ClusterView | null
 }
 
 type ClusterStatus = {
   readonly nodes: readonly NodeStatus[]
-  /** The newest view that any ready node has, or null when none is ready. */
+  /** The most recent view among the ready nodes, or null if none is ready. */
   readonly view: ClusterView | null
   readonly primary: string | null
 }
 
-/** Looks at all nodes at once; a node that hangs costs no more than the time-out of one request. */
+/** Queries all nodes concurrently, so that hung nodes cost at most one request timeout. */
 export async function clusterStatus(directory: string, record: ClusterRecord): Promise<ClusterStatus> {
-  const nodes = await Promise.all(placesOf(directory, record).map(nodeStatus))
-  return { nodes, ...judge(nodes) }
+  const nodes = await Promise.all(listNodes(directory, record).map(nodeStatus))
+  return { nodes, ...pickLatestView(nodes) }
 }
 
-async function nodeStatus(place: NodePlace): Promise<NodeStatus> {
-  const process = processState(place)
+async function nodeStatus(node: LocalNode): Promise<NodeStatus> {
+  const process = processState(node)
   if (process.kind !== 'running') {
-    return { place, pid: 'pid' in process ? process.pid : null, state: process.kind, view: null }
+    return { place: node, pid: 'pid' in process ? process.pid : null, state: process.kind, view: null }
   }
-  const [ready, view] = await Promise.all([isReady(place), clusterView(place)])
-  return { place, pid: process.pid, state: ready ? 'ready' : 'starting', view: ready ? view : null }
+  const [ready, view] = await Promise.all([isReady(node), fetchClusterView(node)])
+  return { place: node, pid: process.pid, state: ready ? 'ready' : 'starting', view: ready ? view : null }
 }
 
 /**
- * The newest view wins: the highest term, and in it one that knows the primary. A primary whose process
- * does not run is none, even while the others have not noticed yet.
+ * Picks the view with the highest term, preferring a view that knows the primary. A primary whose process is not running is
+ * reported as null, even before its peers notice.
  */
-export function judge(nodes: readonly NodeStatus[]): Pick<ClusterStatus, 'view' | 'primary'> {
+export function pickLatestView(nodes: readonly NodeStatus[]): Pick<ClusterStatus, 'view' | 'primary'> {
   let best: ClusterView | null = null
   for (const { view } of nodes) {
     if (view === null) continue
@@ -53,7 +54,7 @@ export function judge(nodes: readonly NodeStatus[]): Pick<ClusterStatus, 'view' 
   return { view: best, primary: runs ? (best?.primary?.node ?? null) : null }
 }
 
-function roleOf(status: ClusterStatus, name: string): Role {
+function findRole(status: ClusterStatus, name: string): Role {
   if (status.primary === name) return 'primary'
   if (status.view === null) return 'unknown'
   const member = status.view.members.find(({ node }) => node === name)
@@ -61,22 +62,23 @@ function roleOf(status: ClusterStatus, name: string): Role {
   return member.voter ? 'voter' : 'member'
 }
 
-/** Exactly what docs/operating.md promises to programs. */
+/** Formats the status as JSON. The format is a public interface, documented in the operations guide. */
 export function statusJson(directory: string, record: ClusterRecord, status: ClusterStatus): string {
   return JSON.stringify({
     shop: `http://${shopAddress(record)}`,
     nodes: status.nodes.map(({ place, pid, state }) => ({ node: place.name, url: place.url, pid, state })),
     primary: status.primary,
-    adminTokenFile: filesOf(directory).adminToken,
+    adminTokenFile: getClusterFiles(directory).adminToken,
   })
 }
 
+/** Formats the status as a table. */
 export function statusTable(directory: string, record: ClusterRecord, status: ClusterStatus): string {
   const rows = status.nodes.map(({ place, pid, state }) => [
     place.name,
     place.url,
     pid === null ? '-' : String(pid),
-    roleOf(status, place.name),
+    findRole(status, place.name),
     state,
   ])
   const all = [['NODE', 'URL', 'PID', 'ROLE', 'STATE'], ...rows]
@@ -84,7 +86,7 @@ export function statusTable(directory: string, record: ClusterRecord, status: Cl
   const lines = all.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '))
   return [
     `http://${shopAddress(record)} is the shop; /cluster operations console, /admin back office, /docs HTTP interface`,
-    `admin token: ${filesOf(directory).adminToken}`,
+    `admin token: ${getClusterFiles(directory).adminToken}`,
     ...lines,
   ].join('\n')
 }

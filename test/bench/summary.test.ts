@@ -1,11 +1,11 @@
-/** The output of all benchmarks together: one table and one chart (bench/report.ts), and lines (bench/soak.ts). */
+/** Tests the benchmark table, the chart and the trend fitting. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { withNew } from '../../bench/plan.ts'
-import { chartOf, markdownOf, shareOfAim, withHeadlines } from '../../bench/report.ts'
+import { mergeResults } from '../../bench/plan.ts'
+import { renderChart, renderMarkdown, computeTargetRatio, withHeadlines } from '../../bench/report.ts'
 import type { Measure, Result } from '../../bench/report.ts'
-import { trendOf } from '../../bench/soak.ts'
+import { fitTrend } from '../../bench/soak.ts'
 import { root } from '../repository/sources.ts'
 
 const machine = {
@@ -17,7 +17,7 @@ const machine = {
   load: 0,
 }
 
-function resultOf(bench: string, measures: readonly Measure[], load = 0): Result {
+function createResult(bench: string, measures: readonly Measure[], load = 0): Result {
   const date = '2026-01-01T00:00:00Z'
   return { bench, title: bench, date, machine: { ...machine, load }, measures, notes: [] }
 }
@@ -33,24 +33,24 @@ const wait: Measure = { what: 'a <wait>', unit: 'ms', runs: [20], aim: { below: 
 const run = {
   date: '2026-01-01T00:00:00Z',
   isQuick: false,
-  results: [resultOf('one', [orders, wait])],
+  results: [createResult('one', [orders, wait])],
   failures: [],
 }
 const rows = (markdown: string): string[] => markdown.split('\n').filter((line) => line.startsWith('| '))
 
 describe('the table', () => {
-  test('has a row for each measure, with its aim and the bare server beside it', () => {
-    expect(rows(markdownOf(run))).toEqual([
+  test('has a row for each measurement, with its target and baseline', () => {
+    expect(rows(renderMarkdown(run))).toEqual([
       '| benchmark | what | median | p99 | runs | aim | met | to the bare server |',
       '| one | orders | 1,000 a second | 4.00 ms | 900 – 1,100 | ≥ 500 | yes | 0.50 × of 2,000 |',
       '| one | a <wait> | 20.00 ms |  | 20.00 – 20.00 | < 10.00 | **no** |  |',
     ])
   })
 
-  test('names what failed, a busy machine and a quick pass', () => {
+  test('reports failures, background load and a smoke run', () => {
     const failures = [{ bench: 'two', reason: 'ended with 1' }]
-    const results = [resultOf('one', [orders], 99)]
-    const markdown = markdownOf({ ...run, results, failures, isQuick: true })
+    const results = [createResult('one', [orders], 99)]
+    const markdown = renderMarkdown({ ...run, results, failures, isQuick: true })
     expect(rows(markdown).at(-1)).toBe('| two | **failed: ended with 1** |  |  |  |  |  |  |')
     expect(markdown).toContain('**The machine was not idle for: one.**')
     expect(markdown).toContain('none of these figures can be quoted')
@@ -58,32 +58,34 @@ describe('the table', () => {
 
   test('can be written when nothing succeeded, and from what was read back from JSON', () => {
     const nothing = { ...run, results: [], failures: [{ bench: 'two', reason: 'ended with 1' }] }
-    expect(rows(markdownOf(nothing))).toHaveLength(2)
+    expect(rows(renderMarkdown(nothing))).toHaveLength(2)
     const unknown: Measure = { what: 'unknown', unit: 'ms', runs: [Number.NaN], aim: { below: 1 } }
-    const readBack = JSON.parse(JSON.stringify(resultOf('one', [unknown]))) as Result
-    expect(rows(markdownOf({ ...run, results: [readBack] })).at(-1)).toContain('| — ms |')
-    expect(chartOf({ ...run, results: [readBack] })).not.toContain('unknown')
+    const readBack = JSON.parse(JSON.stringify(createResult('one', [unknown]))) as Result
+    expect(rows(renderMarkdown({ ...run, results: [readBack] })).at(-1)).toContain('| — ms |')
+    expect(renderChart({ ...run, results: [readBack] })).not.toContain('unknown')
   })
 })
 
-describe('a run that goes on with the table of an earlier one', () => {
-  const ran = (bench: string, date: string): Result => ({ ...resultOf(bench, [orders]), date })
+describe('a resumed run', () => {
+  const ran = (bench: string, date: string): Result => ({ ...createResult(bench, [orders]), date })
   const [log, soak] = [ran('log', '2026-01-01T10:00:00Z'), ran('soak', '2026-01-01T11:00:00Z')]
 
   test('replaces what is run again, and keeps the order of the plan', () => {
     const [carts, again] = [ran('carts', '2026-01-03T10:00:00Z'), ran('log', '2026-01-03T11:00:00Z')]
-    expect(withNew([log, soak], 'carts', [carts])).toEqual([log, carts, soak])
-    expect(withNew([log, carts, soak], 'log', [again])).toEqual([again, carts, soak])
-    expect(withNew([log, soak], 'log', [])).toEqual([soak])
+    expect(mergeResults([log, soak], 'carts', [carts])).toEqual([log, carts, soak])
+    expect(mergeResults([log, carts, soak], 'log', [again])).toEqual([again, carts, soak])
+    expect(mergeResults([log, soak], 'log', [])).toEqual([soak])
   })
 
-  test('says on which days, and on which machines if there were several', () => {
-    expect(markdownOf({ ...run, results: [log, soak] })).toContain('`npm run bench`, 2026-01-01T00:00:00Z.')
+  test('lists the dates, and the machines if there were several', () => {
+    expect(renderMarkdown({ ...run, results: [log, soak] })).toContain(
+      '`npm run bench`, 2026-01-01T00:00:00Z.',
+    )
     const elsewhere = {
       ...ran('carts', '2026-01-03T10:00:00Z'),
       machine: { ...machine, processor: 'Other' },
     }
-    const markdown = markdownOf({ ...run, results: [log, elsewhere, soak] })
+    const markdown = renderMarkdown({ ...run, results: [log, elsewhere, soak] })
     expect(markdown).toContain('`npm run bench`, 2026-01-01 to 2026-01-03.')
     expect(markdown).toMatch(/^- log, soak: .*\n- carts: Other/mu)
   })
@@ -92,16 +94,16 @@ describe('a run that goes on with the table of an earlier one', () => {
 describe('the rows in docs/measurements.md', () => {
   const page = readFileSync(join(root, 'docs/measurements.md'), 'utf8')
 
-  test('are those of the table', () => {
+  test('match the table', () => {
     const { results } = JSON.parse(readFileSync(join(root, 'docs/bench/bench.json'), 'utf8')) as {
       results: readonly Result[]
     }
     expect(withHeadlines(page, results)).toBe(page)
   })
 
-  test('say how many aims were met, and replace those of an earlier run alone', () => {
+  test('count the targets met, and replace only the earlier rows', () => {
     const load = { ...orders, what: 'elections', aim: { least: 5_000 } }
-    const results = [resultOf('load', [orders, load])]
+    const results = [createResult('load', [orders, load])]
     const changed = withHeadlines(page, results)
     expect(changed).toContain('1 of 2 aims were met')
     expect(changed).toContain(
@@ -123,12 +125,15 @@ describe('the chart', () => {
     [{ runs: [-5], aim: { below: 10 } }, Infinity],
     [{ runs: [0], aim: { least: 10 } }, 0],
     [{ runs: [20] }, null],
-  ])('%j reached %s times its aim', (measure, share) => {
-    expect(shareOfAim(measure)).toBe(share)
+  ])('%j reaches %s times its target', (measure, share) => {
+    expect(computeTargetRatio(measure)).toBe(share)
   })
 
-  test('has a bar for each aim, to the right of the line when it is met', () => {
-    const chart = chartOf({ ...run, results: [resultOf('one', [orders, wait, { ...wait, runs: [-3] }])] })
+  test('has a bar for each target, right of the line when it is met', () => {
+    const chart = renderChart({
+      ...run,
+      results: [createResult('one', [orders, wait, { ...wait, runs: [-3] }])],
+    })
     expect(chart.match(/fill="#2e7d32"/g)).toHaveLength(2)
     expect(chart.match(/fill="#c62828"/g)).toHaveLength(1)
     expect(chart).toContain('one: a &lt;wait&gt;')
@@ -136,9 +141,9 @@ describe('the chart', () => {
   })
 })
 
-test('a line through points tells how fast they rise', () => {
+test('fitTrend returns the slope and growth of a series', () => {
   const points = [0, 1, 2, 3].map((x) => ({ x, y: 10 + 2 * x }))
-  expect(trendOf(points)).toEqual({ slope: 2, mean: 13, growthPercent: (100 * 6) / 13 })
-  expect(trendOf(points.map(({ x }) => ({ x, y: 0 })))).toEqual({ slope: 0, mean: 0, growthPercent: 0 })
-  expect(trendOf([{ x: 1, y: 1 }]).slope).toBeNaN()
+  expect(fitTrend(points)).toEqual({ slope: 2, mean: 13, growthPercent: (100 * 6) / 13 })
+  expect(fitTrend(points.map(({ x }) => ({ x, y: 0 })))).toEqual({ slope: 0, mean: 0, growthPercent: 0 })
+  expect(fitTrend([{ x: 1, y: 1 }]).slope).toBeNaN()
 })

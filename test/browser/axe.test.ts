@@ -1,13 +1,16 @@
-/** Every page of the shop and the back office, light and dark: axe finds nothing, and the browser complains of nothing. */
+/**
+ * Accessibility checks with axe on every storefront and admin page, in light and dark mode. Console errors also fail the
+ * test.
+ */
 import { describe, expect, test } from 'vitest'
 import type { Page } from 'playwright-core'
-import { asAdmin, ask, stock } from '../worlds/shop.ts'
-import type { Door } from '../worlds/shop.ts'
+import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
+import type { TestNode } from '../fixtures/shop.ts'
 import { chromium, fillIn } from './browser.ts'
-import { enterOffice, visitedShop } from './visited-shop.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { ada } from '../worlds/shopper.ts'
+import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
 
 const axe = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8')
@@ -26,7 +29,7 @@ const shopPages = [
   '/pages/imprint',
 ]
 const accountPages = ['/cart', '/checkout', '/orders', '/account', '/account/addresses/new', '/nothing']
-const officePages = [
+const adminPaths = [
   '/admin',
   '/admin/products',
   '/admin/new',
@@ -50,7 +53,7 @@ const officePages = [
 
 type Found = { readonly id: string; readonly nodes: readonly { readonly html: string }[] }
 
-/** `rule: element`, one for each finding. */
+/** Returns each axe violation as `rule: element`. */
 async function findings(page: Page): Promise<string[]> {
   await page.evaluate(axe)
   const { violations } = await page.evaluate<{ violations: Found[] }>(
@@ -61,35 +64,39 @@ async function findings(page: Page): Promise<string[]> {
   )
 }
 
-describe('axe and the console of the browser', needs(chromium), () => {
-  const fill = async (door: Door): Promise<void> => {
-    await stock(door)
-    const { webhooks } = door.replica
+describe('axe and the browser console', needs(chromium), () => {
+  const fill = async (app: TestNode): Promise<void> => {
+    await stock(app)
+    const { webhooks } = app.node
     await webhooks.save('books', { url: 'https://books.example/', events: ['order'], isOn: true })
     await webhooks.test('books')
     const imprint = { name: 'imprint', title: 'Imprint', text: '<h2>Kiln</h2><p>1 Bazaar Street</p>' }
     const pages = { pages: [imprint], revision: 0 }
-    await ask(door, '/api/admin/pages', { method: 'PUT', headers: asAdmin, json: pages })
-    await ask(door, '/api/admin/keys/mailer', { method: 'PUT', headers: asAdmin, json: { role: 'orders' } })
+    await fetchFrom(app, '/api/admin/pages', { method: 'PUT', headers: asAdmin, json: pages })
+    await fetchFrom(app, '/api/admin/keys/mailer', {
+      method: 'PUT',
+      headers: asAdmin,
+      json: { role: 'orders' },
+    })
   }
   const paymentUrl = 'https://pay.example/'
   const shop = visitedShop(fill, 1, { publicUrl: 'http://127.0.0.1', paymentUrl })
 
-  /** The link that a mail would have. */
+  /** Returns the link that the password reset e-mail would contain. */
   const passwordPage = async (): Promise<string> => {
     const path = '/api/admin/events?types=account.password-forgotten'
-    const { json } = await ask(shop.door, path, { headers: asAdmin })
+    const { json } = await fetchFrom(shop.app, path, { headers: asAdmin })
     const { pathname, search } = new URL(String(json['items']?.at(-1)?.['data']?.['reset']?.['url']))
     return pathname + search
   }
 
-  test.each(['light', 'dark'] as const)('in %s colours', async (colorScheme) => {
+  test.each(['light', 'dark'] as const)('report no violations or errors in %s mode', async (colorScheme) => {
     const { page } = await shop.visit({ colorScheme, viewport: { width: 1280, height: 900 } })
     const wrong: string[] = []
     page.on('pageerror', ({ message }) => wrong.push(`${page.url()}: ${message}`))
     page.on('console', (message) => {
       const isMissingPage = message.text().includes('404') && message.location().url.endsWith('/nothing')
-      // Chromium's advice to developers, such as on fields for password managers, is no complaint.
+      // Ignore Chromium's hints for developers, such as those about password fields.
       const isAdvice = /^(debug|verbose)$/.test(message.type())
       if (!isMissingPage && !isAdvice) wrong.push(`${page.url()}: ${message.text()}`)
     })
@@ -99,7 +106,7 @@ describe('axe and the console of the browser', needs(chromium), () => {
         wrong.push(...(await findings(page)).map((finding) => `${path}: ${finding}`))
       }
     }
-    // Pictures on other servers are not the shop's.
+    // Stub external images.
     await page.route('https://images.example/**', (route) =>
       route.fulfill({ contentType: 'image/svg+xml', body: '<svg xmlns="http://www.w3.org/2000/svg"/>' }),
     )
@@ -126,8 +133,8 @@ describe('axe and the console of the browser', needs(chromium), () => {
     await page.goto('/orders')
     const order = (await page.getAttribute('main table a', 'href')) ?? ''
     await look([order, `${order}?new=true`, `${order}?new=true&paying=1`])
-    await enterOffice(page)
-    await look([...officePages, `/admin${order}`])
+    await logInToAdmin(page)
+    await look([...adminPaths, `/admin${order}`])
     expect(wrong).toEqual([])
   })
 })

@@ -1,4 +1,4 @@
-/** A real browser for tests. npm installs none; `SOUK_CHROMIUM` names one that is not on `PATH`. */
+/** Launches a real browser for tests. npm installs none. Set `SOUK_CHROMIUM` for one that is not on `PATH`. */
 import { existsSync } from 'node:fs'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { chromium as launcher } from 'playwright-core'
@@ -32,7 +32,7 @@ export async function launchBrowser(): Promise<Browser> {
   return browser.on('disconnected', () => network.close())
 }
 
-/** Longer than an election on a busy machine, and than the pages themselves ask again. */
+/** Longer than an election on a busy machine, and than the service worker's retries. */
 const stepTimeoutMs = 20_000
 
 /**
@@ -57,7 +57,7 @@ export async function newPage(browser: Browser, options: BrowserContextOptions =
   return await context.newPage()
 }
 
-/** A new visitor's page, with the worker that all pages after the first one have. */
+/** Opens the shop for a new visitor, with the service worker active. */
 export async function openShop(browser: Browser, url: string): Promise<Page> {
   const page = await newPage(browser)
   await page.goto(url)

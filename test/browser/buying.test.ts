@@ -1,12 +1,12 @@
-/** Whole purchases in a real browser, over a fake cluster: by keyboard alone, on a phone, and without scripts. */
+/** End-to-end purchases in a real browser against a fake cluster: by keyboard, on a phone, and without JavaScript. */
 import { describe, expect, test } from 'vitest'
 import type { Page } from 'playwright-core'
 import { chromium, fillIn } from './browser.ts'
 import { importSample, visitedShop } from './visited-shop.ts'
-import { ada } from '../worlds/shopper.ts'
+import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
 
-/** More than any page has from one end to the other. */
+/** More tab stops than any page has. */
 const tabsMax = 200
 const placed = '#order[data-status=placed]'
 
@@ -27,7 +27,7 @@ async function hasFocus(page: Page, selector: string): Promise<boolean> {
 describe('a purchase', needs(chromium), () => {
   const shop = visitedShop(importSample)
 
-  test('by keyboard alone: the focus is never lost, and goes to what is wrong', async () => {
+  test('works by keyboard alone: the focus is never lost, and moves to the invalid field', async () => {
     const { page } = await shop.visit()
     const { keyboard } = page
     await page.goto('/')
@@ -70,7 +70,7 @@ describe('a purchase', needs(chromium), () => {
     expect(await page.textContent('#order')).toContain('Thank you, Ada Lovelace!')
   })
 
-  test('removing an item leaves the focus in the cart, and it can be put back', async () => {
+  test('removing an item keeps the focus in the cart, and can be undone', async () => {
     const { page } = await shop.visit()
     for (const word of ['lamp', 'rug']) {
       await page.goto(`/?q=${word}`)
@@ -93,7 +93,7 @@ describe('a purchase', needs(chromium), () => {
     await rows.first().waitFor()
   })
 
-  test('on a phone: no page is wider than the screen, and nothing typed is lost on the way back', async () => {
+  test('works on a phone: no page overflows, and going back keeps the input', async () => {
     const { page } = await shop.visit({
       viewport: { width: 390, height: 740 },
       isMobile: true,
@@ -129,7 +129,7 @@ describe('a purchase', needs(chromium), () => {
     await checkWidth()
   })
 
-  test('what was typed at the checkout goes when its owner logs off on all devices', async () => {
+  test('logging out on all devices clears the checkout draft', async () => {
     const { page } = await shop.visit()
     const typed = async (): Promise<boolean> =>
       await page.evaluate<boolean>(`sessionStorage.getItem('souk.checkout') !== null`)
@@ -149,7 +149,7 @@ describe('a purchase', needs(chromium), () => {
     expect(await typed()).toBe(false)
   })
 
-  test('without scripts: the same steps, page by page, and the number at the cart is all that is missing', async () => {
+  test("works without JavaScript, except for the cart's item count", async () => {
     const { page } = await shop.visit({ javaScriptEnabled: false })
     await page.goto('/?q=lamp')
     await page.locator('.card').first().click()

@@ -1,15 +1,15 @@
-/** The console in a real browser, behind the address of one node, while that node fails. */
+/** The console in a real browser at one node's own URL, while that node fails. */
 import { expect, test } from 'vitest'
 import { chromium, launchBrowser, openShop } from './browser.ts'
-import { withCluster } from '../worlds/real-cluster.ts'
+import { withCluster } from '../fixtures/real-cluster.ts'
 import { needs } from '../harness/requirements.ts'
 
 const timeLimitMs = 180_000
-/** The page itself waits 12 s for a silent node. */
+/** The page waits 12 s for an unresponsive node. */
 const silentNodeTimeoutMs = 60_000
 
 test(
-  'the console goes on at another node when its own one is killed, or stands still',
+  'the console fails over to another node when its node is killed or paused',
   { ...needs(chromium), timeout: timeLimitMs },
   async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {
@@ -22,14 +22,14 @@ test(
         await sentence.filter({ hasText: 'n1 is dead' }).waitFor()
         const second = (await page.textContent('#node')) ?? ''
         expect(page.url()).toBe(cluster.url(second, '/cluster'))
-        // The heading is there before the script that moves on, which a paused node would never deliver.
+        // The heading renders before the failover script has loaded, and a paused node would never serve that script.
         await page.waitForLoadState('load')
         await cluster.pause(second)
         await sentence
           .filter({ hasText: 'Orders are waiting: 1 of 3 voters is alive.' })
           .waitFor({ timeout: silentNodeTimeoutMs })
         expect(await page.textContent('#node')).not.toBe(second)
-        // The page shows by itself that all is over.
+        // The page must show the recovery without a reload.
         await cluster.restart(second)
         await cluster.restart('n1')
         await sentence.filter({ hasText: 'All is well.' }).waitFor()

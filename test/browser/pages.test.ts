@@ -1,14 +1,14 @@
 /**
- * All sorts of pages in a real browser, over a fake cluster: scripts run without errors and within the security policy, and nothing
- * is wider than a phone. SOUK_SHOTS=DIR keeps a picture of each page.
+ * Every kind of page in a real browser against a fake cluster: no script errors, no CSP violations, and no overflow on a
+ * phone. SOUK_SHOTS=DIR saves a screenshot of each page.
  */
 import { describe, expect, test } from 'vitest'
 import type { Page } from 'playwright-core'
 import { chromium, fillIn } from './browser.ts'
-import { enterOffice, importSample, sampleCatalog, visitedShop } from './visited-shop.ts'
+import { logInToAdmin, importSample, sampleCatalog, visitedShop } from './visited-shop.ts'
 import { join } from 'node:path'
-import { asAdmin, ask } from '../worlds/shop.ts'
-import { ada } from '../worlds/shopper.ts'
+import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
+import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
 
 const desk = { viewport: { width: 1280, height: 900 } }
@@ -57,8 +57,8 @@ async function account(page: Page): Promise<void> {
   await shot(page, 'account')
 }
 
-async function office(page: Page): Promise<void> {
-  await enterOffice(page)
+async function admin(page: Page): Promise<void> {
+  await logInToAdmin(page)
   await shot(page, 'office')
   await page.goto('/admin/import')
   await page.setInputFiles('input[type=file]', sampleCatalog)
@@ -74,7 +74,7 @@ async function office(page: Page): Promise<void> {
   await shot(page, 'cluster')
 }
 
-/** A page that is wider than the screen hides its buttons: nothing may scroll sideways but what says so. */
+/** Asserts that the page does not scroll horizontally, which would hide buttons. Scroll containers are exempt. */
 async function checkWidth(page: Page, name: string): Promise<void> {
   const element = 'document.documentElement'
   const excess = await page.evaluate<number>(`${element}.scrollWidth - ${element}.clientWidth`)
@@ -85,21 +85,21 @@ async function checkWidth(page: Page, name: string): Promise<void> {
 describe('in a browser', needs(chromium), () => {
   const shop = visitedShop(importSample)
 
-  test('on a desk: a purchase, an account, the back office and the console run without errors', async () => {
-    const { page, wrong } = await shop.visit(desk)
+  test('on a desktop, a purchase, the account, the admin and the console run without errors', async () => {
+    const { page, errors: wrong } = await shop.visit(desk)
     await shopping(page)
     await account(page)
-    await office(page)
+    await admin(page)
     expect(wrong).toEqual([])
   })
 
   test('on a phone: no page is wider than the screen', async () => {
-    const { page, wrong } = await shop.visit(phone)
+    const { page, errors: wrong } = await shop.visit(phone)
     await page.goto('/?q=sofa')
     await page.locator('.card').first().click()
     await page.waitForSelector('#add')
     await checkWidth(page, 'product')
-    await enterOffice(page)
+    await logInToAdmin(page)
     for (const path of [
       '',
       'orders',
@@ -118,7 +118,7 @@ describe('in a browser', needs(chromium), () => {
     expect(wrong).toEqual([])
   })
 
-  test('on a phone: the longest word of a merchant or a shopper breaks', async () => {
+  test('on a phone, very long words from a merchant or shopper wrap', async () => {
     const word = 'Donaudampfschifffahrtsgesellschaft'.repeat(3)
     const variants = ['a', 'b'].map((end) => ({
       sku: `${word}${end}`,
@@ -127,7 +127,7 @@ describe('in a browser', needs(chromium), () => {
     }))
     const options = [{ name: word, values: variants.map(({ sku }) => sku) }]
     const json = { title: word, vendor: word, category: word, tags: [word], options, variants }
-    await ask(shop.door, '/api/admin/products/long', { method: 'PUT', headers: asAdmin, json })
+    await fetchFrom(shop.app, '/api/admin/products/long', { method: 'PUT', headers: asAdmin, json })
     const { page } = await shop.visit(phone)
     await page.goto(`/?category=${word}`)
     await checkWidth(page, 'long-category')

@@ -4,10 +4,10 @@ import { createServer } from 'node:http'
 import type { Server } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import { paymentPage } from '../../examples/payment-page.ts'
-import { adminToken, asAdmin, ask, openShop, stock } from '../worlds/shop.ts'
-import type { Shop } from '../worlds/shop.ts'
-import { ada } from '../worlds/shopper.ts'
+import { createPaymentServer } from '../../examples/payment-page.ts'
+import { adminToken, asAdmin, fetchFrom, openShop, stock } from '../fixtures/shop.ts'
+import type { TestShop } from '../fixtures/shop.ts'
+import { ada } from '../fixtures/shopper.ts'
 import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
 import { needs } from '../harness/requirements.ts'
 
@@ -16,7 +16,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-/** Both have to know each other's address before they begin. */
+/** The shop and the payment page each need the other's URL before they start. */
 async function freePort(): Promise<number> {
   const server = createServer()
   const port = await listen(server)
@@ -24,8 +24,8 @@ async function freePort(): Promise<number> {
   return port
 }
 
-describe('a shopper who pays', needs(chromium), () => {
-  let shop: Shop
+describe('payment', needs(chromium), () => {
+  let shop: TestShop
   let browser: Browser
   let payments: Server
   let publicUrl: string
@@ -33,11 +33,11 @@ describe('a shopper who pays', needs(chromium), () => {
   beforeAll(async () => {
     const port = await freePort()
     publicUrl = `http://127.0.0.1:${port}`
-    payments = paymentPage({ shop: publicUrl, key: adminToken })
+    payments = createPaymentServer({ shop: publicUrl, key: adminToken })
     const paymentUrl = `http://127.0.0.1:${await listen(payments)}/`
     shop = await openShop({ http: { publicUrl, paymentUrl } })
-    await stock(shop.door)
-    await shop.door.door.listen('127.0.0.1', port)
+    await stock(shop.app)
+    await shop.app.app.listen('127.0.0.1', port)
     browser = await launchBrowser()
   })
   afterAll(async () => {
@@ -46,7 +46,7 @@ describe('a shopper who pays', needs(chromium), () => {
     await shop?.close()
   })
 
-  /** Ends at the payment page. */
+  /** Places an order and stops at the payment page. */
   async function order(options: BrowserContextOptions = {}): Promise<Page> {
     const page = await newPage(browser, { baseURL: publicUrl, ...options })
     await page.goto('/products/lamp')
@@ -61,27 +61,30 @@ describe('a shopper who pays', needs(chromium), () => {
 
   const idIn = (page: Page): string => /orders\/(\w+)/.exec(page.url())?.[1] ?? ''
 
-  test.each([true, false])('comes back to a paid order; with scripts: %s', async (javaScriptEnabled) => {
-    const page = await order({ javaScriptEnabled })
-    expect(await page.textContent('main')).toContain('1 × Brass Lamp: $129.99')
-    await page.click('button[value=accept]')
-    await page.waitForSelector('#order[data-status=paid]')
-    expect(await page.textContent('#order')).toMatch(/Thank you, Ada Lovelace![^]*Your payment has arrived/)
-    const { json } = await ask(shop.door, `/api/admin/orders/${idIn(page)}`, { headers: asAdmin })
-    expect(json).toMatchObject({
-      payment: 'paid',
-      history: [{}, {}, { reference: expect.stringMatching(/^pay_/) }],
-    })
-  })
+  test.each([true, false])(
+    'the shopper returns to a paid order; JavaScript: %s',
+    async (javaScriptEnabled) => {
+      const page = await order({ javaScriptEnabled })
+      expect(await page.textContent('main')).toContain('1 × Brass Lamp: $129.99')
+      await page.click('button[value=accept]')
+      await page.waitForSelector('#order[data-status=paid]')
+      expect(await page.textContent('#order')).toMatch(/Thank you, Ada Lovelace![^]*Your payment has arrived/)
+      const { json } = await fetchFrom(shop.app, `/api/admin/orders/${idIn(page)}`, { headers: asAdmin })
+      expect(json).toMatchObject({
+        payment: 'paid',
+        history: [{}, {}, { reference: expect.stringMatching(/^pay_/) }],
+      })
+    },
+  )
 
-  test('comes back with their session after shopping at localhost', async () => {
+  test('the shopper returns with their session after shopping at localhost', async () => {
     const page = await order({ baseURL: publicUrl.replace('127.0.0.1', 'localhost') })
     await page.click('button[value=accept]')
     await page.waitForSelector('#order[data-status=paid]')
     expect(new URL(page.url()).hostname).toBe('localhost')
   })
 
-  test('may decline, and pay later from the order; the way back leads to the shop', async () => {
+  test('the shopper can decline, pay later from the order page, and go back to the shop', async () => {
     const page = await order()
     await page.click('button[value=decline]')
     await page.waitForSelector('#order[data-status=placed]')
@@ -96,21 +99,21 @@ describe('a shopper who pays', needs(chromium), () => {
     await page.waitForSelector('#order[data-status=paid]')
   })
 
-  test('who is back before the shop has heard of the payment sees it arrive', async () => {
+  test('the order page updates when the payment is confirmed after the shopper has returned', async () => {
     const page = await order()
     await page.click('button[value=decline]')
     await page.waitForSelector('#order')
     await page.goto(`${page.url()}&paying=1`)
     await page.waitForSelector('text=We have not heard of your payment yet')
     const paid = { method: 'PATCH', headers: asAdmin, json: { status: 'paid', reference: 'late' } }
-    await ask(shop.door, `/api/admin/orders/${idIn(page)}`, paid)
+    await fetchFrom(shop.app, `/api/admin/orders/${idIn(page)}`, paid)
     await page.waitForSelector('text=Your payment has arrived')
     expect(await page.getAttribute('#order', 'hx-get')).toBeNull()
   })
 
-  test('whose order is cancelled while the provider takes the money gets it back', async () => {
+  test('a payment for an order that was canceled meanwhile is refunded', async () => {
     const page = await order()
-    const { orders } = shop.door.replica
+    const { orders } = shop.app.node
     const change = orders.change.bind(orders)
     orders.change = async (id, asked, command) => {
       if (asked.to === 'paid') await change(id, { to: 'cancelled' })
@@ -119,7 +122,7 @@ describe('a shopper who pays', needs(chromium), () => {
     await page.click('button[value=accept]')
     await page.waitForSelector('#order[data-status=refunded]')
     orders.change = change
-    const { json } = await ask(shop.door, `/api/admin/orders/${idIn(page)}`, { headers: asAdmin })
+    const { json } = await fetchFrom(shop.app, `/api/admin/orders/${idIn(page)}`, { headers: asAdmin })
     const happened = ['pending', 'placed', 'cancelled', 'paid', 'refunded']
     expect(json['history']).toMatchObject(happened.map((status) => ({ status })))
   })

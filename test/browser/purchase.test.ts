@@ -1,14 +1,14 @@
 /**
- * A purchase in a real browser at the one address of a cluster, while its nodes are killed at each step: no error page, nothing
- * typed is lost, one order. SOUK_KILLS sets how often (twenty for the long run).
+ * A purchase in a real browser at the cluster's shared port, with a node killed at each step: no error page, no lost input,
+ * exactly one order. SOUK_KILLS sets the number of kills (20 for the long run).
  */
 import { expect, test } from 'vitest'
 import type { Browser, Page } from 'playwright-core'
 import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
-import { until, withCluster } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
-import { ada } from '../worlds/shopper.ts'
-import { allAlive, primaryOf } from '../processes/cluster-state.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { ada } from '../fixtures/shopper.ts'
+import { allAlive, waitForPrimary } from '../processes/cluster-state.ts'
 import { needs } from '../harness/requirements.ts'
 
 const kills = Number(process.env['SOUK_KILLS'] ?? 5)
@@ -19,7 +19,7 @@ const timeLimitMs = 120_000 + 2 * kills * 20_000
 const nodes = ['n1', 'n2', 'n3']
 const words = ['lamp', 'rug', 'sofa', 'bowl', 'tea', 'scarf', 'basket', 'cushion', 'spice', 'lantern']
 
-/** Chooses the next node to be killed, given the one that answered last. */
+/** Chooses the next node to kill, given the node that served the last response. */
 type Victim = (serving: string) => Promise<string>
 
 const theServing: Victim = async (serving) => serving
@@ -62,8 +62,8 @@ function purchase(page: Page, quantity: number): (() => Promise<void>)[] {
   return [...words.slice(0, productsCount).flatMap((word, index) => put(word, index + 1)), checkOut, order]
 }
 
-/** Everything that a shopper would take for a failure. */
-function failuresOf(page: Page): string[] {
+/** Collects every failure that a shopper would notice. */
+function collectFailures(page: Page): string[] {
   const failures: string[] = []
   page.on('framenavigated', (frame) => {
     if (frame.url().startsWith('chrome-error:')) failures.push('an error page of the browser')
@@ -75,14 +75,17 @@ function failuresOf(page: Page): string[] {
   return failures
 }
 
-/** At each step a node is killed. The shopper clicks when it is gone, or while it goes: `isGoneAt` 0 begins with the one, 1 with the other. */
+/**
+ * Runs a purchase and kills a node at each step. The shopper alternately clicks after and during the kill. `isGoneAt` (0 or
+ * 1) selects which comes first.
+ */
 async function buy(
   cluster: TestCluster,
   browser: Browser,
   { victim, isGoneAt }: { victim: Victim; isGoneAt: 0 | 1 },
 ): Promise<void> {
   const page = await openShop(browser, cluster.shop)
-  const failures = failuresOf(page)
+  const failures = collectFailures(page)
   let serving = ''
   page.on('response', (response) => void (serving = response.headers()['souk-node'] ?? serving))
   await page.reload()
@@ -112,19 +115,19 @@ async function buy(
 }
 
 test(
-  'nodes are killed at each step of a purchase, and the shopper notices nothing',
+  'a purchase succeeds without visible errors while a node is killed at each step',
   { ...needs(chromium), timeout: timeLimitMs },
   async () => {
     await withCluster({ nodes: 3, sample: true }, async (cluster) => {
       const browser = await launchBrowser()
       try {
-        // An operator's page, which goes on by itself.
+        // An operator's console, which must fail over automatically.
         const live = await openShop(browser, `${cluster.shop}/cluster`)
-        const primary: Victim = async () => await primaryOf(cluster, nodes)
+        const primary: Victim = async () => await waitForPrimary(cluster, nodes)
         await buy(cluster, browser, { victim: theServing, isGoneAt: 0 })
         await buy(cluster, browser, { victim: primary, isGoneAt: 1 })
         const newest = live.locator('#events li', { hasText: 'is the primary' }).first()
-        await newest.filter({ hasText: `${await primaryOf(cluster, nodes)} is the primary` }).waitFor()
+        await newest.filter({ hasText: `${await waitForPrimary(cluster, nodes)} is the primary` }).waitFor()
         const answer = await fetch(`${cluster.shop}/api/admin/orders`, { headers: cluster.adminHeaders() })
         expect(((await answer.json()) as { items: object[] }).items).toHaveLength(2)
       } finally {

@@ -2,9 +2,9 @@
 import type { Page, Route } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { needs } from '../harness/requirements.ts'
-import { asAdmin, ask } from '../worlds/shop.ts'
+import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
 import { chromium } from './browser.ts'
-import { enterOffice, visitedShop } from './visited-shop.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
 const stepTimeoutMs = 20_000
 
@@ -63,7 +63,9 @@ async function expectShown(page: Page, selector: string, expected: readonly stri
   await expect.poll(read, { timeout: stepTimeoutMs }).toEqual(expected)
 }
 
-/** Waits until the expression is true. `page.waitForFunction` fails at its second attempt, because the security policy forbids `eval`. */
+/**
+ * Waits until the expression is true. `page.waitForFunction` fails at its second attempt, because the CSP forbids `eval`.
+ */
 async function expectTrue(page: Page, expression: string): Promise<void> {
   await expect.poll(() => page.evaluate(expression), { timeout: stepTimeoutMs }).toBe(true)
 }
@@ -76,12 +78,12 @@ async function choose(page: Page, ...names: readonly string[]): Promise<void> {
   for (const name of names) await page.getByRole('radio', { name, exact: true }).check()
 }
 
-const shop = visitedShop(async (door) => {
+const shop = visitedShop(async (app) => {
   for (const [handle, json] of Object.entries(products))
-    await ask(door, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
+    await fetchFrom(app, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
 })
 
-/** Requests of a service worker can't be held. */
+/** Blocks the service worker, because Playwright cannot intercept its requests. */
 async function open(path: string): Promise<Page> {
   const { page } = await shop.visit({ serviceWorkers: 'block' })
   await page.goto(path)
@@ -163,7 +165,7 @@ describe('the cart', needs(chromium), () => {
   test.each([
     [0, ['1', '2', '$30.00']],
     [1, ['2', '1', '$45.00']],
-  ])('if change %i of two fails, the page says so and shows the cart as it is', async (failing, shown) => {
+  ])('if change %i of two fails, the page shows the error and the actual cart', async (failing, shown) => {
     const page = await openCart()
     const release = await hold(page, /cart\/change/, failAt(failing))
     await page.click('#step1-Cap')
@@ -243,7 +245,7 @@ describe('lists', needs(chromium), () => {
 
   test('after Back, the filters of the admin are those of its list', async () => {
     const page = await open('/')
-    await enterOffice(page)
+    await logInToAdmin(page)
     await page.goto('/admin/products')
     await page.fill('.filters [name=q]', 'mug')
     await page.press('.filters [name=q]', 'Enter')

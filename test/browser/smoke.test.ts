@@ -1,8 +1,8 @@
-/** One purchase in a real browser at a real node, as a newcomer makes it after the README's first command. */
+/** Smoke test: one purchase in a real browser against a real node, as after the README's first command. */
 import { expect, onTestFinished, test } from 'vitest'
 import { needs } from '../harness/requirements.ts'
-import { withCluster } from '../worlds/real-cluster.ts'
-import { ada } from '../worlds/shopper.ts'
+import { withCluster } from '../fixtures/real-cluster.ts'
+import { ada } from '../fixtures/shopper.ts'
 import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
 
 test('a shopper finds a product and orders it', needs(chromium), async () => {

@@ -1,4 +1,4 @@
-/** The storefront of docs/storefront.md: generated, compiled, and used in a browser from a site of its own. */
+/** Extracts the storefront from docs/storefront.md, compiles it, and uses it in a browser from another origin. */
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,8 +7,8 @@ import { promisify } from 'node:util'
 import { createServer } from 'vite'
 import { expect, onTestFinished, test } from 'vitest'
 import { root } from '../repository/sources.ts'
-import { claimBasePort } from '../worlds/ports.ts'
-import { startShop } from '../worlds/shop.ts'
+import { claimBasePort } from '../fixtures/ports.ts'
+import { startShop } from '../fixtures/shop.ts'
 import { chromium, launchBrowser } from './browser.ts'
 import { importSample } from './visited-shop.ts'
 import { needs } from '../harness/requirements.ts'
@@ -33,7 +33,7 @@ const compilerOptions = {
   noUnusedLocals: true,
 }
 
-/** The files that the guide names before their contents, with this shop in the place of the one on port 8080. */
+/** Writes the guide's code files, with this shop's URL substituted for port 8080. */
 function writeGuide(directory: string, shopUrl: string): void {
   const files = [...guide.matchAll(/^\*\*([\w./]+)\*\*[^\n]*:\n\n```\w+\n(.*?)^```$/gms)]
   expect(files.map(([, name]) => name)).toEqual(['src/shop.ts', 'index.html', 'src/main.ts'])
@@ -49,9 +49,9 @@ test('the guide’s storefront searches, fills a cart and orders', needs(chromiu
   const { port, release } = await claimBasePort()
   onTestFinished(release)
   const site = `http://localhost:${port}`
-  const { door } = await startShop({ http: { corsOrigins: [site] } })
-  await importSample(door)
-  const shopUrl = `http://127.0.0.1:${(await door.door.listen('127.0.0.1', 0)).port}`
+  const { app } = await startShop({ http: { corsOrigins: [site] } })
+  await importSample(app)
+  const shopUrl = `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`
 
   writeGuide(directory, shopUrl)
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))

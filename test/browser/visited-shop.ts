@@ -1,44 +1,44 @@
-/** A shop over a fake cluster for the tests of one `describe`, and visits to it in a real browser. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, onTestFinished } from 'vitest'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { root } from '../repository/sources.ts'
-import { adminToken, asAdmin, ask, openShop } from '../worlds/shop.ts'
-import type { Door, Shop, ShopOptions } from '../worlds/shop.ts'
+import { adminToken, asAdmin, fetchFrom, openShop } from '../fixtures/shop.ts'
+import type { TestNode, TestShop, ShopOptions } from '../fixtures/shop.ts'
 import { launchBrowser, newPage } from './browser.ts'
 
 export const sampleCatalog = join(root, 'scripts/sample-catalog.csv')
 
-export async function importSample(door: Door): Promise<void> {
+export async function importSample(app: TestNode): Promise<void> {
   const headers = { ...asAdmin, 'content-type': 'text/csv' }
-  await ask(door, '/api/admin/import', { headers, body: new Uint8Array(readFileSync(sampleCatalog)) })
+  await fetchFrom(app, '/api/admin/import', { headers, body: new Uint8Array(readFileSync(sampleCatalog)) })
 }
 
+/** A browser page that has opened the shop. */
 export type Visit = {
   readonly page: Page
-  /** Errors of scripts, and what the security policy refused. */
-  readonly wrong: string[]
+  /** Script errors and CSP violations. */
+  readonly errors: string[]
 }
 type VisitedShop = {
-  readonly door: Door
+  readonly app: TestNode
   readonly url: string
   visit(options?: BrowserContextOptions): Promise<Visit>
 }
 
-/** Opens the shop before the tests and closes it after them. */
+/** Starts a shop on a fake cluster before the tests of a `describe`, and stops it after them. */
 export function visitedShop(
-  stock: (door: Door) => Promise<unknown>,
+  stock: (app: TestNode) => Promise<unknown>,
   nodes = 1,
   http: ShopOptions['http'] = {},
 ): VisitedShop {
-  let shop: Shop
+  let shop: TestShop
   let browser: Browser
   let baseURL: string
   beforeAll(async () => {
     shop = await openShop({ nodes, http })
-    await stock(shop.door)
-    const { port } = await shop.door.door.listen('127.0.0.1', 0)
+    await stock(shop.app)
+    const { port } = await shop.app.app.listen('127.0.0.1', 0)
     baseURL = `http://127.0.0.1:${port}`
     browser = await launchBrowser()
   })
@@ -47,8 +47,8 @@ export function visitedShop(
     await shop.close()
   })
   return {
-    get door() {
-      return shop.door
+    get app() {
+      return shop.app
     },
     get url() {
       return baseURL
@@ -59,13 +59,13 @@ export function visitedShop(
       const wrong: string[] = []
       page.on('pageerror', (error) => wrong.push(error.message))
       page.on('console', (message) => message.type() === 'error' && wrong.push(message.text()))
-      return { page, wrong }
+      return { page, errors: wrong }
     },
   }
 }
 
-/** `name`: what the history of changes calls the visitor. */
-export async function enterOffice(page: Page, name = ''): Promise<void> {
+/** Logs in to the admin. `name` is recorded in the change history. */
+export async function logInToAdmin(page: Page, name = ''): Promise<void> {
   await page.goto('/admin')
   await page.fill('input[name=token]', adminToken)
   await page.fill('input[name=name]', name)

@@ -1,21 +1,21 @@
 /**
- * A short run of chaos with real processes, as `npm run chaos` makes long ones: shoppers, administrators and intruders are
- * busy while nodes are killed, paused, stopped, cut off and wiped, and all of the history is held against P1 to P12.
+ * A short chaos run with real processes. Clients work while nodes are killed, paused, partitioned and wiped, and the
+ * history is checked against guarantees P1 to P12.
  */
 import { rmSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { runChaos } from './run.ts'
 import { findShortfalls } from './shortfalls.ts'
-import { markdownOf } from './summary.ts'
+import { renderMarkdown } from './summary.ts'
 
 const seed = 7
 const nodes = 5
-/** Twelve seconds: with start, healing and reckoning a minute on a machine of two slow cores. */
+/** Twelve seconds. With startup, healing and checking, the test takes a minute on two slow cores. */
 const minutes = 0.2
 const shoppers = 6
-/** The machine of a test run has two cores and other work. `npm run chaos` applies the limits for an idle machine. */
+/** Relaxes the latency limits for a busy test machine. `npm run chaos` uses those of an idle machine. */
 const patience = 4
-/** Some of each: a start and a leave alone take as long as ten of these. */
+/** A sample of the quick faults. A join and removal alone would take as long as ten of them. */
 const kinds = ['kill the primary', 'kill home and primary', 'pause', 'clean stop', 'kill all', 'hand-over']
 const more = [
   'full partition',
@@ -28,7 +28,7 @@ const more = [
 const operationsMin = 60
 const faultsMin = 1
 
-test('twelve seconds of chaos are clean', async ({ task }) => {
+test('twelve seconds of chaos violate no guarantee', async ({ task }) => {
   const { directory, history, summary, violations, missing } = await runChaos({
     seed,
     nodes,
@@ -41,7 +41,7 @@ test('twelve seconds of chaos are clean', async ({ task }) => {
     say: () => undefined,
   })
   task.meta.missing = missing
-  if (violations.length > 0) console.error(`${markdownOf(summary)}\nhistory and logs are in ${directory}`)
+  if (violations.length > 0) console.error(`${renderMarkdown(summary)}\nhistory and logs are in ${directory}`)
   expect(violations).toEqual([])
   expect(findShortfalls(history)).toEqual([])
   expect(summary.operations).toBeGreaterThan(operationsMin)

@@ -1,19 +1,19 @@
-/** When everything has healed: waits until the cluster has settled, and records what each node has. */
+/** Waits for the healed cluster to converge, and records the final state of each node. */
 import type { ChaosCluster } from './harness/cluster.ts'
 import { until } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
 import type { CartSeen, OrderSeen, View } from './history.ts'
-import { cartSeen, orderSeen, productSeen } from './workload/answers.ts'
-import type { CartDocument, OrderDocument, SessionDocument } from './workload/answers.ts'
-import { ask } from './workload/http.ts'
+import { cartSeen, orderSeen, productSeen } from './workload/responses.ts'
+import type { CartDocument, OrderDocument, SessionDocument } from './workload/responses.ts'
+import { sendRequest } from './workload/http.ts'
 import type { ChaosShopper } from './workload/shopper.ts'
 
-/** Carts travel every two seconds; anything that is undecided is decided as soon as there is a primary. */
+/** Ample for anti-entropy, which runs every two seconds, and for deciding pending orders. */
 const settleTimeoutMs = 60_000
 const pageSize = 200
 const cartTimeoutMs = 30_000
 
-/** Why they do not agree; null when they do. */
+/** Describes how the nodes differ, or returns null if they agree. */
 function disagreement(cluster: ChaosCluster, views: readonly (View | null)[]): string | null {
   const missing = cluster.hosts.find((_, index) => !views[index])
   if (missing !== undefined) return `${missing.name} does not answer`
@@ -29,13 +29,15 @@ function disagreement(cluster: ChaosCluster, views: readonly (View | null)[]): s
   return null
 }
 
-/** Everything there is on pages, by the same path at one node. */
+/** Reads all pages of a list from one node. */
 async function allPages<T>(cluster: ChaosCluster, host: Host, path: string): Promise<T[]> {
   const found: T[] = []
   let cursor: string | null = ''
   while (cursor !== null) {
     const more: string = cursor === '' ? '' : `&cursor=${encodeURIComponent(cursor)}`
-    const answer = await ask(`${host.url}${path}&limit=${pageSize}${more}`, { token: cluster.adminToken })
+    const answer = await sendRequest(`${host.url}${path}&limit=${pageSize}${more}`, {
+      token: cluster.adminToken,
+    })
     if (answer.status !== 200) throw new Error(`${path} at ${host.name} came to ${answer.status}`)
     const page = answer.json as { items: T[]; next: string | null }
     found.push(...page.items)
@@ -59,14 +61,14 @@ async function recordCatalogAndOrders(cluster: ChaosCluster, views: readonly Vie
   }
 }
 
-/** The cart of a session, when it says that it is complete. */
+/** Polls a session's cart until it is complete. */
 async function completeCart(cluster: ChaosCluster, token: string): Promise<CartSeen | null> {
   let cart: CartSeen | null = null
   let turn = 0
   const look = async (): Promise<string | null> => {
     const host = cluster.hosts[turn % cluster.hosts.length] as Host
     turn += 1
-    const answer = await ask(`${host.url}/api/cart`, { token })
+    const answer = await sendRequest(`${host.url}/api/cart`, { token })
     if (answer.status !== 200) return `${answer.status} ${answer.problem} at ${host.name}`
     cart = cartSeen(answer.json as CartDocument)
     return cart.complete ? null : `incomplete at ${cart.home}`
@@ -83,12 +85,12 @@ async function recordCart(
   const cart = await completeCart(cluster, token)
   if (cart === null) return
   recorder.add({ type: 'final', of: 'cart', process, user, cart, atMs: recorder.nowMs() })
-  const session = await ask(`${(hosts[0] as Host).url}/api/session`, { token })
+  const session = await sendRequest(`${(hosts[0] as Host).url}/api/session`, { token })
   const set = session.status === 200 ? (session.json as SessionDocument).serverSet : []
   const copies: { [node: string]: string } = {}
   for (const { node } of set) {
     const path = `/api/admin/carts/${user}?local=true`
-    const answer = await ask(`${cluster.host(node).url}${path}`, { token: adminToken })
+    const answer = await sendRequest(`${cluster.host(node).url}${path}`, { token: adminToken })
     const document = answer.json as (CartDocument & { ordering: unknown[] }) | null
     const items = (document?.items ?? []).map(({ sku, quantity }) => `${quantity} ${sku}`).sort()
     copies[node] = [...items, ...(document?.ordering ?? []).map((one) => JSON.stringify(one))].join(', ')
@@ -108,7 +110,7 @@ async function noteStuck(cluster: ChaosCluster, work: () => Promise<void>): Prom
   }
 }
 
-/** Records a step that does not come to rest as stuck, and still records the rest of the final state. */
+/** Records the final state. A step that times out is recorded as stuck, and the remaining steps still run. */
 export async function recordEnd(cluster: ChaosCluster, shoppers: readonly ChaosShopper[]): Promise<void> {
   const { recorder } = cluster
   await noteStuck(cluster, () => cluster.whole())

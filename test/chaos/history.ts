@@ -1,13 +1,13 @@
 /**
- * The history of a run, as JSON Lines: every request of every client with its call and return, what the nemesis did,
- * how the nodes looked meanwhile, and what was found when everything had healed. Checkers read nothing else.
+ * The history of a run as JSON Lines, as in Jepsen: every request with its call and return time, the faults, the nodes'
+ * states and the final state. It is the checkers' only input.
  */
 import { createWriteStream } from 'node:fs'
 import type { WriteStream } from 'node:fs'
 import { once } from 'node:events'
 import type { TimelineRecord } from '../sim/checkers/timelines.ts'
 
-/** 503 means that nothing happened, 504 that nobody knows. */
+/** `fail` means that the request had no effect (such as a 503), `unknown` that it may have had one (such as a 504). */
 export type Outcome = 'ok' | 'fail' | 'unknown'
 
 export const cartChangeKinds = ['cart.add', 'cart.set', 'cart.remove', 'cart.clear'] as const
@@ -31,7 +31,7 @@ export type Kind =
   | 'product.put'
   | 'product.patch'
   | 'product.delete'
-  /** Must be refused: P9 and P10. */
+  /** Requests that must be rejected (P9, P10). */
   | 'intrusion'
   | 'malformed'
 
@@ -52,35 +52,35 @@ export type OrderSeen = {
   readonly lines: readonly Line[]
   readonly total: number
 }
-/** `version`: the catalog version that changed it last; `amount`: its price, of which each is asked for only once. */
+/** `version` is the catalog version of the product's last change. `amount` is its price, unique to that change. */
 export type ProductSeen = { readonly handle: string; readonly version: number; readonly amount: number }
 
-/** The request, as far as a checker needs it. */
-export type Asked = {
+/** The parts of a request that the checkers need. */
+export type RecordedRequest = {
   /** The user of the session. */
   readonly user?: string
   readonly key?: string
   readonly sku?: string
   readonly quantity?: number
-  /** Of an order: the hash agreed to, and the cart that was seen with it. */
+  /** For an order: the cart hash that the shopper agreed to. `seen` has that cart's lines. */
   readonly hash?: string
   readonly seen?: readonly Line[]
   readonly order?: string
   readonly status?: string
-  /** At log-on: the guest whose cart is to be merged. */
+  /** For a login: the guest whose cart is merged. */
   readonly guest?: string
   readonly handle?: string
   readonly amount?: number
   readonly ifMatch?: number
-  /** Souk-Catalog-Version of the request. */
+  /** The request's Souk-Catalog-Version header. */
   readonly seenVersion?: number
-  /** Of an intrusion or malformed request: what was tried. */
+  /** Describes an unauthorized or malformed request. */
   readonly what?: string
 }
 
-/** The answer, as far as a checker needs it. */
-export type Answered = {
-  /** Souk-Catalog-Version of the answer. */
+/** The parts of a response that the checkers need. */
+export type RecordedResponse = {
+  /** The response's Souk-Catalog-Version header. */
   readonly version?: number
   readonly acks?: number
   readonly cart?: CartSeen
@@ -90,29 +90,29 @@ export type Answered = {
   readonly user?: string
   readonly serverSet?: readonly string[]
   readonly stale?: boolean
-  /** Of a refusal, its words. */
+  /** The `detail` of an error response. */
   readonly detail?: string
 }
 
 export type Attempt = {
   readonly type: 'attempt'
-  /** One client with one identity, which does one thing after the other. */
+  /** A client with one identity, whose operations are sequential. */
   readonly process: string
-  /** Attempts of one operation share its number; they are the same request, at other nodes perhaps. */
+  /** The operation's number, shared by its retries. */
   readonly operation: number
   readonly kind: Kind
-  /** The node that was asked. The shopper's home, which may be another node, does the work that belongs to it. */
+  /** The node that received the request. It may have forwarded it to the home server. */
   readonly node: string
   readonly calledMs: number
   readonly returnedMs: number
   readonly outcome: Outcome
   readonly status: number | null
   readonly problem: string | null
-  readonly asked: Asked
-  readonly answered: Answered
+  readonly asked: RecordedRequest
+  readonly answered: RecordedResponse
 }
 
-/** `live`: ready to serve; `draining` and `full` serve too, but no set may count on them. */
+/** A `live` node is fully available. A `draining` or `full` node serves reads, but server sets cannot rely on it. */
 export type NodeCondition =
   | 'live'
   | 'draining'
@@ -140,13 +140,13 @@ export type NodeLine = {
   readonly condition: NodeCondition
   readonly atMs: number
 }
-/** Which packets are dropped from now on: all of them are named each time. */
+/** The complete set of cuts from this time on. */
 type CutLine = {
   readonly type: 'cut'
   readonly pairs: readonly (readonly [from: string, to: string])[]
   readonly atMs: number
 }
-/** A wall clock was set off by so much. */
+/** A change of a node's wall clock offset. */
 type ClockLine = {
   readonly type: 'clock'
   readonly node: string
@@ -163,11 +163,11 @@ export type View = {
   readonly halted: string | null
   readonly members: readonly string[]
   readonly voters: readonly string[]
-  /** Ages of what is not delivered, or on too few disks. */
+  /** The age of the oldest change that is not fully replicated. */
   readonly oldestMs: number
 }
 export type ViewLine = { readonly type: 'view'; readonly calledMs: number; readonly atMs: number } & View
-/** A process ended; `expected` when the nemesis had a hand in it. */
+/** A process exit. `expected` is true if the nemesis caused it. */
 type ExitLine = {
   readonly type: 'exit'
   readonly node: string
@@ -177,8 +177,8 @@ type ExitLine = {
   readonly atMs: number
 }
 /**
- * The machine had no processor to spare: the clients' own process stood still for so long before this moment, or the node
- * that waited most had to wait for so long to be run. The cluster may not be the cause of slow answers in that time.
+ * A period of CPU starvation that ended at this time, in the test process or in the most delayed node. Slow responses
+ * during it are not counted against the cluster.
  */
 type StallLine = {
   readonly type: 'stall'
@@ -192,12 +192,12 @@ type RunLine = {
   readonly nodes: number
   readonly minutes: number
   readonly command: string
-  /** Time limits are multiplied by this: 1 on a machine that does nothing else. */
+  /** The multiplier for latency limits: 1 on an idle machine. */
   readonly patience: number
   readonly atMs: number
 }
-/** An event of the feed that another program heard of. */
-export type Heard = { readonly id: number; readonly order: string; readonly status: string }
+/** An event that the feed reader or the webhook receiver got. */
+export type ReceivedEvent = { readonly id: number; readonly order: string; readonly status: string }
 /** The state after everything has healed. */
 type FinalLine =
   | { readonly type: 'final'; readonly of: 'views'; readonly views: readonly View[]; readonly atMs: number }
@@ -227,7 +227,7 @@ type FinalLine =
       readonly type: 'final'
       readonly of: 'replicas'
       readonly user: string
-      /** By node that holds a copy: what is in it. */
+      /** The cart's contents on each node that has a replica. */
       readonly copies: { readonly [node: string]: string }
       readonly atMs: number
     }
@@ -235,7 +235,7 @@ type FinalLine =
       readonly type: 'final'
       readonly of: 'program'
       readonly program: 'reader' | 'webhook'
-      readonly heard: readonly Heard[]
+      readonly heard: readonly ReceivedEvent[]
       readonly atMs: number
     }
   /** The acknowledged images that a node does not serve, and how many were acknowledged. */
@@ -253,7 +253,7 @@ type FinalLine =
       readonly record: TimelineRecord
       readonly atMs: number
     }
-  /** Something that was waited for in vain. */
+  /** A wait that timed out. */
   | { readonly type: 'final'; readonly of: 'stuck'; readonly why: string; readonly atMs: number }
 
 export type HistoryLine =
@@ -276,20 +276,20 @@ export type Operation = {
   readonly calledMs: number
   readonly returnedMs: number
   readonly outcome: Outcome
-  readonly asked: Asked
-  /** Of the attempt that succeeded, else of the last one. */
-  readonly answered: Answered
+  readonly asked: RecordedRequest
+  /** The response of the successful attempt, or else of the last one. */
+  readonly answered: RecordedResponse
   readonly last: Attempt
   readonly attempts: readonly Attempt[]
 }
 
-/** The outcome of several attempts: done if any of them did it; not done only if all were refused. */
-export function outcomeOf(attempts: readonly Attempt[]): Outcome {
+/** Combines the outcomes of attempts: `ok` if any succeeded, `fail` if all failed, else `unknown`. */
+export function combineOutcomes(attempts: readonly Attempt[]): Outcome {
   if (attempts.some(({ outcome }) => outcome === 'ok')) return 'ok'
   return attempts.every(({ outcome }) => outcome === 'fail') ? 'fail' : 'unknown'
 }
 
-function operationOf(attempts: readonly Attempt[]): Operation {
+function toOperation(attempts: readonly Attempt[]): Operation {
   const [first] = attempts
   const last = attempts.findLast(({ outcome }) => outcome === 'ok') ?? attempts.at(-1)
   if (first === undefined || last === undefined) throw new Error('an operation has attempts')
@@ -299,7 +299,7 @@ function operationOf(attempts: readonly Attempt[]): Operation {
     kind: first.kind,
     calledMs: first.calledMs,
     returnedMs: last.returnedMs,
-    outcome: outcomeOf(attempts),
+    outcome: combineOutcomes(attempts),
     asked: first.asked,
     answered: last.answered,
     last,
@@ -314,7 +314,7 @@ function ofType<T extends HistoryLine['type']>(
   return lines.filter((line): line is Extract<HistoryLine, { type: T }> => line.type === type)
 }
 
-/** The lines of a run, sorted into kinds; operations in the order in which they were called. */
+/** The lines of a run grouped by type, with operations in call order. */
 export class History {
   readonly lines: readonly HistoryLine[]
   readonly run: RunLine
@@ -342,7 +342,7 @@ export class History {
     this.stalls = ofType(lines, 'stall')
     this.finals = ofType(lines, 'final')
     const byNumber = Map.groupBy(this.attempts, ({ operation }) => operation)
-    this.operations = [...byNumber.values()].map(operationOf).sort((a, b) => a.calledMs - b.calledMs)
+    this.operations = [...byNumber.values()].map(toOperation).sort((a, b) => a.calledMs - b.calledMs)
   }
 
   final<Of extends FinalLine['of']>(of: Of): Extract<FinalLine, { of: Of }>[] {
@@ -350,7 +350,7 @@ export class History {
   }
 }
 
-/** Reads what a recorder wrote. A last line that was cut off is left out: the run was interrupted there. */
+/** Parses a recorded history. Ignores a truncated last line, which an interrupted run leaves. */
 export function parseHistory(text: string): History {
   const raw = text.split('\n').filter((line) => line !== '')
   const isCut = text !== '' && !text.endsWith('\n')
@@ -358,7 +358,7 @@ export function parseHistory(text: string): History {
   return new History(whole.map((line) => JSON.parse(line) as HistoryLine))
 }
 
-/** Writes the history while it happens, so that an interrupted run leaves one too. */
+/** Streams the history to a file, so that an interrupted run leaves one too. */
 export class Recorder {
   readonly #lines: HistoryLine[] = []
   readonly #file: WriteStream

@@ -1,7 +1,6 @@
 /**
- * `npm run chaos -- --nodes 5 --minutes 10 --seed S`: a cluster of real processes under faults, and what that did to its
- * promises. Exit code 1 when one was broken, or when less went wrong than is asked of a run of that length; then history,
- * logs and summary stay.
+ * `npm run chaos -- --nodes 5 --minutes 10 --seed S` runs real processes under faults and checks the guarantees. Exits with
+ * 1 on a violation or if the run tested too little, and then keeps the history, logs and summary.
  */
 import { readFileSync, rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -11,7 +10,7 @@ import { parseHistory } from './history.ts'
 import { faultKinds } from './nemesis/nemesis.ts'
 import { runChaos } from './run.ts'
 import { findShortfalls } from './shortfalls.ts'
-import { markdownOf, summarize } from './summary.ts'
+import { renderMarkdown, summarize } from './summary.ts'
 import { formatMissing } from '../harness/requirements.ts'
 
 const usage = `npm run chaos -- [--nodes N] [--minutes M] [--seed S] [--shoppers N]
@@ -25,7 +24,7 @@ const usage = `npm run chaos -- [--nodes N] [--minutes M] [--seed S] [--shoppers
   --keep          keep history, logs and summary of a clean run, too
   --check FILE    check a history again that an earlier run left`
 
-/** Issue "chaos": asked of ten minutes, and of others in proportion. */
+/** The minimums for a ten-minute run, scaled for other lengths. */
 const faultsInTenMinutes = 200
 const operationsInTenMinutes = 20_000
 
@@ -44,7 +43,7 @@ const { values } = parseArgs({
   },
 })
 
-function numberOf(name: string, raw: string, min: number): number {
+function parseNumber(name: string, raw: string, min: number): number {
   const value = Number(raw)
   if (!Number.isFinite(value) || value < min) throw new Error(`--${name} must be a number of at least ${min}`)
   return value
@@ -53,16 +52,19 @@ function numberOf(name: string, raw: string, min: number): number {
 function recheck(file: string): number {
   const history = parseHistory(readFileSync(file, 'utf8'))
   const violations = checkHistory(history)
-  console.log(markdownOf(summarize(history, null, violations)))
+  console.log(renderMarkdown(summarize(history, null, violations)))
   const shortfalls = findShortfalls(history)
   for (const shortfall of shortfalls) console.error(`chaos: ${shortfall}`)
   return violations.length === 0 && shortfalls.length === 0 ? 0 : 1
 }
 
 async function run(): Promise<number> {
-  const seed = values.seed === undefined ? Date.now() % 1_000_000 : numberOf('seed', values.seed, 0)
-  const [nodes, minutes] = [numberOf('nodes', values.nodes, 3), numberOf('minutes', values.minutes, 0.1)]
-  const patience = numberOf('patience', values.patience, 1)
+  const seed = values.seed === undefined ? Date.now() % 1_000_000 : parseNumber('seed', values.seed, 0)
+  const [nodes, minutes] = [
+    parseNumber('nodes', values.nodes, 3),
+    parseNumber('minutes', values.minutes, 0.1),
+  ]
+  const patience = parseNumber('patience', values.patience, 1)
   const without = values.without.split(',').filter((name) => name !== '')
   const only = values.only?.split(',') ?? null
   const unknown = only?.find((kind) => !faultKinds.has(kind))
@@ -79,13 +81,13 @@ async function run(): Promise<number> {
     nodes,
     minutes,
     patience,
-    shoppers: numberOf('shoppers', values.shoppers, 1),
+    shoppers: parseNumber('shoppers', values.shoppers, 1),
     only,
     abilities: (name) => !without.includes(name),
     command,
     say: (text) => console.error(`chaos: ${text}`),
   })
-  console.log(markdownOf(summary))
+  console.log(renderMarkdown(summary))
   const share = minutes / 10
   const tooFew = [
     ...(summary.faults < faultsInTenMinutes * share && values.only === undefined ? ['faults'] : []),

@@ -1,41 +1,41 @@
-/** Looks at every node twice a second, and at how busy the machine is, because what is slow may be the machine. */
+/** Polls every node's status twice a second, and records CPU starvation, which can explain slow responses. */
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
 
-const lookIntervalMs = 500
-const lookTimeoutMs = 1_000
+const pollIntervalMs = 500
+const pollTimeoutMs = 1_000
 const stallIntervalMs = 50
-/** Shorter ones don't matter beside limits of seconds. */
+/** Shorter stalls are negligible against limits of seconds. */
 const stallMinMs = 200
-/** Processes always wait a little for each other, on two cores. */
+/** Shorter run-queue waits are normal on two cores. */
 const waitedMinMs = 50
 
-/** Records how nodes look, until the run is over. */
+/** Records the nodes' status until the run is over. */
 export async function observe(cluster: ChaosCluster, isOver: () => boolean): Promise<void> {
   const { recorder } = cluster
-  const waits = new ProcessorWaits()
+  const waits = new RunQueueMonitor()
   while (!isOver()) {
     await Promise.all(
       cluster.hosts.map(async (host) => {
         const calledMs = recorder.nowMs()
-        const view = await cluster.view(host, lookTimeoutMs)
+        const view = await cluster.view(host, pollTimeoutMs)
         if (view !== null) recorder.add({ type: 'view', calledMs, atMs: recorder.nowMs(), ...view })
       }),
     )
     const lastedMs = waits.longest(cluster.hosts)
     if (lastedMs > waitedMinMs)
       recorder.add({ type: 'stall', who: 'nodes', atMs: recorder.nowMs(), lastedMs })
-    await sleep(lookIntervalMs)
+    await sleep(pollIntervalMs)
   }
 }
 
-/** How long a process was ready to run and was not run, by the kernel's own account (proc(5), "schedstat"). */
-class ProcessorWaits {
+/** Reads how long processes waited in the run queue (proc(5), "schedstat"). */
+class RunQueueMonitor {
   readonly #waitedMs = new Map<number, number>()
 
-  /** The longest that any of them waited since the last look; 0 where the kernel does not tell. */
+  /** Returns the longest wait of any host since the last call, or 0 if the kernel does not report it. */
   longest(hosts: readonly Host[]): number {
     const waits = hosts.flatMap(({ pid }) => (pid === null ? [] : [this.#since(pid)]))
     return Math.round(Math.max(0, ...waits))
@@ -46,7 +46,7 @@ class ProcessorWaits {
     try {
       text = readFileSync(`/proc/${pid}/schedstat`, 'utf8')
     } catch {
-      // It ended, or this is not Linux.
+      // The process has exited, or this is not Linux.
       return 0
     }
     const waitedMs = Number(text.split(' ')[1] ?? 0) / 1e6
@@ -56,7 +56,7 @@ class ProcessorWaits {
   }
 }
 
-/** Records when this process stood still. The function that is returned ends it. */
+/** Records stalls of this process's event loop. Returns a function that stops recording. */
 export function watchOwnStalls({ recorder }: ChaosCluster): () => void {
   let lastMs = performance.now()
   const timer = setInterval(() => {

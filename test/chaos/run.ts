@@ -1,4 +1,4 @@
-/** One run: a cluster, shoppers and administrators who are busy, a nemesis, and then the reckoning. */
+/** One chaos run: starts a cluster, runs the workload and the nemesis, and checks the history. */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,15 +16,15 @@ import { Nemesis } from './nemesis/nemesis.ts'
 import { Scene } from './nemesis/scene.ts'
 import { restoreTwice } from './nemesis/second-restore.ts'
 import { observe, watchOwnStalls } from './observer.ts'
-import { markdownOf, summarize } from './summary.ts'
+import { renderMarkdown, summarize } from './summary.ts'
 import type { Summary } from './summary.ts'
 import { Administrator } from './workload/administrator.ts'
 import { Client } from './workload/client.ts'
 import { ImageUploader } from './workload/images.ts'
 import { intrude } from './workload/intruder.ts'
-import { Programs } from './workload/programs.ts'
+import { EventConsumers } from './workload/event-consumers.ts'
 import { ChaosShopper } from './workload/shopper.ts'
-import { Wares } from './workload/wares.ts'
+import { ChaosCatalog } from './workload/catalog.ts'
 import type { Requirement } from '../harness/requirements.ts'
 
 type RunOptions = {
@@ -32,23 +32,23 @@ type RunOptions = {
   readonly nodes: number
   readonly minutes: number
   readonly shoppers: number
-  /** Time limits are multiplied by this. */
+  /** The multiplier for latency limits. */
   readonly patience: number
-  /** Kinds of faults; null: all that this machine allows. */
+  /** The kinds of faults to inject, or null for all that this machine supports. */
   readonly only: readonly string[] | null
   readonly abilities: (name: AbilityName) => boolean
-  /** The command line that runs it again. */
+  /** The command line that repeats the run. */
   readonly command: string
   readonly say: (text: string) => void
 }
 
 type RunResult = {
-  /** Where history, logs and summary are. */
+  /** The directory with the history, logs and summary. */
   readonly directory: string
   readonly history: History
   readonly summary: Summary
   readonly violations: readonly Violation[]
-  /** The requirements for lack of which some kinds of faults were left out. */
+  /** The unmet requirements that disabled some kinds of faults. */
   readonly missing: readonly Requirement[]
 }
 
@@ -60,8 +60,8 @@ class Run {
   readonly #cluster: ChaosCluster
   readonly #random
   readonly #shoppers: ChaosShopper[] = []
-  readonly #wares = new Wares()
-  readonly #programs: Programs
+  readonly #wares = new ChaosCatalog()
+  readonly #programs: EventConsumers
   readonly #images: ImageUploader
   #isOver = false
 
@@ -69,7 +69,7 @@ class Run {
     this.#options = options
     this.#cluster = cluster
     this.#random = seededRandom(options.seed)
-    this.#programs = new Programs(cluster, this.#random.fork('programs'))
+    this.#programs = new EventConsumers(cluster, this.#random.fork('programs'))
     this.#images = new ImageUploader(cluster, this.#random.fork('images'))
   }
 
@@ -114,7 +114,7 @@ class Run {
     const administrators = this.#administrators()
     for (const handle of [...this.#wares.steady, ...this.#wares.fleeting])
       await administrators[0]?.put(handle)
-    await this.#programs.begin()
+    await this.#programs.registerWebhook()
     this.#makeShoppers()
     say(`${nodes} nodes are up; ${minutes} minutes of chaos begin`)
     const scene = new Scene({
@@ -142,7 +142,7 @@ class Run {
     await restoreTwice(this.#cluster)
   }
 
-  /** The first that fails ends all others. */
+  /** Runs the clients and the nemesis. The first failure stops them all. */
   async #work(administrators: readonly Administrator[], nemesis: Nemesis): Promise<void> {
     const random = this.#random.fork('intruder')
     const { adminToken } = this.#cluster
@@ -163,13 +163,13 @@ class Run {
       observe(this.#cluster, this.#over),
       this.#programs.work(this.#over),
       this.#images.work(this.#over),
-      nemesis.haunt(),
+      nemesis.run(),
     ]
     const watched = works.map(async (work) => {
       try {
         await work
       } finally {
-        // Whoever is done first: the run is over, or something is badly wrong.
+        // The first task to finish ends the run, whether by time or by error.
         this.#isOver = true
       }
     })
@@ -180,10 +180,10 @@ class Run {
 
 function write(directory: string, summary: Summary): void {
   writeFileSync(join(directory, 'summary.json'), `${JSON.stringify(summary, null, 2)}\n`)
-  writeFileSync(join(directory, 'summary.md'), `${markdownOf(summary)}\n`)
+  writeFileSync(join(directory, 'summary.md'), `${renderMarkdown(summary)}\n`)
 }
 
-async function performed(options: RunOptions, cluster: ChaosCluster): Promise<void> {
+async function execute(options: RunOptions, cluster: ChaosCluster): Promise<void> {
   const { recorder } = cluster
   const unwatch = watchOwnStalls(cluster)
   const abandon = (): void => [...cluster.hosts, ...cluster.outsiders].forEach((host) => host.abandon())
@@ -200,7 +200,7 @@ async function performed(options: RunOptions, cluster: ChaosCluster): Promise<vo
   }
 }
 
-/** Runs it and checks what happened. Throws only when the machine does not allow a run, or CI lacks a program. */
+/** Performs a run and checks its history. Throws only if the machine cannot run it, or CI lacks a program. */
 export async function runChaos(options: RunOptions): Promise<RunResult> {
   removeLeftovers()
   // If the run throws, the cleanup stays registered.
@@ -212,7 +212,7 @@ export async function runChaos(options: RunOptions): Promise<RunResult> {
   const recorder = new Recorder(join(directory, 'history.jsonl'))
   recorder.add({ type: 'run', seed, nodes, minutes, command, patience, atMs: recorder.nowMs() })
   const cluster = await ChaosCluster.prepare(directory, recorder, abilities)
-  await performed(options, cluster)
+  await execute(options, cluster)
   cancelCleanup()
   const history = await recorder.close()
   const violations = checkHistory(history)

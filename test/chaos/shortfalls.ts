@@ -11,7 +11,7 @@ export function findShortfalls(history: History): string[] {
     history.operations.some(({ kind, outcome }) => outcome === 'ok' && kinds.includes(kind))
   const isLong = history.run.minutes >= longRunMinutesMin
   const found: string[] = []
-  // A run records what the programs heard last of all.
+  // The event consumers' state is recorded last.
   if (history.final('program').length === 0) found.push('the run did not reach its end')
   for (const part of ['orders', 'products', 'cart'] as const)
     if (history.final(part).length === 0) found.push(`no final state of "${part}" was recorded`)

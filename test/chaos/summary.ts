@@ -1,4 +1,4 @@
-/** The summary of a run and its effect on shoppers: numbers for people (Markdown) and programs (JSON). */
+/** Summarizes a run and its effect on shoppers, as Markdown and JSON. */
 import { cartChanges, lateOrders } from './checkers/availability.ts'
 import type { Violation } from './checkers/violation.ts'
 import type { Abilities } from './harness/abilities.ts'
@@ -7,7 +7,7 @@ import type { History, Operation } from './history.ts'
 import { Timeline } from './timeline.ts'
 
 /** A fault may still affect requests for this long after it began. */
-const feltAfterMs = 3_000
+const impactWindowMs = 3_000
 const violationsShown = 40
 
 type Spread = { readonly median: number; readonly p99: number; readonly most: number }
@@ -27,7 +27,7 @@ export type Summary = {
   readonly violations: readonly Violation[]
 }
 
-function spreadOf(values: readonly number[]): Spread {
+function computeSpread(values: readonly number[]): Spread {
   const sorted = values.toSorted((a, b) => a - b)
   const at = (share: number): number =>
     Math.round(sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0)
@@ -46,7 +46,7 @@ function kindRows(history: History): Row[] {
   const byKind = Map.groupBy(history.operations, ({ kind }) => kind)
   return [...byKind].toSorted(byName).map(([kind, operations]) => {
     const count = (outcome: string): number => operations.filter((one) => one.outcome === outcome).length
-    const { median, p99, most } = spreadOf(operations.map(tookMs))
+    const { median, p99, most } = computeSpread(operations.map(tookMs))
     const attempts = operations.reduce((sum, one) => sum + one.attempts.length, 0)
     const counts = { operations: operations.length, ok: count('ok'), refused: count('fail') }
     const times = { 'median ms': median, 'p99 ms': p99, 'most ms': most }
@@ -56,7 +56,7 @@ function kindRows(history: History): Row[] {
 
 type Span = { readonly kind: string; readonly fromMs: number; readonly toMs: number }
 
-function spansOf(history: History): Span[] {
+function listFaultSpans(history: History): Span[] {
   const begun = history.faults.filter(({ phase }) => phase === 'begin')
   return begun.map(({ fault, kind, atMs }) => {
     const end = history.faults.find((line) => line.fault === fault && line.phase === 'end')
@@ -64,10 +64,10 @@ function spansOf(history: History): Span[] {
   })
 }
 
-/** The longest that any one operation of these took, by the fault that it fell into. */
+/** Returns, for each fault, the longest latency of the operations that it affected. */
 function longest(spans: readonly Span[], operations: readonly Operation[]): number[] {
   return spans.map(({ fromMs, toMs }) => {
-    const untilMs = Math.max(toMs, fromMs + feltAfterMs)
+    const untilMs = Math.max(toMs, fromMs + impactWindowMs)
     const during = operations.filter(({ calledMs }) => calledMs >= fromMs - 500 && calledMs <= untilMs)
     return Math.max(0, ...during.map(tookMs))
   })
@@ -80,9 +80,9 @@ function faultRows(history: History): Row[] {
   const ofOrders = history.operations.filter(({ kind }) => kind === 'order.place')
   const isRead = (kind: string): boolean => kind === 'catalog.read' || kind === 'catalog.list'
   const ofReads = history.operations.filter(({ kind, outcome }) => isRead(kind) && outcome === 'ok')
-  const byKind = Map.groupBy(spansOf(history), ({ kind }) => kind)
+  const byKind = Map.groupBy(listFaultSpans(history), ({ kind }) => kind)
   return [...byKind].toSorted(byName).map(([kind, spans]) => {
-    const lasted = spreadOf(spans.map(({ fromMs, toMs }) => toMs - fromMs))
+    const lasted = computeSpread(spans.map(({ fromMs, toMs }) => toMs - fromMs))
     const row: { [what: string]: number | string } = {
       kind,
       faults: spans.length,
@@ -93,7 +93,7 @@ function faultRows(history: History): Row[] {
       ['order', ofOrders],
       ['catalog read', ofReads],
     ] as const) {
-      const { median, most } = spreadOf(longest(spans, operations))
+      const { median, most } = computeSpread(longest(spans, operations))
       row[`slowest ${name} ms`] = `${median} (${most})`
     }
     return row
@@ -111,7 +111,7 @@ export function summarize(history: History, abilities: Abilities | null, violati
     command: history.run.command,
     seconds: Math.round(Math.max(0, ...history.attempts.map(({ returnedMs }) => returnedMs)) / 1_000),
     abilities: Object.fromEntries(told),
-    faults: spansOf(history).length,
+    faults: listFaultSpans(history).length,
     operations: history.operations.length,
     attempts: history.attempts.length,
     operationsByKind: kindRows(history),
@@ -133,8 +133,8 @@ function table(rows: readonly Row[]): string[] {
   ]
 }
 
-/** The summary for people. */
-export function markdownOf(summary: Summary): string {
+/** Renders the summary as Markdown. */
+export function renderMarkdown(summary: Summary): string {
   const { command, seconds, faults, operations, attempts, violations, stalledSeconds } = summary
   const { counted, late } = summary.cartChanges
   const abilities = Object.entries(summary.abilities).map(([name, what]) => `- ${name}: ${what}`)

@@ -1,19 +1,19 @@
-/** Which nodes served, and which could reach each other, at each moment of a run. Pure, from the history. */
+/** Reconstructs from the history which nodes were available and connected at each moment. */
 import type { History, NodeCondition } from './history.ts'
 
 type Change<T> = { readonly atMs: number; readonly value: T }
 type Pair = readonly [string, string]
 
-/** Serve reads of the catalog, whatever else they can't do. */
+/** The conditions in which a node serves catalog reads. */
 const serving: ReadonlySet<NodeCondition> = new Set(['live', 'draining', 'full'])
-/** May be counted on to hold carts and to vote. */
-const sound: ReadonlySet<NodeCondition> = new Set(['live', 'draining'])
+/** The conditions in which a node can store carts and vote. */
+const healthy: ReadonlySet<NodeCondition> = new Set(['live', 'draining'])
 
 export class Timeline {
   readonly #conditions = new Map<string, Change<NodeCondition>[]>()
   readonly #cuts: readonly Change<readonly Pair[]>[]
   readonly #voters: readonly Change<readonly string[]>[]
-  /** Every moment at which anything about nodes or links changed, in order. */
+  /** The times at which any node or link changed, in ascending order. */
   readonly changesMs: readonly number[]
 
   constructor(history: History) {
@@ -23,7 +23,7 @@ export class Timeline {
       this.#conditions.set(node, changes)
     }
     this.#cuts = history.cuts.map(({ atMs, pairs }) => ({ atMs, value: pairs }))
-    this.#voters = votersOf(history)
+    this.#voters = listVoterChanges(history)
     const all = [...history.nodes, ...history.cuts].map(({ atMs }) => atMs)
     this.changesMs = all.sort((a, b) => a - b)
   }
@@ -35,12 +35,12 @@ export class Timeline {
     })
   }
 
-  /** Null before the node existed. */
+  /** Returns a node's condition at a time, or null before the node existed. */
   conditionAt(node: string, atMs: number): NodeCondition | null {
     return at(this.#conditions.get(node) ?? [], atMs) ?? null
   }
 
-  /** The conditions that a node was in, at any moment from `fromMs` to `toMs`. */
+  /** Returns every condition that a node was in from `fromMs` to `toMs`. */
   conditionsDuring(node: string, fromMs: number, toMs: number): NodeCondition[] {
     const changes = this.#conditions.get(node) ?? []
     const first = at(changes, fromMs)
@@ -48,7 +48,7 @@ export class Timeline {
     return first === undefined ? later : [first, ...later]
   }
 
-  /** It served reads for all of that time. */
+  /** Whether the node served reads throughout the interval. */
   isServing(node: string, fromMs: number, toMs: number): boolean {
     const conditions = this.conditionsDuring(node, fromMs, toMs)
     return this.conditionAt(node, fromMs) !== null && conditions.every((condition) => serving.has(condition))
@@ -58,32 +58,32 @@ export class Timeline {
     return at(this.#cuts, atMs) ?? []
   }
 
-  /** Sound, and no packet from or to it is dropped. */
-  isWholeAt(node: string, atMs: number): boolean {
+  /** Whether the node is healthy and has no cut links. */
+  isAvailableAt(node: string, atMs: number): boolean {
     const condition = this.conditionAt(node, atMs)
     return (
       condition !== null &&
-      sound.has(condition) &&
+      healthy.has(condition) &&
       this.cutsAt(atMs).every(([from, to]) => from !== node && to !== node)
     )
   }
 
-  /** Every one of these moments: the beginning, and each change until the end. */
-  #momentsOf(fromMs: number, toMs: number): number[] {
+  /** Returns the start of the interval and every change within it. */
+  #listMoments(fromMs: number, toMs: number): number[] {
     return [fromMs, ...this.changesMs.filter((atMs) => atMs > fromMs && atMs <= toMs)]
   }
 
-  /** At least `count` of these nodes were whole at each moment. */
-  hasWhole(nodes: readonly string[], count: number, fromMs: number, toMs: number): boolean {
-    return this.#momentsOf(fromMs, toMs).every(
-      (atMs) => nodes.filter((node) => this.isWholeAt(node, atMs)).length >= count,
+  /** Whether at least `count` of `nodes` were available throughout the interval. */
+  hasAvailable(nodes: readonly string[], count: number, fromMs: number, toMs: number): boolean {
+    return this.#listMoments(fromMs, toMs).every(
+      (atMs) => nodes.filter((node) => this.isAvailableAt(node, atMs)).length >= count,
     )
   }
 
-  /** At most `count` nodes were not whole at each moment, so that any set of three had two that were. */
-  hasAtMostBroken(count: number, fromMs: number, toMs: number): boolean {
-    return this.#momentsOf(fromMs, toMs).every(
-      (atMs) => this.nodesAt(atMs).filter((node) => !this.isWholeAt(node, atMs)).length <= count,
+  /** Whether at most `count` nodes were unavailable at any moment of the interval. */
+  hasAtMostUnavailable(count: number, fromMs: number, toMs: number): boolean {
+    return this.#listMoments(fromMs, toMs).every(
+      (atMs) => this.nodesAt(atMs).filter((node) => !this.isAvailableAt(node, atMs)).length <= count,
     )
   }
 
@@ -91,35 +91,35 @@ export class Timeline {
     return at(this.#voters, atMs) ?? []
   }
 
-  /** More than half of the voters are sound and reach each other, both ways. */
+  /** Whether a majority of the voters is healthy and connected in both directions. */
   hasMajorityAt(atMs: number): boolean {
     const voters = this.votersAt(atMs)
     const cut = new Set(this.cutsAt(atMs).flatMap(([one, other]) => [`${one} ${other}`, `${other} ${one}`]))
     const up = voters.filter((node) => {
       const condition = this.conditionAt(node, atMs)
-      return condition !== null && sound.has(condition)
+      return condition !== null && healthy.has(condition)
     })
     const needed = Math.floor(voters.length / 2) + 1
     return voters.length > 0 && hasClique(up, needed, (one, other) => !cut.has(`${one} ${other}`))
   }
 
-  /** Since when a majority has been there without any change to nodes or links; null when there is none. */
-  calmMajoritySince(atMs: number): number | null {
+  /** Returns since when a majority has existed with no change to nodes or links, or null if there is no majority. */
+  stableMajoritySince(atMs: number): number | null {
     if (!this.hasMajorityAt(atMs)) return null
     return this.changesMs.findLast((changeMs) => changeMs <= atMs) ?? 0
   }
 
-  /** Something made a node silent without ending it: a pause, a cut, a disk that failed or was full. */
+  /** Whether a running node was unresponsive during the interval: paused, cut off, or with a failing or full disk. */
   wasDisturbed(fromMs: number, toMs: number): boolean {
     const silent: ReadonlySet<NodeCondition> = new Set(['paused', 'failing', 'full'])
-    if (this.#momentsOf(fromMs, toMs).some((atMs) => this.cutsAt(atMs).length > 0)) return true
+    if (this.#listMoments(fromMs, toMs).some((atMs) => this.cutsAt(atMs).length > 0)) return true
     return [...this.#conditions.keys()].some((node) =>
       this.conditionsDuring(node, fromMs, toMs).some((condition) => silent.has(condition)),
     )
   }
 }
 
-/** The value that the newest change until then gave. */
+/** Returns the value of the latest change at or before `atMs`. */
 function at<T>(changes: readonly Change<T>[], atMs: number): T | undefined {
   let low = 0
   let high = changes.length
@@ -131,8 +131,8 @@ function at<T>(changes: readonly Change<T>[], atMs: number): T | undefined {
   return changes[low - 1]?.value
 }
 
-/** Whom the primary of the newest term, or whoever knows of it, names as voters. */
-function votersOf({ views }: History): Change<readonly string[]>[] {
+/** Returns the voter set over time, as reported in the latest term. */
+function listVoterChanges({ views }: History): Change<readonly string[]>[] {
   const found: Change<readonly string[]>[] = []
   let newestTerm = 0
   for (const { atMs, term, primary, voters } of views) {
@@ -143,7 +143,7 @@ function votersOf({ views }: History): Change<readonly string[]>[] {
   return found
 }
 
-/** Is there a group of that size in which all reach each other? Voters are five at most, so trying all is cheap. */
+/** Whether some group of the given size is fully connected. Brute force is cheap for at most five voters. */
 function hasClique(
   nodes: readonly string[],
   size: number,

@@ -1,12 +1,12 @@
-/** The cart document's single promises, beside the table (table.test.ts) and the model (converge.test.ts). */
+/** Example-based tests of the cart document. */
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
 import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
 import type { CartEdit, OrderIntent } from '../../crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
-import { isFault } from '../../node/kit/faults.ts'
-import type { FaultCode } from '../../node/kit/faults.ts'
-import type { OrderId, Sku, Tag, UserId } from '../../node/kit/ids.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import type { ErrorCode } from '../../node/util/errors.ts'
+import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'4'.repeat(32)}` as UserId
 const guest = `g1-${'4'.repeat(24)}` as UserId
@@ -20,13 +20,13 @@ const create = (lineage = 'lineage-1', clientId = 1): CartDocument =>
   CartDocument.create({ clientId, lineage })
 const copy = (doc: CartDocument, clientId: number): CartDocument =>
   CartDocument.load(doc.encode(), { clientId })
-const fault = (code: FaultCode) => (error: unknown) => isFault(error) && error.code === code
+const hasCode = (code: ErrorCode) => (error: unknown) => isSoukError(error) && error.code === code
 
 function quantities(doc: CartDocument): Record<string, number> {
   return Object.fromEntries(doc.contents().lines.map((line) => [line.sku, line.quantity]))
 }
 
-function intentOf(doc: CartDocument, changes: Partial<OrderIntent> = {}): OrderIntent {
+function createIntent(doc: CartDocument, changes: Partial<OrderIntent> = {}): OrderIntent {
   const { lines, tags, dots } = doc.checkout()
   return {
     id,
@@ -44,38 +44,38 @@ function intentOf(doc: CartDocument, changes: Partial<OrderIntent> = {}): OrderI
   }
 }
 
-describe('what has come before', () => {
-  test('is known by content and lineage together, and by nothing less', () => {
+describe('isUpToDate', () => {
+  test('requires both the content hash and the lineage to match', () => {
     const doc = create()
     const before = doc.contentHash()
     const delta = doc.edit(add(2), writer).update as Uint8Array
     const other = copy(doc, 2)
-    for (const bytes of [doc.encode(), delta]) assert.equal(other.hasAlready(doc.contentHash(), bytes), true)
-    assert.equal(other.hasAlready(before, doc.encode()), false)
-    // The same facts in another lineage: taking it in is what makes both use one.
+    for (const bytes of [doc.encode(), delta]) assert.equal(other.isUpToDate(doc.contentHash(), bytes), true)
+    assert.equal(other.isUpToDate(before, doc.encode()), false)
+    // The same operations in another lineage must still be merged, so that both replicas adopt one lineage.
     const twin = create('lineage-2', 3)
     twin.edit(add(2), writer)
     assert.equal(twin.contentHash(), doc.contentHash())
-    assert.equal(twin.hasAlready(doc.contentHash(), doc.encode()), false)
+    assert.equal(twin.isUpToDate(doc.contentHash(), doc.encode()), false)
     for (const bytes of [new Uint8Array(0), new Uint8Array(12), doc.encode().slice(0, 15)])
-      assert.equal(other.hasAlready(doc.contentHash(), bytes), false)
+      assert.equal(other.isUpToDate(doc.contentHash(), bytes), false)
   })
 })
 
 describe('edits', () => {
-  test('a retry is a no-op, also when its entry is gone or held', () => {
+  test('a retry is a no-op, even if its entry is removed or reserved', () => {
     const doc = create()
     const key = keyed('K', add(2))
     assert.ok(doc.edit(add(2), writer, key).update)
     assert.equal(doc.edit(add(2), writer, key).update, null)
-    doc.freeze(intentOf(doc))
+    doc.addIntent(createIntent(doc))
     assert.equal(doc.edit(add(2), writer, key).update, null)
     doc.edit({ kind: 'clear' }, writer)
     assert.equal(doc.edit(add(2), writer, key).update, null)
     assert.deepEqual(quantities(doc), {})
   })
 
-  test('one key for two operations is key-reused, and changes nothing', () => {
+  test('reusing a key for another edit throws key-reused and changes nothing', () => {
     const doc = create()
     doc.edit(add(2), writer, keyed('K', add(2)))
     const hash = doc.contentHash()
@@ -85,24 +85,24 @@ describe('edits', () => {
       { kind: 'clear' } as const,
       { kind: 'remove', sku } as const,
     ]) {
-      assert.throws(() => doc.edit(edit, writer, keyed('K', edit)), fault('key-reused'))
+      assert.throws(() => doc.edit(edit, writer, keyed('K', edit)), hasCode('key-reused'))
     }
     assert.equal(doc.contentHash(), hash)
-    const rebased = doc.rebase({ clientId: 2, lineage: 'lineage-2', hour: 1 })
-    assert.throws(() => rebased.edit(add(3), writer, keyed('K', add(3))), fault('key-reused'))
+    const rebased = doc.compact({ clientId: 2, lineage: 'lineage-2', hour: 1 })
+    assert.throws(() => rebased.edit(add(3), writer, keyed('K', add(3))), hasCode('key-reused'))
   })
 
-  test('quantities outside 1–999 (0 for a setting) are refused', () => {
+  test('rejects quantities outside 1–999, except 0 for set', () => {
     const doc = create()
     for (const quantity of [0, -1, 1.5, 1_000, Number.NaN]) {
-      assert.throws(() => doc.edit(add(quantity), writer), fault('invalid-request'))
+      assert.throws(() => doc.edit(add(quantity), writer), hasCode('invalid-request'))
     }
-    assert.throws(() => doc.edit({ kind: 'set', sku, quantity: -1 }, writer), fault('invalid-request'))
+    assert.throws(() => doc.edit({ kind: 'set', sku, quantity: -1 }, writer), hasCode('invalid-request'))
     assert.equal(doc.edit({ kind: 'set', sku, quantity: 0 }, writer).update, null)
     assert.equal(doc.edit({ kind: 'remove', sku }, writer).update, null)
   })
 
-  test('SKUs are listed sorted, and names of the language are only names', () => {
+  test('sorts lines by SKU, and accepts SKUs named like Object properties', () => {
     const doc = create()
     for (const name of ['zoo', '__proto__', 'constructor', 'äpfel']) doc.edit(add(1, name as Sku), writer)
     assert.deepEqual(
@@ -114,7 +114,7 @@ describe('edits', () => {
   })
 })
 
-describe('messages', () => {
+describe('merge', () => {
   test('a delta with a gap, or of another lineage, needs the full state and changes nothing', () => {
     const doc = create()
     doc.edit(add(1), writer)
@@ -130,7 +130,7 @@ describe('messages', () => {
     assert.equal(doc.contentHash(), peer.contentHash())
   })
 
-  test('what came is told, per SKU; what comes twice changes nothing', () => {
+  test('reports additions per SKU, and ignores duplicates', () => {
     const doc = create()
     doc.edit(add(1), writer)
     const peer = copy(doc, 2)
@@ -143,7 +143,7 @@ describe('messages', () => {
     assert.deepEqual(doc.merge(peer.encode()), nothing)
   })
 
-  test('an empty document takes over the lineage of one that holds something', () => {
+  test('an empty document adopts the lineage of a non-empty one', () => {
     const doc = create('lineage-1')
     doc.edit(add(1), writer)
     const fresh = create('lineage-9', 3)
@@ -158,7 +158,7 @@ describe('messages', () => {
     assert.equal(fresh.contentHash(), doc.contentHash())
   })
 
-  test('a client id that the state knows is not used again', () => {
+  test('does not reuse a Yjs client id that the state contains', () => {
     const doc = create('lineage-1', 7)
     doc.edit(add(1), writer)
     const [one, other] = [copy(doc, 7), copy(doc, 8)]
@@ -169,15 +169,15 @@ describe('messages', () => {
     assert.deepEqual(quantities(other), { tea: 3 })
   })
 
-  test('a lineage under another generation, a delta as a state, or v2 bytes are refused', () => {
+  test('rejects a lineage with another generation, a delta loaded as a state, and v2 bytes', () => {
     const doc = create()
     const update = doc.edit(add(1), writer).update
     assert.ok(update)
-    assert.throws(() => CartDocument.load(update, { clientId: 2 }), fault('invalid-request'))
+    assert.throws(() => CartDocument.load(update, { clientId: 2 }), hasCode('invalid-request'))
     const frame = decodeFrame(doc.encode())
-    assert.throws(() => doc.merge(encodeFrame({ ...frame, generation: 3 })), fault('invalid-request'))
+    assert.throws(() => doc.merge(encodeFrame({ ...frame, generation: 3 })), hasCode('invalid-request'))
     const v2 = new Uint8Array([0, 0, 3, 1, 1, 1, 0, 0])
-    assert.throws(() => doc.merge(encodeFrame({ ...frame, update: v2 })), fault('invalid-request'))
+    assert.throws(() => doc.merge(encodeFrame({ ...frame, update: v2 })), hasCode('invalid-request'))
   })
 })
 
@@ -186,51 +186,51 @@ describe('orders', () => {
     const doc = create()
     doc.edit(add(1), writer)
     const peer = copy(doc, 2)
-    doc.freeze(intentOf(doc))
+    doc.addIntent(createIntent(doc))
     peer.edit(add(2, 'milk' as Sku), otherWriter)
-    const sold = intentOf(peer)
-    peer.freeze(sold)
+    const sold = createIntent(peer)
+    peer.addIntent(sold)
     doc.merge(peer.encode())
-    assert.equal(doc.undecidedIntents().length, 2)
+    assert.equal(doc.pendingIntents().length, 2)
     assert.deepEqual(quantities(doc), {})
     const narrow = copy(doc, 3)
-    doc.decide(id, { status: 'placed', tags: sold.tags })
+    doc.recordOutcome(id, { status: 'placed', tags: sold.tags })
     assert.deepEqual(quantities(doc), {})
-    narrow.decide(id, { status: 'placed', tags: sold.tags.slice(0, 1) })
+    narrow.recordOutcome(id, { status: 'placed', tags: sold.tags.slice(0, 1) })
     assert.equal(narrow.checkout().tags.length, 1)
-    assert.equal(doc.decide(id, { status: 'placed', tags: sold.tags }), null)
+    assert.equal(doc.recordOutcome(id, { status: 'placed', tags: sold.tags }), null)
   })
 
-  test('an intent that the shopper did not agree to holds nothing', () => {
+  test('an intent that the shopper did not agree to reserves nothing', () => {
     const doc = create()
     doc.edit(add(1), writer)
-    doc.freeze(intentOf(doc, { verdict: 'cart-changed' }))
+    doc.addIntent(createIntent(doc, { verdict: 'cart-changed' }))
     assert.deepEqual(doc.contents(), { lines: [{ sku, quantity: 1 }], ordering: [] })
-    assert.equal(doc.undecidedIntents().length, 1)
+    assert.equal(doc.pendingIntents().length, 1)
   })
 
-  test('held entries are shown as being ordered, and return when the order is cancelled', () => {
+  test('reserved entries are listed as ordering, and return when the order is cancelled', () => {
     const doc = create()
     doc.edit(add(3), writer)
-    const intent = intentOf(doc, { note: 'please', contact: { name: 'Ada' } })
-    assert.ok(doc.freeze(intent))
-    assert.equal(doc.freeze(intent), null)
+    const intent = createIntent(doc, { note: 'please', contact: { name: 'Ada' } })
+    assert.ok(doc.addIntent(intent))
+    assert.equal(doc.addIntent(intent), null)
     assert.deepEqual(doc.contents(), { lines: [], ordering: [{ order: id, lines: [{ sku, quantity: 3 }] }] })
     assert.deepEqual(copy(doc, 2).intents(), [intent])
-    doc.decide(id, { status: 'cancelled' })
+    doc.recordOutcome(id, { status: 'cancelled' })
     assert.deepEqual(quantities(doc), { tea: 3 })
   })
 
-  test('copies that hear of an order by themselves are the same again, and continue each other', () => {
+  test('replicas that record an outcome independently converge and accept each other’s deltas', () => {
     for (const isFrozen of [false, true]) {
       const doc = create()
       doc.edit(add(1), writer)
       doc.edit(add(2, 'milk' as Sku), writer)
       const { tags } = doc.checkout()
-      if (isFrozen) doc.freeze(intentOf(doc))
+      if (isFrozen) doc.addIntent(createIntent(doc))
       const other = copy(doc, 2)
       for (const one of [doc, other])
-        if (isFrozen) one.decide(id, { status: 'placed', tags })
+        if (isFrozen) one.recordOutcome(id, { status: 'placed', tags })
         else one.markSold(id, tags)
       assert.equal(other.contentHash(), doc.contentHash())
       const { update } = doc.edit(add(3), writer)
@@ -241,7 +241,7 @@ describe('orders', () => {
     }
   })
 
-  test('a cart that was ordered is known by what it held, until a rebase', () => {
+  test('remembers the entries of an order until compaction', () => {
     const doc = create()
     doc.edit({ kind: 'set', sku, quantity: 4 }, writer)
     doc.edit(add(1), writer)
@@ -249,10 +249,10 @@ describe('orders', () => {
     doc.markSold(id, checkout.tags)
     doc.edit(add(2), writer)
     assert.deepEqual(doc.ordered(), [checkout])
-    assert.deepEqual(doc.rebase({ clientId: 3, lineage: 'lineage-2', hour: 1 }).ordered(), [])
+    assert.deepEqual(doc.compact({ clientId: 3, lineage: 'lineage-2', hour: 1 }).ordered(), [])
   })
 
-  test('a sold notice may come before the entry, and may be repeated after a rebase', () => {
+  test('a sale may arrive before its entry, and again after compaction', () => {
     const doc = create()
     const peer = copy(doc, 2)
     const update = peer.edit(add(1), otherWriter).update
@@ -261,7 +261,7 @@ describe('orders', () => {
     doc.markSold(id, tags)
     doc.merge(update)
     assert.deepEqual(quantities(doc), {})
-    const rebased = doc.rebase({ clientId: 3, lineage: 'lineage-2', hour: 1 })
+    const rebased = doc.compact({ clientId: 3, lineage: 'lineage-2', hour: 1 })
     assert.equal(rebased.markSold(id, tags), null)
     rebased.merge(peer.encode())
     assert.deepEqual(quantities(rebased), {})
@@ -269,7 +269,7 @@ describe('orders', () => {
 })
 
 describe('lineages', () => {
-  test('a dot is not given twice when its entry was dropped because its tag is gone', () => {
+  test('does not reuse a dot whose entry was dropped because of its tag’s tombstone', () => {
     const doc = create('lineage-1', 1)
     const other = create('lineage-2', 2)
     doc.edit(add(1), writer, keyed('K', add(1)))
@@ -280,20 +280,20 @@ describe('lineages', () => {
     assert.deepEqual(doc.checkout().dots, [`${writer}.2`])
   })
 
-  test('a dead request key is remembered for 24 full hours across rebases', () => {
+  test('retains the tombstone of an idempotency key for 24 full hours across compactions', () => {
     const key = keyed('K', add(1))
     let doc = create()
     doc.edit(add(1), writer, key)
     doc.edit({ kind: 'clear' }, writer)
-    // It may have died at the last moment of hour 100, so hour 124 is less than 24 hours later.
-    doc = doc.rebase({ clientId: 2, lineage: 'lineage-2', hour: 100 })
-    doc = doc.rebase({ clientId: 3, lineage: 'lineage-3', hour: 124 })
+    // It may have been removed at the end of hour 100, so hour 124 is less than 24 hours later.
+    doc = doc.compact({ clientId: 2, lineage: 'lineage-2', hour: 100 })
+    doc = doc.compact({ clientId: 3, lineage: 'lineage-3', hour: 124 })
     assert.equal(doc.edit(add(1), writer, key).update, null)
-    doc = doc.rebase({ clientId: 4, lineage: 'lineage-4', hour: 125 })
+    doc = doc.compact({ clientId: 4, lineage: 'lineage-4', hour: 125 })
     assert.ok(doc.edit(add(1), writer, key).update)
   })
 
-  test('the last 200 dead request keys are honoured, however many die in one hour and wherever it is opened', () => {
+  test('retains the last 200 key tombstones, however many fall in one hour and across reloads', () => {
     let doc = create()
     const requests: { edit: CartEdit; key: ReturnType<typeof keyed> }[] = []
     for (let count = 0; count < 1_000; count += 1) {
@@ -301,11 +301,12 @@ describe('lineages', () => {
       const key = keyed(`K${count}`, edit)
       requests.push({ edit, key })
       doc.edit(edit, writer, key)
-      // Client ids in no order, because Yjs sorts by them.
+      // Unordered client ids, because Yjs sorts by them.
       if (count % 7 === 0) doc = copy(doc, 1 + ((count * 48_271) % 65_537))
-      if (doc.needsRebase()) doc = doc.rebase({ clientId: count + 2, lineage: `lineage-${count}`, hour: 100 })
+      if (doc.needsCompaction())
+        doc = doc.compact({ clientId: count + 2, lineage: `lineage-${count}`, hour: 100 })
     }
-    doc = doc.rebase({ clientId: 7, lineage: 'lineage-last', hour: 123 })
+    doc = doc.compact({ clientId: 7, lineage: 'lineage-last', hour: 123 })
     const before = doc.contents()
     for (const { edit, key } of requests.slice(-200)) assert.equal(doc.edit(edit, writer, key).update, null)
     assert.deepEqual(doc.contents(), before)
@@ -313,7 +314,7 @@ describe('lineages', () => {
     assert.ok(remembered.length < 450, `bounded: ${remembered.length}`)
   })
 
-  test('an unseen dot stays new after a rebase, although a later one of its writer was seen', () => {
+  test('accepts a delayed dot after compaction, even if a later dot of its writer was seen', () => {
     const doc = create()
     const first = copy(doc, 2)
     const gap = first.edit(add(1), otherWriter).update
@@ -321,31 +322,31 @@ describe('lineages', () => {
     const later = second.edit(add(2, 'milk' as Sku), otherWriter).update
     assert.ok(gap && later)
     doc.merge(later)
-    const rebased = doc.rebase({ clientId: 4, lineage: 'lineage-2', hour: 1 })
+    const rebased = doc.compact({ clientId: 4, lineage: 'lineage-2', hour: 1 })
     assert.deepEqual(quantities(rebased), { milk: 2 })
     rebased.merge(first.encode())
     assert.deepEqual(quantities(rebased), { milk: 2, tea: 1 })
   })
 
-  test('a guest’s cart goes into the account’s, late additions follow, removed ones stay away', () => {
+  test('merges a guest’s cart, including late additions but not removed entries', () => {
     const cart = create('guest-cart', 1)
     const account = create('account-cart', 2)
     const guestWriter = writerId(guest, 'one', 0)
     cart.edit(add(1), guestWriter)
     account.edit(add(2, 'milk' as Sku), writer)
-    assert.ok(account.absorb(cart))
-    assert.equal(account.absorb(cart), null)
+    assert.ok(account.mergeGuest(cart))
+    assert.equal(account.mergeGuest(cart), null)
     assert.ok(cart.setForwardedTo(user))
     assert.equal(account.forwardedTo, null)
     assert.deepEqual(account.checkout().tags.includes(`${guestWriter}.1` as Tag), true)
     account.edit({ kind: 'remove', sku }, writer)
-    const rebased = account.rebase({ clientId: 3, lineage: 'account-2', hour: 1 })
+    const rebased = account.compact({ clientId: 3, lineage: 'account-2', hour: 1 })
     cart.edit(add(5), guestWriter)
-    rebased.absorb(cart)
+    rebased.mergeGuest(cart)
     assert.deepEqual(quantities(rebased), { milk: 2, tea: 5 })
   })
 
-  test('two log-ons at once forward a guest’s cart to one account, the same everywhere', () => {
+  test('concurrent logins forward a guest’s cart to the same account on all replicas', () => {
     const cart = create()
     const twin = copy(cart, 2)
     const lower = `a${'0'.repeat(32)}` as UserId
@@ -355,6 +356,6 @@ describe('lineages', () => {
     cart.merge(fromTwin)
     twin.merge(fromCart)
     assert.deepEqual([cart.forwardedTo, twin.forwardedTo], [lower, lower])
-    assert.equal(cart.rebase({ clientId: 9, lineage: 'lineage-2', hour: 1 }).forwardedTo, lower)
+    assert.equal(cart.compact({ clientId: 9, lineage: 'lineage-2', hour: 1 }).forwardedTo, lower)
   })
 })

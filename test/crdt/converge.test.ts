@@ -1,7 +1,7 @@
-/** Random runs against the model (P4 and P6). */
+/** Property tests of convergence against the reference model (guarantees P4 and P6). */
 import fc from 'fast-check'
 import { test } from 'vitest'
-import { CartWorld, stepKinds } from './replicas.ts'
+import { CartSimulation, stepKinds } from './replicas.ts'
 import type { Step } from './replicas.ts'
 import { cases } from '../harness/settings.ts'
 
@@ -21,7 +21,7 @@ function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: nu
     fc.nat(0xffff_ffff),
     fc.array(step, { minLength: 1, maxLength: stepsMax, size: 'max' }),
     (replicas, worldSeed, steps) => {
-      const world = new CartWorld(worldSeed, replicas)
+      const world = new CartSimulation(worldSeed, replicas)
       for (const each of steps) world.run(each)
       world.settle()
     },

@@ -1,13 +1,13 @@
-/** Malformed updates change nothing and never crash (promise P9). */
+/** Malformed updates change nothing and never crash (guarantee P9). */
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import * as Y from 'yjs'
 import { CartDocument, cartDocumentSizeBytesMax } from '../../crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
 import type { Frame } from '../../crdt/encoding.ts'
-import { isFault } from '../../node/kit/faults.ts'
-import type { UserId } from '../../node/kit/ids.ts'
-import { framesOf, generator, mutate, sampleCart } from './malformed.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import type { UserId } from '../../node/util/ids.ts'
+import { decodeFrames, generator, mutate, sampleCart } from './malformed.ts'
 import { cases, seed } from '../harness/settings.ts'
 
 const updates = cases(100_000)
@@ -21,9 +21,9 @@ test(
     const { doc, next } = sampleCart(user)
     const state = Buffer.from(doc.encode())
     const hash = doc.contentHash()
-    const frames = framesOf(next)
+    const frames = decodeFrames(next)
     const counts = { refused: 0, needFull: 0, unchanged: 0, taken: 0 }
-    // The copy is reused while updates leave it unchanged, so any hidden damage shows later.
+    // Reuse the document while updates leave it unchanged, so that hidden corruption shows up later.
     let trial = CartDocument.load(state, { clientId: 8 })
     for (let round = 0; round < updates; round += 1) {
       const where = `round ${round}`
@@ -32,7 +32,7 @@ test(
         const result = trial.merge(bytes)
         if (result.kind === 'merged' && result.changed) {
           counts.taken += 1
-          // An update that stayed valid (a flipped bit in a new quantity) added facts, and took nothing away.
+          // An update that stayed valid (a flipped bit in a new quantity) may add operations, but never remove any.
           const back = CartDocument.load(trial.encode(), { clientId: 9 })
           assert.equal(back.contentHash(), trial.contentHash(), `poisoned, ${where}`)
           assert.deepEqual(trial.intents()[0]?.tags, doc.intents()[0]?.tags, `intent, ${where}`)
@@ -44,12 +44,12 @@ test(
         if (result.kind === 'need-full') counts.needFull += 1
         else counts.unchanged += 1
       } catch (error) {
-        assert.ok(isFault(error), `${String(error)}, ${where}`)
+        assert.ok(isSoukError(error), `${String(error)}, ${where}`)
         assert.ok(error.code === 'invalid-request' || error.code === 'too-large', where)
         counts.refused += 1
       }
       assert.equal(trial.contentHash(), hash, `changed, ${where}`)
-      // Whatever had crept into the bytes alone would still be there a few rounds later.
+      // Corruption of the encoding alone would persist, so checking every tenth round is enough.
       if (round % 10 === 0) assert.ok(state.equals(trial.encode()), `the bytes changed, before ${where}`)
     }
     assert.ok(counts.refused > updates * 0.6, `most are refused: ${JSON.stringify(counts)}`)
@@ -58,24 +58,24 @@ test(
   },
 )
 
-test('eight bytes that claim 33 million structs are refused without being believed', () => {
+test('rejects eight bytes that claim 33 million structs, without allocating them', () => {
   const { doc } = sampleCart(user)
   const update = new Uint8Array([1, 0xff, 0xff, 0xff, 0x0f, 1, 0, 8])
   const frame = encodeFrame({ kind: 'delta', generation: 0, lineage: doc.lineage, restSizeBytes: 0, update })
   const before = process.memoryUsage().heapUsed
-  assert.throws(() => doc.merge(frame), isFault)
+  assert.throws(() => doc.merge(frame), isSoukError)
   assert.ok(process.memoryUsage().heapUsed - before < 64_000_000)
 })
 
-test('an update above the size bound is refused before it is read', () => {
+test('rejects an oversized update before decoding it', () => {
   const { doc } = sampleCart(user)
   assert.throws(
     () => doc.merge(new Uint8Array(cartDocumentSizeBytesMax + 1)),
-    (error) => isFault(error) && error.code === 'too-large',
+    (error) => isSoukError(error) && error.code === 'too-large',
   )
 })
 
-test('a deletion or an overwritten value from a member is refused', () => {
+test('rejects a peer’s deletion or overwritten value', () => {
   const { doc } = sampleCart(user)
   const frame = decodeFrame(doc.encode())
   for (const act of [
@@ -88,8 +88,8 @@ test('a deletion or an overwritten value from a member is refused', () => {
     act(map, [...map.keys()][0] as string)
     const update = Y.encodeStateAsUpdate(hostile)
     for (const kind of ['full', 'delta'] as const) {
-      assert.throws(() => doc.merge(encodeFrame({ ...frame, kind, update })), isFault)
+      assert.throws(() => doc.merge(encodeFrame({ ...frame, kind, update })), isSoukError)
     }
-    assert.throws(() => CartDocument.load(encodeFrame({ ...frame, update }), { clientId: 3 }), isFault)
+    assert.throws(() => CartDocument.load(encodeFrame({ ...frame, update }), { clientId: 3 }), isSoukError)
   }
 })

@@ -1,15 +1,15 @@
-/** Malformed, hostile and merely foreign cart updates, drawn by seed from a valid cart. */
+/** Seeded generator of malformed, hostile and foreign cart updates, derived from a valid cart. */
 import { strict as assert } from 'node:assert'
 import * as Y from 'yjs'
 import { CartDocument, cartDocumentSizeBytesMax, requestKey, writerId } from '../../crdt/cart.ts'
 import type { CartEdit } from '../../crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
 import type { Frame } from '../../crdt/encoding.ts'
-import type { OrderId, Sku, UserId } from '../../node/kit/ids.ts'
+import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
 
 const order = `o${'c'.repeat(32)}` as OrderId
 
-/** Mulberry32. */
+/** Returns a seeded Mulberry32 generator of integers below a bound. */
 export function generator(start: number): (below: number) => number {
   let state = start >>> 0
   return (below) => {
@@ -20,7 +20,7 @@ export function generator(start: number): (below: number) => number {
   }
 }
 
-/** A cart of `user`, what other replicas may send to its holder, and an update that needs another one before it. */
+/** Returns a sample cart, valid updates for it, and an update (`gap`) whose predecessor is missing. */
 export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[]; gap: Uint8Array } {
   const doc = CartDocument.create({ clientId: 41, lineage: 'fuzz-lineage' })
   const writer = writerId(user, 'm', 0)
@@ -30,7 +30,7 @@ export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[
   edit({ kind: 'add', sku: 'b' as Sku, quantity: 1 }, 'k1')
   edit({ kind: 'set', sku: 'a' as Sku, quantity: 4 }, 'k2')
   const { lines, tags, dots } = doc.checkout()
-  doc.freeze({
+  doc.addIntent({
     id: order,
     user,
     bodyHash: 'b',
@@ -48,11 +48,11 @@ export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[
   const peer = CartDocument.load(doc.encode(), { clientId: 42 })
   const peerWriter = writerId(user, 'n', 0)
   const delta = peer.edit({ kind: 'add', sku: 'd' as Sku, quantity: 3 }, peerWriter).update
-  const sold = peer.decide(order, { status: 'placed', tags })
+  const sold = peer.recordOutcome(order, { status: 'placed', tags })
   const early = peer.edit({ kind: 'add', sku: 'e' as Sku, quantity: 1 }, peerWriter).update
   const gap = peer.edit({ kind: 'add', sku: 'f' as Sku, quantity: 1 }, peerWriter).update
   assert.ok(delta && sold && early && gap)
-  const rebased = peer.rebase({ clientId: 43, lineage: 'greater-one', hour: 5 })
+  const rebased = peer.compact({ clientId: 43, lineage: 'greater-one', hour: 5 })
   return { doc, next: [delta, sold, peer.encode(), rebased.encode(), doc.encode(), gap], gap }
 }
 
@@ -70,11 +70,11 @@ function flip(bytes: Uint8Array, draw: Draw): Uint8Array {
 const insertBytes = (bytes: Uint8Array, at: number, extra: readonly number[]): Uint8Array =>
   new Uint8Array([...bytes.subarray(0, at), ...extra, ...bytes.subarray(at)])
 
-/** A hostile peer's document: writes what it likes beside what it got. */
+/** Forges an update by making arbitrary writes to a copy of the document. */
 function forge(update: Uint8Array, draw: Draw): Uint8Array {
   const doc = new Y.Doc({ gc: draw(2) === 0 })
   Y.applyUpdate(doc, update)
-  // Its own number, or one under which somebody else wrote: the same struct twice with another content.
+  // A new client id, or another replica's, which yields the same struct id with different content.
   doc.clientID = [77, 41, 42][draw(3)] as number
   const name = ['e', 'x', 's', 'i', 'd', 'b', 'f', 'other'][draw(8)] as string
   const map = doc.getMap(name)
@@ -110,9 +110,10 @@ function forge(update: Uint8Array, draw: Draw): Uint8Array {
   return Y.encodeStateAsUpdate(doc)
 }
 
-/** Some zeros more than a document may have; made once, because they are large. */
+/** Padding that makes any document oversized. Allocated once, because it is large. */
 const tooMuch = new Uint8Array(cartDocumentSizeBytesMax)
 
+/** Returns a randomly corrupted or forged encoding of the frame. */
 export function mutate(frame: Frame, draw: Draw): Uint8Array {
   const { update } = frame
   const sealed = (inside: Uint8Array): Uint8Array => encodeFrame({ ...frame, update: inside })
@@ -137,7 +138,7 @@ export function mutate(frame: Frame, draw: Draw): Uint8Array {
       return sealed(new Uint8Array([...update.subarray(0, -1), 1, 41, 1, draw(4), 1 + draw(9)]))
     case 9:
       return update
-    case 10: // as it is: replayed, stale, or in place of another kind
+    case 10: // unchanged: replayed, stale, or labeled as the other kind
       return draw(2) === 0 ? whole : encodeFrame({ ...frame, kind: frame.kind === 'full' ? 'delta' : 'full' })
     case 11: // of another lineage or generation
       return encodeFrame({
@@ -151,6 +152,7 @@ export function mutate(frame: Frame, draw: Draw): Uint8Array {
   }
 }
 
-export function framesOf(next: readonly Uint8Array[]): Frame[] {
+/** Decodes each update's frame. */
+export function decodeFrames(next: readonly Uint8Array[]): Frame[] {
   return next.map(decodeFrame)
 }

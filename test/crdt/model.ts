@@ -1,11 +1,11 @@
 /**
- * The obvious cart: a plain set of facts, merged by union, never made smaller. The document in crdt/ must
- * show the same as this after every step, whatever it folded away. Written from the rules,
- * sharing no code with crdt/; slow on purpose.
+ * The reference model of a cart: a plain set of operations, merged by union and never compacted. The real document must
+ * show the same contents after every step. Shares no code with it.
  */
-import type { OrderId, Sku, Tag } from '../../node/kit/ids.ts'
+import type { OrderId, Sku, Tag } from '../../node/util/ids.ts'
 
-export type ModelFact =
+/** An operation of the reference model. */
+export type ModelOperation =
   | { is: 'entry'; dot: string; set: boolean; sku: Sku; quantity: number; tag: string }
   | { is: 'removed'; name: string }
   | { is: 'sold'; tag: string; order: OrderId }
@@ -13,25 +13,26 @@ export type ModelFact =
   | { is: 'decided'; order: OrderId }
 type ModelLine = { sku: Sku; quantity: number }
 type ModelEdit = { kind: 'add' | 'set' | 'remove' | 'clear'; sku: Sku; quantity: number }
-type EntryFact = Extract<ModelFact, { is: 'entry' }>
+type EntryOperation = Extract<ModelOperation, { is: 'entry' }>
 
-export class FactModel {
-  private readonly facts = new Map<string, ModelFact>()
+/** One replica of the reference model. */
+export class CartModel {
+  private readonly facts = new Map<string, ModelOperation>()
 
-  constructor(facts: readonly ModelFact[] = []) {
+  constructor(facts: readonly ModelOperation[] = []) {
     this.learn(facts)
   }
 
-  learn(facts: readonly ModelFact[]): void {
+  learn(facts: readonly ModelOperation[]): void {
     for (const fact of facts) this.facts.set(JSON.stringify(fact), fact)
   }
 
-  all(): ModelFact[] {
+  all(): ModelOperation[] {
     return [...this.facts.values()]
   }
 
-  private of<Is extends ModelFact['is']>(is: Is): Extract<ModelFact, { is: Is }>[] {
-    return this.all().filter((fact): fact is Extract<ModelFact, { is: Is }> => fact.is === is)
+  private of<Is extends ModelOperation['is']>(is: Is): Extract<ModelOperation, { is: Is }>[] {
+    return this.all().filter((fact): fact is Extract<ModelOperation, { is: Is }> => fact.is === is)
   }
 
   isGone(name: string): boolean {
@@ -41,16 +42,16 @@ export class FactModel {
     )
   }
 
-  live(): EntryFact[] {
+  live(): EntryOperation[] {
     return this.of('entry').filter((entry) => !this.isGone(entry.dot) && !this.isGone(entry.tag))
   }
 
-  undecided(): Extract<ModelFact, { is: 'intent' }>[] {
+  undecided(): Extract<ModelOperation, { is: 'intent' }>[] {
     const decided = new Set(this.of('decided').map((fact) => fact.order))
     return this.of('intent').filter((intent) => !decided.has(intent.order))
   }
 
-  visible(): EntryFact[] {
+  visible(): EntryOperation[] {
     const held = new Set(this.undecided().flatMap((intent) => (intent.holds ? intent.tags : [])))
     return this.live().filter((entry) => !held.has(entry.tag))
   }
@@ -60,11 +61,11 @@ export class FactModel {
     const skus = [...new Set(visible.map((entry) => entry.sku))].sort()
     return skus.map((sku) => {
       const byTag = new Map(visible.filter((entry) => entry.sku === sku).map((entry) => [entry.tag, entry]))
-      const settings = [...byTag.values()].filter((entry) => entry.set).map((entry) => entry.quantity)
+      const nodeConfig = [...byTag.values()].filter((entry) => entry.set).map((entry) => entry.quantity)
       const additions = [...byTag.values()].filter((entry) => !entry.set).map((entry) => entry.quantity)
       return {
         sku,
-        quantity: Math.max(0, ...settings) + additions.reduce((sum, quantity) => sum + quantity, 0),
+        quantity: Math.max(0, ...nodeConfig) + additions.reduce((sum, quantity) => sum + quantity, 0),
       }
     })
   }
@@ -94,14 +95,14 @@ export class FactModel {
     return `${writer}.${Math.max(0, ...counts) + 1}`
   }
 
-  /** The facts that an edit adds; none for a retry. */
-  edit(edit: ModelEdit, writer: string, tag: string | null): ModelFact[] {
+  /** Returns the operations that an edit adds; none for a retry. */
+  edit(edit: ModelEdit, writer: string, tag: string | null): ModelOperation[] {
     if (tag !== null && this.knowsTag(tag)) return []
     const seen =
       edit.kind === 'add'
         ? []
         : this.live().filter((entry) => edit.kind === 'clear' || entry.sku === edit.sku)
-    const facts: ModelFact[] = seen.flatMap((entry) => [
+    const facts: ModelOperation[] = seen.flatMap((entry) => [
       { is: 'removed', name: entry.dot },
       { is: 'removed', name: entry.tag },
     ])

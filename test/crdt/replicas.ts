@@ -1,16 +1,16 @@
 /**
- * Replicas of an account's cart and of the guest's cart that goes into it, a log that decides orders,
- * and a network that keeps every message for ever: what is never picked was lost, what is picked twice
- * was duplicated, what is picked late is stale. Each step is checked against the model.
+ * Simulates replicas of an account's cart and a guest's cart, an order log, and a network that retains every message, so
+ * that random delivery covers loss, duplication and reordering. Each step is checked against the model.
  */
 import { strict as assert } from 'node:assert'
 import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
 import type { CartEdit, OrderIntent, OrderOutcome } from '../../crdt/cart.ts'
-import { isFault } from '../../node/kit/faults.ts'
-import type { OrderId, Sku, Tag, UserId } from '../../node/kit/ids.ts'
-import { FactModel } from './model.ts'
-import type { ModelFact } from './model.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
+import { CartModel } from './model.ts'
+import type { ModelOperation } from './model.ts'
 
+/** One random action of the simulation. */
 export type Step = {
   kind: (typeof stepKinds)[number]
   replica: number
@@ -19,7 +19,7 @@ export type Step = {
   quantity: number
   pick: number
 }
-/** Repeated names are more frequent. */
+/** The kinds of step. Repetition raises a kind's probability. */
 // prettier-ignore
 export const stepKinds = [
   'add', 'add', 'add', 'keyed-add', 'keyed-add', 'set', 'keyed-set', 'remove', 'keyed-remove', 'clear',
@@ -31,33 +31,34 @@ export const stepKinds = [
 type Replica = {
   user: UserId
   doc: CartDocument
-  model: FactModel
+  model: CartModel
   writer: string
   index: number
-  /** Contents that it had lately, as the shelf remembers them: others may be at one of them when it is rebased. */
+  /** Recent content hashes, as `StoredCart` tracks them for compaction. */
   earlier: string[]
 }
-type Message = { user: UserId; bytes: Uint8Array; facts: readonly ModelFact[] }
+type Message = { user: UserId; bytes: Uint8Array; facts: readonly ModelOperation[] }
 type Request = { user: UserId; key: string; edit: CartEdit }
 
 const account = `a${'0'.repeat(32)}` as UserId
 const guest = `g1-${'0'.repeat(24)}` as UserId
 const hour = 490_000
 
-export class CartWorld {
+/** Runs steps on the replicas and checks them against the model. */
+export class CartSimulation {
   readonly replicas: Replica[]
   private readonly messages: Message[] = []
   private readonly requests: Request[] = []
   private readonly backups: Message[] = []
   private readonly outcomes = new Map<OrderId, OrderOutcome>()
   readonly soldTo = new Map<Tag, OrderId>()
-  private lives = 0
+  private incarnations = 0
   private random: number
 
   constructor(seed: number, accountReplicas: number) {
     this.random = seed >>> 0
     const users = [...Array.from({ length: accountReplicas }, () => account), guest, guest]
-    // A cart begins at one node as a rule, at several at once now and then.
+    // Usually all replicas start from one lineage; sometimes each creates its own.
     const isOneLineage = seed % 4 > 0
     const lineage = this.drawLineage()
     this.replicas = users.map((user, index) => {
@@ -69,14 +70,14 @@ export class CartWorld {
         user,
         index,
         doc: CartDocument.create(options),
-        model: new FactModel(),
+        model: new CartModel(),
         writer: this.newWriter(user),
         earlier: [],
       }
     })
   }
 
-  /** Mulberry32: small client ids as well as large ones, so that both orders of any two occur. */
+  /** Mulberry32. Random client ids cover both orders of any two. */
   private draw(): number {
     this.random = (this.random + 0x6d2b79f5) >>> 0
     let mixed = this.random
@@ -90,14 +91,14 @@ export class CartWorld {
   }
 
   private newWriter(user: UserId): string {
-    this.lives += 1
-    return writerId(user, `life ${this.lives}`, 0)
+    this.incarnations += 1
+    return writerId(user, `life ${this.incarnations}`, 0)
   }
 
   run(step: Step): void {
     const replica = this.at(step.replica)
     this.take(step, replica)
-    this.answer(replica)
+    this.deliverOutcomes(replica)
     this.compare(replica)
     this.remember(replica)
   }
@@ -129,7 +130,7 @@ export class CartWorld {
         return this.notice(replica, step.pick)
       case 'restart':
         return this.open(replica, this.full(replica))
-      case 'reopen': // evicted and loaded again by the same process: the writer goes on, the Yjs client is another
+      case 'reopen': // evicted and reloaded: the same writer id with a new Yjs client
         replica.doc = CartDocument.load(replica.doc.encode(), { clientId: this.draw() })
         replica.earlier = []
         return
@@ -138,7 +139,7 @@ export class CartWorld {
       case 'restore':
         return this.open(replica, this.backups[step.pick % Math.max(1, this.backups.length)])
       case 'rebase':
-        replica.doc = replica.doc.rebase({
+        replica.doc = replica.doc.compact({
           clientId: this.draw(),
           lineage: this.drawLineage(),
           hour,
@@ -190,11 +191,11 @@ export class CartWorld {
     if (original !== undefined && JSON.stringify(original.edit) !== JSON.stringify(edit)) {
       const first = requestKey(replica.user, original.key, original.edit)
       const isKnown = replica.model.knowsTag(`k:${first.keyHash}${first.operationHash}`)
-      // A key that this replica has not seen can't be known as reused; the run goes on without it.
+      // A replica can't detect the reuse of a key that it has not seen, so skip the step.
       if (!isKnown) return
       assert.throws(
         () => replica.doc.edit(edit, replica.writer, made),
-        (error) => isFault(error) && error.code === 'key-reused',
+        (error) => isSoukError(error) && error.code === 'key-reused',
       )
       return
     }
@@ -209,7 +210,7 @@ export class CartWorld {
     this.publish(replica, update, facts)
   }
 
-  private publish(replica: Replica, update: Uint8Array | null, facts: readonly ModelFact[]): void {
+  private publish(replica: Replica, update: Uint8Array | null, facts: readonly ModelOperation[]): void {
     if (update !== null) this.messages.push({ user: replica.user, bytes: update, facts })
   }
 
@@ -226,7 +227,7 @@ export class CartWorld {
   private open(replica: Replica, message: Message | undefined): void {
     if (message === undefined || message.user !== replica.user) return
     replica.doc = CartDocument.load(message.bytes, { clientId: this.draw() })
-    replica.model = new FactModel(message.facts)
+    replica.model = new CartModel(message.facts)
     replica.writer = this.newWriter(replica.user)
     replica.earlier = []
   }
@@ -235,7 +236,7 @@ export class CartWorld {
     if (into.user !== account || from.user !== guest) return
     const facts = from.model.all()
     into.model.learn(facts)
-    this.publish(into, into.doc.absorb(from.doc), facts)
+    this.publish(into, into.doc.mergeGuest(from.doc), facts)
     const forwarded = from.doc.setForwardedTo(account)
     this.publish(from, forwarded, [])
     assert.equal(from.doc.forwardedTo, account)
@@ -244,7 +245,7 @@ export class CartWorld {
 
   private checkout(replica: Replica, step: Step): void {
     const { lines, tags, dots } = replica.doc.checkout()
-    // Few order keys, so that two homes freeze different intents for one order id.
+    // Few order keys, so that two home servers create different intents for one order id.
     const order = `o${replica.user.slice(0, 1)}${String(step.pick % 6).padStart(31, '0')}`.replace(
       'og',
       'ob',
@@ -265,15 +266,15 @@ export class CartWorld {
       verdict,
       createdAtMs: step.pick,
     }
-    const fact: ModelFact = { is: 'intent', order, holds: verdict === 'agreed', tags, lines }
-    const update = replica.doc.freeze(intent)
+    const fact: ModelOperation = { is: 'intent', order, holds: verdict === 'agreed', tags, lines }
+    const update = replica.doc.addIntent(intent)
     replica.model.learn([fact])
     this.publish(replica, update, [fact])
   }
 
-  /** The log: the first applied intent of an order id decides it for ever; no tag is sold twice (P4). */
+  /** The log: the first intent applied for an order id is final, and no tag is sold twice (guarantee P4). */
   private submit(replica: Replica): void {
-    for (const intent of replica.doc.undecidedIntents()) {
+    for (const intent of replica.doc.pendingIntents()) {
       if (this.outcomes.has(intent.id)) continue
       const sold = intent.tags.filter((tag) => this.soldTo.has(tag))
       if (intent.verdict !== 'agreed') {
@@ -290,29 +291,32 @@ export class CartWorld {
     }
   }
 
-  /** The log answers again, whenever it is asked about an intent that was decided. */
-  private answer(replica: Replica): void {
-    for (const { id } of replica.doc.undecidedIntents()) {
+  /** Delivers the log's outcomes for the replica's pending intents. */
+  private deliverOutcomes(replica: Replica): void {
+    for (const { id } of replica.doc.pendingIntents()) {
       const outcome = this.outcomes.get(id)
       if (outcome === undefined) continue
-      const update = this.hear(replica, (doc) => doc.decide(id, outcome))
+      const update = this.recordOutcome(replica, (doc) => doc.recordOutcome(id, outcome))
       const sold: [string, OrderId][] =
         outcome.status === 'placed'
           ? outcome.tags.map((tag) => [tag, id])
           : outcome.status === 'refused'
             ? Object.entries(outcome.soldTags ?? {})
             : []
-      const facts: ModelFact[] = [
+      const facts: ModelOperation[] = [
         { is: 'decided', order: id },
-        ...sold.map(([tag, order]): ModelFact => ({ is: 'sold', tag, order })),
+        ...sold.map(([tag, order]): ModelOperation => ({ is: 'sold', tag, order })),
       ]
       replica.model.learn(facts)
       this.publish(replica, update, facts)
     }
   }
 
-  /** Whoever had the same content comes to the same content, because of which nobody sends it. */
-  private hear({ doc }: Replica, decision: (doc: CartDocument) => Uint8Array | null): Uint8Array | null {
+  /** Checks that equal replicas stay equal when each records the outcome, which is why outcomes are not replicated. */
+  private recordOutcome(
+    { doc }: Replica,
+    decision: (doc: CartDocument) => Uint8Array | null,
+  ): Uint8Array | null {
     const twins = this.replicas.filter((one) => one.doc.contentHash() === doc.contentHash())
     const copies = twins.map((twin) => CartDocument.load(twin.doc.encode(), { clientId: this.draw() }))
     const update = decision(doc)
@@ -329,8 +333,8 @@ export class CartWorld {
 
   private noticeOf(replica: Replica, order: OrderId): void {
     const tags = [...this.soldTo].filter(([, by]) => by === order).map(([tag]) => tag)
-    const facts = tags.map((tag): ModelFact => ({ is: 'sold', tag, order }))
-    const update = this.hear(replica, (doc) => doc.markSold(order, tags))
+    const facts = tags.map((tag): ModelOperation => ({ is: 'sold', tag, order }))
+    const update = this.recordOutcome(replica, (doc) => doc.markSold(order, tags))
     replica.model.learn(facts)
     this.publish(replica, update, facts)
   }
@@ -359,18 +363,18 @@ export class CartWorld {
     for (const to of this.replicas) {
       for (const from of this.replicas) {
         if (from !== to) this.deliver(to, this.full(from))
-        this.answer(to)
+        this.deliverOutcomes(to)
         this.compare(to)
       }
     }
   }
 
-  /** Everybody talks to everybody until nothing is undecided; then all must be the same. */
+  /** Exchanges all states until no intent is pending, then asserts convergence. */
   settle(): void {
     this.exchangeAll()
     for (const replica of this.replicas) this.submit(replica)
     for (const replica of this.replicas) {
-      this.answer(replica)
+      this.deliverOutcomes(replica)
       if (replica.user === account)
         for (const order of new Set(this.soldTo.values())) this.noticeOf(replica, order)
     }
@@ -380,14 +384,14 @@ export class CartWorld {
       const group = this.replicas.filter((replica) => replica.user === user)
       const [first] = group
       assert.ok(first)
-      const everything = new FactModel(group.flatMap((replica) => replica.model.all()))
+      const everything = new CartModel(group.flatMap((replica) => replica.model.all()))
       for (const { doc } of group) {
         assert.deepEqual(doc.contents(), { lines: everything.lines(), ordering: [] })
         assert.equal(doc.contentHash(), first.doc.contentHash(), 'content hashes differ')
         assert.equal(doc.lineage, first.doc.lineage)
         const again = CartDocument.load(doc.encode(), { clientId: this.draw() })
         assert.equal(again.contentHash(), doc.contentHash(), 'loading changes the content')
-        // A guest's cart that was forwarded is not told what the account ordered from it; it is served no more.
+        // A forwarded guest cart is no longer served, and does not learn what the account ordered.
         if (user === guest) continue
         for (const tag of doc.checkout().tags) assert.ok(!this.soldTo.has(tag), 'a sold entry is in the cart')
       }

@@ -1,16 +1,16 @@
-/** Documents stay small: the life of a busy cart, with the home's rebasing. */
+/** Compaction keeps the document of a busy cart small. */
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import { CartDocument, cartEntriesMax, requestKey, writerId } from '../../crdt/cart.ts'
 import type { CartEdit } from '../../crdt/cart.ts'
-import { isFault } from '../../node/kit/faults.ts'
-import type { OrderId, Sku, UserId } from '../../node/kit/ids.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'3'.repeat(32)}` as UserId
 const atRestSizeBytesMax = 32_000
 
-/** Every edit keyed, as the pages do; each opening with a client id and a writer of its own, the worst case. */
-function live(
+/** The worst case: every edit has a key, and every reload has a new client id and writer id. */
+function simulateEdits(
   edits: number,
   openings: number,
   orders: number,
@@ -36,9 +36,9 @@ function live(
       order(doc, `o${opening.toString(16).padStart(32, '0')}` as OrderId)
     }
     peakSizeBytes = Math.max(peakSizeBytes, doc.encode().byteLength)
-    if (!doc.needsRebase()) continue
+    if (!doc.needsCompaction()) continue
     const before = doc.contents()
-    doc = doc.rebase({
+    doc = doc.compact({
       clientId: (clientId += 1),
       lineage: `lineage-${opening}`,
       hour: Math.floor(opening / 10),
@@ -51,7 +51,7 @@ function live(
 
 function order(doc: CartDocument, id: OrderId): void {
   const { lines, tags, dots } = doc.checkout()
-  doc.freeze({
+  doc.addIntent({
     id,
     user,
     bodyHash: 'b'.repeat(64),
@@ -65,25 +65,25 @@ function order(doc: CartDocument, id: OrderId): void {
     verdict: 'agreed',
     createdAtMs: 1_700_000_000_000,
   })
-  doc.decide(id, { status: 'placed', tags })
+  doc.recordOutcome(id, { status: 'placed', tags })
 }
 
-test('10,000 edits, 1,000 openings and 100 orders end below 32 kB', { timeout: 60_000 }, () => {
-  const { doc, rebases, peakSizeBytes } = live(10_000, 1_000, 100)
-  const rested = doc.rebase({ clientId: 1, lineage: 'at-rest-0000', hour: 100 })
+test('10,000 edits, 1,000 reloads and 100 orders end below 32 kB', { timeout: 60_000 }, () => {
+  const { doc, rebases, peakSizeBytes } = simulateEdits(10_000, 1_000, 100)
+  const rested = doc.compact({ clientId: 1, lineage: 'at-rest-0000', hour: 100 })
   const figures = `at rest ${rested.sizeBytes()}, peak ${peakSizeBytes}, rebases ${rebases}`
   assert.ok(rested.sizeBytes() < atRestSizeBytesMax, figures)
   assert.ok(peakSizeBytes < 4 * atRestSizeBytesMax, figures)
   assert.ok(rebases > 10 && rebases < 400, figures)
 })
 
-test('a cart with many entries takes changes without end, and is not full when it is empty', () => {
+test('a large cart accepts edits indefinitely, and is not full once emptied', () => {
   const writer = writerId(user, 'life', 0)
   let [doc, edits] = [CartDocument.create({ clientId: 1, lineage: 'lineage-0000' }), 0]
   const change = (edit: CartEdit): void => {
     edits += 1
     doc.edit(edit, writer, requestKey(user, `${edits}`, edit))
-    if (doc.needsRebase()) doc = doc.rebase({ clientId: edits, lineage: `lineage-${edits}`, hour: 1 })
+    if (doc.needsCompaction()) doc = doc.compact({ clientId: edits, lineage: `lineage-${edits}`, hour: 1 })
   }
   const skus = Array.from({ length: cartEntriesMax - 1 }, (_, index) => `${index}`.padEnd(64, '-x') as Sku)
   for (const sku of skus) change({ kind: 'add', sku, quantity: 1 })
@@ -93,7 +93,7 @@ test('a cart with many entries takes changes without end, and is not full when i
   for (const sku of skus) change({ kind: 'add', sku, quantity: 1 })
 })
 
-test('replicas stay as small as the home that rebases, also those that are a few edits behind', () => {
+test('replicas stay as small as the compacting home server, even when a few edits behind', () => {
   const writer = writerId(user, 'home', 0)
   let home = CartDocument.create({ clientId: 1, lineage: 'home-lineage' })
   const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
@@ -101,12 +101,12 @@ test('replicas stay as small as the home that rebases, also those that are a few
   for (let count = 0; count < 1_200; count += 1) {
     const edit: CartEdit = { kind: 'set', sku: `SKU-${count % 12}` as Sku, quantity: 1 + (count % 7) }
     home.edit(edit, writer, requestKey(user, String(count), edit))
-    if (home.needsRebase()) {
+    if (home.needsCompaction()) {
       rebases += 1
-      home = home.rebase({ clientId: 10 + rebases, lineage: `home-lineage-${count}`, hour: 1, earlier })
+      home = home.compact({ clientId: 10 + rebases, lineage: `home-lineage-${count}`, hour: 1, earlier })
     }
     earlier = [home.contentHash(), ...earlier].slice(0, 8)
-    // Whole documents, as after a gap: one replica gets every third, the other every seventh.
+    // Full states, as after a gap: one replica gets every third, the other every seventh.
     for (const replica of replicas.filter((_, index) => count % [3, 7][index]! === 0)) {
       replica.merge(home.encode())
       assert.equal(replica.contentHash(), home.contentHash())
@@ -130,7 +130,7 @@ test('the estimated size is never below the encoded one, and is exact after enco
   }
 })
 
-test('a cart takes a bounded number of entries, and removing still works then', () => {
+test('a cart limits its entries, and still allows removals at the limit', () => {
   const doc = CartDocument.create({ clientId: 1, lineage: 'full-cart' })
   const writer = writerId(user, 'm', 0)
   const add: CartEdit = { kind: 'add', sku: 'x' as Sku, quantity: 1 }
@@ -138,7 +138,7 @@ test('a cart takes a bounded number of entries, and removing still works then', 
   const hash = doc.contentHash()
   assert.throws(
     () => doc.edit(add, writer),
-    (error) => isFault(error) && error.code === 'too-large',
+    (error) => isSoukError(error) && error.code === 'too-large',
   )
   assert.equal(doc.contentHash(), hash)
   doc.edit({ kind: 'clear' }, writer)

@@ -1,12 +1,12 @@
 /**
- * Changes of one cart at two homes, case by case. Each row is run for both orders of the Yjs client ids and
- * with either node, both, or none having rebased its copy before they meet.
+ * Concurrent changes of one cart on two home servers. Each case runs with both orders of the Yjs client ids, and with
+ * neither, either or both replicas compacted before the merge.
  */
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
 import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
 import type { CartEdit, CartLine, OrderIntent } from '../../crdt/cart.ts'
-import type { OrderId, Sku, Tag, UserId } from '../../node/kit/ids.ts'
+import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'1'.repeat(32)}` as UserId
 const tea = 'tea' as Sku
@@ -54,15 +54,18 @@ class Node {
       verdict: 'agreed',
       createdAtMs: 1_700_000_000_000,
     }
-    this.doc.freeze(intent)
+    this.doc.addIntent(intent)
     return intent
   }
   rebase(clientId: number): void {
-    this.doc = this.doc.rebase({ clientId, lineage: `lineage-of-${this.name}`, hour: 100 })
+    this.doc = this.doc.compact({ clientId, lineage: `lineage-of-${this.name}`, hour: 100 })
   }
 }
 
-/** Two nodes start with `begin`, act apart, meet, and have the same lines; `after` may then decide orders. */
+/**
+ * Defines a case: two nodes start from `begin`, diverge, merge, and must show the expected lines. `after` may then record
+ * outcomes.
+ */
 function row(
   name: string,
   begin: readonly [CartEdit, string?][],
@@ -82,19 +85,19 @@ function row(
       act(one, other)
       if (rebases[0]) one.rebase(clientIds[1] + 1_000)
       if (rebases[1]) other.rebase(clientIds[2] + 1_000)
-      meet(one, other)
+      mergeBothWays(one, other)
       after(one, other)
-      meet(one, other)
+      mergeBothWays(one, other)
       for (const { doc } of [one, other]) assert.deepEqual(doc.contents(), { lines: expected, ordering: [] })
     })
   })
 }
 
-function meet(one: Node, other: Node): void {
+function mergeBothWays(one: Node, other: Node): void {
   const [fromOne, fromOther] = [one.doc.encode(), other.doc.encode()]
   one.doc.merge(fromOther)
   other.doc.merge(fromOne)
-  // Each may have written what it took over from the other's lineage.
+  // Merge again: each node may have written operations that it took from the other's lineage.
   one.doc.merge(other.doc.encode())
   other.doc.merge(one.doc.encode())
   assert.equal(one.doc.contentHash(), other.doc.contentHash())
@@ -176,10 +179,10 @@ row(
 )
 
 const placeA = (one: Node): void => {
-  const [intent] = one.doc.undecidedIntents()
+  const [intent] = one.doc.pendingIntents()
   assert.ok(intent)
   assert.deepEqual(intent.lines, [{ sku: tea, quantity: 2, unitPrice: 250 }], 'the order has what it saw')
-  one.doc.decide(orderA, { status: 'placed', tags: intent.tags })
+  one.doc.recordOutcome(orderA, { status: 'placed', tags: intent.tags })
 }
 
 row(
@@ -224,16 +227,16 @@ row(
   },
   [],
   (one, other) => {
-    const intents = one.doc.undecidedIntents()
+    const intents = one.doc.pendingIntents()
     assert.deepEqual(
       intents.map(({ id }) => id),
       [orderA, orderB],
     )
     const tags = intents[0]?.tags ?? []
-    one.doc.decide(orderA, { status: 'placed', tags })
+    one.doc.recordOutcome(orderA, { status: 'placed', tags })
     const soldTags = Object.fromEntries(tags.map((tag) => [tag, orderA])) as Record<Tag, OrderId>
-    other.doc.decide(orderB, { status: 'refused', reason: 'already-sold', soldTags })
-    assert.deepEqual(other.doc.outcomeOf(orderB), { status: 'refused', reason: 'already-sold', soldTags })
+    other.doc.recordOutcome(orderB, { status: 'refused', reason: 'already-sold', soldTags })
+    assert.deepEqual(other.doc.getOutcome(orderB), { status: 'refused', reason: 'already-sold', soldTags })
   },
 )
 
@@ -245,7 +248,7 @@ row(
     other.edit(add(1))
   },
   lines(3),
-  (one) => one.doc.decide(orderA, { status: 'refused', reason: 'price-changed' }),
+  (one) => one.doc.recordOutcome(orderA, { status: 'refused', reason: 'price-changed' }),
 )
 
 row(

@@ -1,21 +1,21 @@
-/** Each alert of deploy/alerts.yaml is raised by what it is for, and none by a shop that is well. */
+/** Each alert in deploy/alerts.yaml fires on its intended failure, and none fires on a healthy shop. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { requestsInFlightMax } from '../../http/kit/limits.ts'
-import type { Product } from '../../node/catalog/product.ts'
-import type { Digest, Sku } from '../../node/kit/ids.ts'
+import { requestsInFlightMax } from '../../http/common/limits.ts'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import type { Digest, Sku } from '../../node/util/ids.ts'
 import { root } from '../repository/sources.ts'
 import type { Host } from '../sim/machines/host.ts'
-import { BackupDisk, restoreHost, takeBackup } from '../worlds/back-ups.ts'
-import { changeCatalog } from '../worlds/simulated-cluster.ts'
-import { ask, guest, stockedShop } from '../worlds/shop.ts'
-import type { Shop } from '../worlds/shop.ts'
-import { replace, variant } from '../worlds/store-world.ts'
-import { findHighest, isTrue, select, selectorsOf, seriesOf } from './prometheus.ts'
+import { BackupDisk, restoreHost, takeBackup } from '../fixtures/backups.ts'
+import { changeCatalog } from '../fixtures/simulated-cluster.ts'
+import { fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
+import type { TestShop } from '../fixtures/shop.ts'
+import { replace, variant } from '../fixtures/stores.ts'
+import { findHighest, isTrue, select, parseSelectors, parseSeries } from './prometheus.ts'
 import type { Readings, Series } from './prometheus.ts'
 import { needs, program } from '../harness/requirements.ts'
 
@@ -28,54 +28,54 @@ const path = join(root, 'deploy/alerts.yaml')
 const { groups } = parse(readFileSync(path, 'utf8')) as { groups: { rules: Rule[] }[] }
 const rules = groups.flatMap((group) => group.rules)
 
-/** The first node takes back-ups by itself. */
-const startWatched = async (): Promise<Shop> => {
+/** Starts a shop whose first node takes scheduled backups. */
+const startWatched = async (): Promise<TestShop> => {
   const place = new BackupDisk()
   const shop = await stockedShop({ nodes: 3, schedules: [{ everyMs: 20_000, keep: 1, place }] })
   await vi.waitFor(() => expect(place.files.length).toBe(1), waitMs)
   backupDisks.set(shop, place)
   return shop
 }
-const backupDisks = new WeakMap<Shop, BackupDisk>()
+const backupDisks = new WeakMap<TestShop, BackupDisk>()
 
-/** Virtual time is twenty times as fast. */
+/** Virtual time runs twenty times as fast as real time. */
 const waitMs = 30_000
 
-/** As Prometheus sees the first node. */
-async function scrape({ door }: Shop): Promise<Series[]> {
-  const { text } = await ask(door, '/metrics')
-  return [...seriesOf(text), { name: 'up', labels: { job: 'souk' }, value: 1 }]
+/** Scrapes the first node's metrics. */
+async function scrape({ app }: TestShop): Promise<Series[]> {
+  const { text } = await fetchFrom(app, '/metrics')
+  return [...parseSeries(text), { name: 'up', labels: { job: 'souk' }, value: 1 }]
 }
 
-const killAllButFirst = (shop: Shop): void => shop.cluster.hosts.slice(1).forEach((host) => host.kill())
+const killAllButFirst = (shop: TestShop): void => shop.cluster.hosts.slice(1).forEach((host) => host.kill())
 
-/** A guest whose home is the first node has something in the cart, and the other nodes are dead. */
-async function leaveAlone(shop: Shop): Promise<string> {
-  const { door } = shop
-  let { token, home } = await guest(door)
-  while (home !== 'n1') ({ token, home } = await guest(door))
+/** Fills the cart of a guest whose home server is the first node, and kills the other nodes. */
+async function leaveAlone(shop: TestShop): Promise<string> {
+  const { app } = shop
+  let { token, home } = await guest(app)
+  while (home !== 'n1') ({ token, home } = await guest(app))
   killAllButFirst(shop)
-  await ask(door, '/api/cart/items', { token, json: { sku: 'LAMP' as Sku, quantity: 1 } })
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP' as Sku, quantity: 1 } })
   return token
 }
 
-/** A bit flips in a product, and the node looks. */
-function rot(host: Host): void {
+/** Flips a bit in a stored product, and runs the scrubber. */
+function corruptProduct(host: Host): void {
   const [text] = host.stores.shop.products.texts()
   const product = JSON.parse(text as string) as Product
   host.stores.shop.transaction((tables) => tables.products.put({ ...product, vendor: `${product.vendor}?` }))
-  host.parts.catalogFeed.audit.suspect()
+  host.parts.catalogFeed.scrubber.suspect()
 }
 
 /** A product gets an image that no member has. */
-async function referToLostImage({ cluster }: Shop): Promise<void> {
+async function referToLostImage({ cluster }: TestShop): Promise<void> {
   const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
   await cluster
     .host('n1')
     .api.catalog.change([replace('poster', { images, variants: [variant('POSTER', 100)] })], 'test')
 }
 
-const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
+const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   SoukMemberDead: ({ cluster }) => cluster.host('n3').kill(),
   SoukLinkCut: ({ cluster }) => cluster.network.cutLink(cluster.host('n1').id, cluster.host('n2').id),
   SoukOrdersWait: killAllButFirst,
@@ -85,51 +85,51 @@ const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
   SoukSecondShop: async ({ cluster }) => {
     const file = await takeBackup(cluster.host('n2'))
     const host = cluster.addHost()
-    host.settings = { ...host.settings, join: [], expect: 1 }
+    host.nodeConfig = { ...host.nodeConfig, join: [], expect: 1 }
     restoreHost(host, file, { random: cluster.random })
     host.start()
   },
   SoukOrdersUndecided: async (shop) => {
     const token = await leaveAlone(shop)
     const headers = { 'idempotency-key': 'k' }
-    await ask(shop.door, '/api/orders', { token, headers, json: { hash: '*' } })
+    await fetchFrom(shop.app, '/api/orders', { token, headers, json: { hash: '*' } })
   },
   SoukCartsOnTooFewDisks: leaveAlone,
   SoukHalted: ({ cluster }) => {
     const command = { v: 1_000, body: { kind: 'of a later version' } }
-    return (cluster.primary as Host).parts.consensus.propose(JSON.stringify(command))
+    return (cluster.primary as Host).parts.raftDriver.propose(JSON.stringify(command))
   },
   SoukCatalogWrong: async ({ cluster }) => {
     const host = cluster.host('n1')
-    rot(host)
+    corruptProduct(host)
     await vi.waitFor(() => expect(host.parts.counters.value('catalog_repairs_total')).toBe(1), waitMs)
     await vi.waitFor(() => expect(host.api.cluster.view().halted).toBeNull(), waitMs)
-    rot(host)
+    corruptProduct(host)
   },
   SoukStateDiverged: async ({ cluster }) => {
     const wrong = 'f'.repeat(64) as Digest
     cluster.host('n1').stores.shop.transaction((tables) => tables.accounts.setDigest(wrong))
     await changeCatalog(cluster.host('n2'))
   },
-  SoukErrorLogged: async ({ door }) => {
-    door.replica.catalog.categories = () => {
+  SoukErrorLogged: async ({ app }) => {
+    app.node.catalog.categories = () => {
       throw new TypeError('a bug')
     }
-    await ask(door, '/api/categories')
+    await fetchFrom(app, '/api/categories')
   },
-  SoukOverloaded: async ({ door }) => {
-    const { token } = await guest(door)
+  SoukOverloaded: async ({ app }) => {
+    const { token } = await guest(app)
     const answer = Promise.withResolvers<never>()
-    door.replica.carts.view = async () => await answer.promise
-    const waiting = Array.from({ length: requestsInFlightMax }, () => ask(door, '/api/cart', { token }))
-    const { port } = await door.door.listen('127.0.0.1', 0)
+    app.node.carts.view = async () => await answer.promise
+    const waiting = Array.from({ length: requestsInFlightMax }, () => fetchFrom(app, '/api/cart', { token }))
+    const { port } = await app.app.listen('127.0.0.1', 0)
     expect((await fetch(`http://127.0.0.1:${port}/api/cart`)).status).toBe(503)
     answer.reject(new Error('enough'))
     await Promise.all(waiting)
   },
   SoukBackupOld: (shop) => Object.assign(backupDisks.get(shop) as BackupDisk, { isFull: true }),
   SoukWebhookFails: async (shop) => {
-    const { webhooks } = shop.door.replica
+    const { webhooks } = shop.app.node
     await webhooks.save('books', { url: 'https://books.example/', events: [], isOn: true })
     await changeCatalog(shop.cluster.host('n2'))
     const isFailing = async () => expect((await webhooks.find('books'))?.state?.failingSince).toBeTruthy()
@@ -139,12 +139,15 @@ const causes: { readonly [alert: string]: (shop: Shop) => unknown } = {
   SoukDiskAlmostFull: ({ cluster }) => cluster.host('n1').running.disk.fill(['log', 'shop', 'local']),
 }
 
-/** The readings that raised each alert. Prometheus itself checks them, where it is installed. */
+/** The scrapes that fired each alert. promtool checks them again if it is installed. */
 const raised = new Map<Rule, Readings>()
 
-/** For a quarter of an hour, counters go on as they did between the readings, and all else stays as it was last. */
+/**
+ * Builds a promtool test that extrapolates two scrapes over 15 minutes: counters keep their rate, and gauges keep their
+ * last value.
+ */
 function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): object {
-  const series = selectorsOf(expr).map((selector) => {
+  const series = parseSelectors(expr).map((selector) => {
     const [first, last] = [findHighest(select(before, selector)), findHighest(select(now, selector))]
     const labels = Object.entries(selector.labels).map(([name, value]) => `${name}="${value}"`)
     const values = selector.name.endsWith('_total') ? `${first}+${last - first}x20` : `${last}+0x20`
@@ -159,20 +162,20 @@ function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): obj
 }
 
 describe('alerts', () => {
-  test('each has a cause in this file, and each cause has an alert', () => {
+  test('every alert has a scenario in this file, and every scenario has an alert', () => {
     const expected = ['SoukNodeUnreachable', ...Object.keys(causes)]
     expect(rules.map(({ alert }) => alert).toSorted()).toEqual(expected.toSorted())
   })
 
-  test('a shop that is well raises none', async () => {
+  test('a healthy shop fires no alert', async () => {
     const shop = await startWatched()
-    await vi.waitFor(() => expect(shop.door.replica.cluster.view().settled).toBe(true), waitMs)
+    await vi.waitFor(() => expect(shop.app.node.cluster.view().settled).toBe(true), waitMs)
     const before = await scrape(shop)
     const now = await scrape(shop)
     expect(rules.filter(({ expr }) => isTrue(expr, { before, now }))).toEqual([])
   })
 
-  test('SoukNodeUnreachable is about what Prometheus knows of every target', () => {
+  test('SoukNodeUnreachable uses the up metric that Prometheus records for every target', () => {
     const [rule] = rules.filter(({ alert }) => !Object.hasOwn(causes, alert))
     const up = (value: number): Series[] => [{ name: 'up', labels: { job: 'souk' }, value }]
     expect([rule?.alert, rule?.expr]).toEqual(['SoukNodeUnreachable', 'up{job="souk"} == 0'])
@@ -193,7 +196,7 @@ describe('alerts', () => {
     )
   })
 
-  test('Prometheus says the same', needs(program('promtool', 'prometheus')), () => {
+  test('promtool agrees that each alert fires', needs(program('promtool', 'prometheus')), () => {
     expect(raised.size).toBe(rules.length)
     const directory = mkdtempSync(join(tmpdir(), 'souk-alerts-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -203,7 +206,7 @@ describe('alerts', () => {
     expect([status, `${stdout}${stderr}`]).toEqual([0, expect.stringContaining('SUCCESS')])
   })
 
-  test('the guide names each, and each links to a section of it', () => {
+  test('the guide lists every alert, and every alert links to a section of the guide', () => {
     const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
     expect(rules.filter(({ alert }) => !guide.includes(`\`${alert}\``))).toEqual([])
     const sections = [...guide.matchAll(/^#+ (.+)$/gm)]

@@ -1,19 +1,19 @@
-/** As much of Prometheus as the alerts need: reading metrics, and simple conditions on two readings. */
+/** A minimal Prometheus for the alert tests: parses metrics, and evaluates simple conditions on two scrapes. */
 export type Series = {
   readonly name: string
   readonly labels: { readonly [name: string]: string }
   readonly value: number
 }
 
-const labelsOf = (text: string): Series['labels'] =>
+const parseLabels = (text: string): Series['labels'] =>
   Object.fromEntries([...text.matchAll(/(\w+)="([^"]*)"/g)].map(([, name = '', value = '']) => [name, value]))
 
-export function seriesOf(text: string): Series[] {
+export function parseSeries(text: string): Series[] {
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
   return lines.map((line) => {
     const [, name = '', labels = '', value = ''] = /^(\w+)(?:\{(.*)\})? (\S+)$/.exec(line) ?? []
     if (name === '') throw new Error(`not a metric: ${line}`)
-    return { name, labels: labelsOf(labels), value: Number(value) }
+    return { name, labels: parseLabels(labels), value: Number(value) }
   })
 }
 
@@ -21,11 +21,11 @@ type Selector = Pick<Series, 'name' | 'labels'>
 
 const selectorPattern = /\b((?:souk|process|nodejs|up)\w*)(?:\{([^}]*)\})?/g
 
-/** The metrics that an expression names. Ours, and those of every Node.js process, have these prefixes. */
-export function selectorsOf(expression: string): Selector[] {
+/** Returns the metric selectors in a PromQL expression, recognized by their prefixes. */
+export function parseSelectors(expression: string): Selector[] {
   return [...expression.matchAll(selectorPattern)].map(([, name = '', labels = '']) => ({
     name,
-    labels: labelsOf(labels),
+    labels: parseLabels(labels),
   }))
 }
 
@@ -36,7 +36,7 @@ export function select(series: readonly Series[], { name, labels }: Selector): S
   )
 }
 
-/** Two readings of one node. */
+/** Two scrapes of one node. */
 export type Readings = { readonly before: readonly Series[]; readonly now: readonly Series[] }
 
 /** Returns the highest value of these series, which is the first to raise an alert; 0 if there is none. */
@@ -44,12 +44,12 @@ export function findHighest(series: readonly Series[]): number {
   return series.length === 0 ? 0 : Math.max(...series.map(({ value }) => value))
 }
 
-/** A number, a metric, its `increase`, or one divided by another. */
-function valueOf(term: string, { before, now }: Readings): number {
+/** Evaluates a number, a metric, its `increase`, or a quotient of two of these. */
+function evaluate(term: string, { before, now }: Readings): number {
   const [dividend = '', divisor] = term.split(' / ')
-  if (divisor !== undefined) return valueOf(dividend, { before, now }) / valueOf(divisor, { before, now })
+  if (divisor !== undefined) return evaluate(dividend, { before, now }) / evaluate(divisor, { before, now })
   if (/^[\d.]+$/.test(term)) return Number(term)
-  const [selector] = selectorsOf(term)
+  const [selector] = parseSelectors(term)
   const at = (series: readonly Series[]): number => {
     const found = selector === undefined ? [] : select(series, selector)
     const isLabeled = found.length > 0 && found.every(({ labels }) => 'kind' in labels || 'peer' in labels)
@@ -61,6 +61,6 @@ function valueOf(term: string, { before, now }: Readings): number {
 
 export function isTrue(condition: string, readings: Readings): boolean {
   const [, left = '', sign = '', right = ''] = /^(.+) (==|<|>) (.+)$/.exec(condition) ?? []
-  const difference = valueOf(left, readings) - valueOf(right, readings)
+  const difference = evaluate(left, readings) - evaluate(right, readings)
   return { '==': difference === 0, '<': difference < 0, '>': difference > 0 }[sign] === true
 }

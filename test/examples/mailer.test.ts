@@ -1,4 +1,4 @@
-/** The mailer of examples/ as a process, between a shop and a mail server. */
+/** The example mailer as a real process, between a shop and an SMTP server. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -10,19 +10,19 @@ import { text } from 'node:stream/consumers'
 import { SMTPServer } from 'smtp-server'
 import type { SMTPServerOptions } from 'smtp-server'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { ClusterId } from '../../node/kit/ids.ts'
-import { forkTimeline } from '../../node/state/fork.ts'
+import type { ClusterId } from '../../node/util/ids.ts'
+import { forkTimeline } from '../../node/core/state/fork.ts'
 import { root } from '../repository/sources.ts'
-import { adminToken, asAdmin, ask, stockedShop } from '../worlds/shop.ts'
-import type { Door } from '../worlds/shop.ts'
-import { Shopper, ada } from '../worlds/shopper.ts'
+import { adminToken, asAdmin, fetchFrom, stockedShop } from '../fixtures/shop.ts'
+import type { TestNode } from '../fixtures/shop.ts'
+import { Shopper, ada } from '../fixtures/shopper.ts'
 
 const waitMs = 30_000
 
-type Post = { readonly mails: string[]; readonly url: string; isOpen: boolean; refused: number }
+type MailServer = { readonly mails: string[]; readonly url: string; isOpen: boolean; refused: number }
 
-/** A mail server, which refuses the addresses of `nowhere.test`. */
-async function openPost(): Promise<Post> {
+/** Starts an SMTP server that rejects recipients at `nowhere.test`. */
+async function startMailServer(): Promise<MailServer> {
   const refusal = (code: number): Error => Object.assign(new Error('no'), { responseCode: code })
   const options: SMTPServerOptions = {
     authOptional: true,
@@ -36,7 +36,7 @@ async function openPost(): Promise<Post> {
     },
     onData: (stream, _session, answer) => {
       text(stream).then((mail) => {
-        // Lines that quoted-printable has broken.
+        // Undoes the quoted-printable encoding.
         post.mails.push(mail.replaceAll('=\r\n', '').replaceAll('=3D', '='))
         answer()
       }, answer)
@@ -50,7 +50,7 @@ async function openPost(): Promise<Post> {
     server.close()
     await closed
   })
-  const post: Post = {
+  const post: MailServer = {
     mails: [],
     url: `smtp://127.0.0.1:${(server.server.address() as AddressInfo).port}`,
     isOpen: true,
@@ -59,10 +59,10 @@ async function openPost(): Promise<Post> {
   return post
 }
 
-async function begin() {
-  const { door } = await stockedShop()
-  const post = await openPost()
-  const { port } = await door.door.listen('127.0.0.1', 0)
+async function setUp() {
+  const { app } = await stockedShop()
+  const post = await startMailServer()
+  const { port } = await app.app.listen('127.0.0.1', 0)
   const folder = mkdtempSync(join(tmpdir(), 'souk-mailer-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const [key, place] = [join(folder, 'key'), join(folder, 'place')]
@@ -84,13 +84,13 @@ async function begin() {
     await vi.waitFor(() => expect(existsSync(place)).toBe(true), waitMs)
     return mailer
   }
-  /** A mailer that dies between a mail and its place would send it again. */
-  const placeIsKept = (): Promise<void> =>
+  /** Killing the mailer before it saves its cursor would cause a duplicate mail. */
+  const waitForCursor = (): Promise<void> =>
     vi.waitFor(() => {
       const id = /^Message-ID: <souk-(\d+)@/m.exec(post.mails.at(-1) ?? '')?.[1]
       expect(Number(readFileSync(place, 'utf8'))).toBeGreaterThanOrEqual(Number(id))
     }, waitMs)
-  return { door, post, start, place, placeIsKept }
+  return { app, post, start, place, placeIsKept: waitForCursor }
 }
 
 async function stop(mailer: ChildProcess, signal: NodeJS.Signals): Promise<void> {
@@ -99,34 +99,34 @@ async function stop(mailer: ChildProcess, signal: NodeJS.Signals): Promise<void>
   await ended
 }
 
-async function order(door: Door, email = ada.email): Promise<string> {
-  const shopper = new Shopper(door)
+async function order(app: TestNode, email = ada.email): Promise<string> {
+  const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' })
   await shopper.open('/checkout')
   await shopper.send('/checkout', { ...ada, email })
-  return door.replica.orders.listLocal({ limit: 1 }).items[0]!.id
+  return app.node.orders.listLocal({ limit: 1 }).items[0]!.id
 }
 
-const subjects = ({ mails }: Post): (string | undefined)[] =>
+const subjects = ({ mails }: MailServer): (string | undefined)[] =>
   mails.map((mail) => /^Subject: (.*)$/m.exec(mail)?.[1]?.trim())
-const arrived = (post: Post, expected: string[]): Promise<void> =>
+const arrived = (post: MailServer, expected: string[]): Promise<void> =>
   vi.waitFor(() => expect(subjects(post)).toEqual(expected), waitMs)
 
-test('each mail arrives once, also after the mailer was killed and when the mail server takes none for a while', async () => {
-  const { door, post, start, placeIsKept } = await begin()
+test('each mail arrives once, across a mailer crash and an SMTP outage', async () => {
+  const { app, post, start, placeIsKept } = await setUp()
   const first = await start()
-  const id = await order(door)
+  const id = await order(app)
   await arrived(post, ['Your order S-000001 at Souk'])
   expect(post.mails[0]).toMatch(/2 =C3=97 Brass Lamp: \$259\.98[^]*Total: \$259\.98/)
   await placeIsKept()
   await stop(first, 'SIGKILL')
-  await order(door, 'ada@nowhere.test')
+  await order(app, 'ada@nowhere.test')
   const shipment = { carrier: 'DHL', tracking: '00340434' }
   const json = { status: 'shipped', shipment }
-  await ask(door, `/api/admin/orders/${id}`, { method: 'PATCH', headers: asAdmin, json })
+  await fetchFrom(app, `/api/admin/orders/${id}`, { method: 'PATCH', headers: asAdmin, json })
   post.isOpen = false
   const second = await start()
-  await order(door)
+  await order(app)
   await vi.waitFor(() => expect(post.refused).toBeGreaterThan(1), waitMs)
   post.isOpen = true
   const all = [
@@ -138,29 +138,29 @@ test('each mail arrives once, also after the mailer was killed and when the mail
   expect(post.mails[1]).toContain('tracking-id=00340434')
   await stop(second, 'SIGTERM')
   await start()
-  await order(door)
+  await order(app)
   await arrived(post, [...all, 'Your order S-000004 at Souk'])
 })
 
-test('a mailer whose place was lost in a restore continues at the fork', async () => {
-  const { door, post, start, place } = await begin()
-  const { shop } = door.host.stores
-  await order(door)
+test('a mailer whose cursor was lost in a restore resumes at the fork', async () => {
+  const { app, post, start, place } = await setUp()
+  const { shop } = app.host.stores
+  await order(app)
   writeFileSync(place, String(shop.events.newest() + 5))
   const [id, parent] = ['7', '1'].map((digit) => digit.repeat(32)) as [ClusterId, ClusterId]
   shop.transaction((tables) => forkTimeline(tables, { id, parent, members: [] }))
-  await order(door)
+  await order(app)
   await start()
   const expected = [`Your order ${shop.orders.newestNumber()} at Souk`]
   await vi.waitFor(() => expect(subjects(post)).toEqual(expected), waitMs)
 })
 
-test('a forgotten password ends with a new one, by the link in the mail', async () => {
-  const { door, post, start } = await begin()
+test('the link in a password reset mail sets a new password', async () => {
+  const { app, post, start } = await setUp()
   const account = { email: ada.email, password: 'correct horse' }
-  await ask(door, '/api/accounts', { json: account })
+  await fetchFrom(app, '/api/accounts', { json: account })
   await start()
-  const shopper = new Shopper(door)
+  const shopper = new Shopper(app)
   await shopper.open('/forgot')
   await shopper.send('/forgot', { email: 'nobody@example.org' })
   await shopper.open('/forgot')
@@ -171,5 +171,5 @@ test('a forgotten password ends with a new one, by the link in the mail', async 
   await shopper.send('/new-password', { password: 'battery staple' })
   expect(shopper.path).toBe('/account?changed=password')
   const again = { ...account, password: 'battery staple' }
-  expect((await ask(door, '/api/session', { json: again })).status).toBe(200)
+  expect((await fetchFrom(app, '/api/session', { json: again })).status).toBe(200)
 })

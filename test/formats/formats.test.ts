@@ -5,18 +5,18 @@
 import { hash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { beaconSchema } from '../../node/backup/beacons.ts'
-import { summarySchema } from '../../node/backup/file.ts'
-import { envelopeSchema } from '../../node/log/commands.ts'
-import { commandResultSchema } from '../../node/log/outcome.ts'
-import { logSchema } from '../../node/log/store.ts'
+import { beaconSchema } from '../../node/shop/backup/beacons.ts'
+import { summarySchema } from '../../node/shop/backup/file.ts'
+import { envelopeSchema } from '../../node/core/log/commands.ts'
+import { commandResultSchema } from '../../node/core/log/outcome.ts'
+import { logSchema } from '../../node/core/log/store.ts'
 import { requests, topics } from '../../node/messages.ts'
-import { peerFaultSchema, relayFrameSchema } from '../../node/network/frames.ts'
-import { helloSchema, proofSchema } from '../../node/network/hello.ts'
-import { raftMessageSchema } from '../../node/network/raft-messages.ts'
-import { rules } from '../../node/state/commands.ts'
-import { localSchema } from '../../node/state/local-schema.ts'
-import { shopSchema } from '../../node/state/shop-schema.ts'
+import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frames.ts'
+import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
+import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
+import { rules } from '../../node/core/state/commands.ts'
+import { localSchema } from '../../node/core/state/local-schema.ts'
+import { shopSchema } from '../../node/core/state/shop-schema.ts'
 
 /** Returns the JSON Schema of the accepted input, without the descriptions. */
 function toJsonSchema(schema: z.ZodType): unknown {
@@ -50,8 +50,8 @@ function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unkno
 
 describe('formats', () => {
   it('keeps the requests and responses of all RPCs', async () => {
-    const entries = Object.entries(requests).flatMap(([kind, { asked, answer }]) =>
-      toEntries({ [`${kind} request`]: asked, [`${kind} response`]: answer }),
+    const entries = Object.entries(requests).flatMap(([kind, { request, response }]) =>
+      toEntries({ [`${kind} request`]: request, [`${kind} response`]: response }),
     )
     await expectGolden('rpcs', entries)
   })
@@ -64,7 +64,7 @@ describe('formats', () => {
     const frames = {
       proof: proofSchema,
       hello: helloSchema,
-      error: peerFaultSchema,
+      error: wireErrorSchema,
       relay: relayFrameSchema,
       raft: raftMessageSchema,
     }

@@ -1,4 +1,4 @@
-/** A run cannot pass without running: no file drops out of the tiers, and nothing is skipped or killed unnoticed. */
+/** Tests the harness: every test file belongs to a tier, and skipped or killed tests are reported. */
 import { describe, expect, test } from 'vitest'
 import { repositoryFiles } from '../repository/sources.ts'
 import { selectProjects } from './projects.ts'
@@ -20,8 +20,8 @@ describe('tiers', () => {
     expect(new Set([...listFiles('quick'), ...listFiles('rest')])).toEqual(new Set(testFiles))
   })
 
-  test.each(['rest', 'soak'] as const)('%s repeats the randomized files of quick, and no others', (tier) => {
-    const randomized = ['test/crdt/converge.test.ts', 'test/crdt/fuzz.test.ts', 'test/node/kit/lru.test.ts']
+  test.each(['rest', 'soak'] as const)('%s reruns only the randomized files of the quick tier', (tier) => {
+    const randomized = ['test/crdt/converge.test.ts', 'test/crdt/fuzz.test.ts', 'test/node/util/lru.test.ts']
     expect(listFiles(tier)).toEqual(expect.arrayContaining([...randomized, 'test/sim/sim.test.ts']))
     expect(listFiles(tier)).not.toContain('test/crdt/cart.test.ts')
   })
@@ -42,11 +42,11 @@ describe('requirements', () => {
     expect(findMissing([program('sh')], { CI: 'true' })).toEqual([])
   })
 
-  test('CI skips a test for another kind of machine, and does not ask for its programs', () => {
+  test('CI skips a test for another platform without requiring its programs', () => {
     expect(findMissing([otherMachine, absent], { CI: 'true' })).toEqual([otherMachine])
   })
 
-  test('each is named once', () => {
+  test('each missing requirement is listed once', () => {
     expect(formatMissing([absent, otherMachine, absent])).toBe(
       'Missing: Linux, nginx (apt-get install nginx).',
     )

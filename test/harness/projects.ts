@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join, matchesGlob } from 'node:path'
 import type { Tier } from './settings.ts'
 
-/** Test files that need the same conditions. */
+/** A Vitest project: test files that share isolation, concurrency and timeout settings. */
 export type Project = {
   readonly name: string
   /** Globs below `test/`. A file belongs to the first project that matches it. */
@@ -24,10 +24,14 @@ const inProcess = { group: 0, workers: 2, timeoutMs: 120_000 } as const
 const withDeadlines = { group: 2, workers: 2, timeoutMs: 300_000, isIsolated: false } as const
 
 const projects: readonly Project[] = [
-  // These replace exports of modules, or measure their whole process.
+  // These files mock module exports or measure their whole process.
   {
     name: 'isolated',
-    globs: ['node/sqlite/flush.test.ts', 'node/process/memory.test.ts', 'node/raft/mutants.test.ts'],
+    globs: [
+      'node/core/sqlite/flush.test.ts',
+      'node/process/idle-gc.test.ts',
+      'node/core/raft/mutants.test.ts',
+    ],
     isQuick: true,
     isIsolated: true,
     ...inProcess,
@@ -55,20 +59,20 @@ const projects: readonly Project[] = [
     isQuick: true,
     ...withDeadlines,
   },
-  // These mostly wait, and have deadlines of a second or less.
+  // These files mostly wait on timers, with deadlines of a second or less.
   {
     name: 'deadlines',
     globs: [
-      'node/network/{costs,libp2p}.test.ts',
-      '{node,http}/catalog/text-costs.test.ts',
-      'http/{shared-port,kit/event-streams,guard/slow-clients}.test.ts',
+      'node/core/network/{costs,libp2p}.test.ts',
+      '{node/shop,http}/catalog/text-costs.test.ts',
+      'http/{shared-port,common/event-streams,security/slow-clients}.test.ts',
     ],
     isQuick: false,
     ...withDeadlines,
     isIsolated: true,
     group: 3,
   },
-  // Each of these needs both cores.
+  // Each of these files needs both cores.
   {
     name: 'load',
     globs: ['chaos/chaos.test.ts', 'processes/{snapshot,balancers/balanced-shoppers}.test.ts'],
@@ -77,7 +81,7 @@ const projects: readonly Project[] = [
     group: 4,
     workers: 1,
   },
-  // These have no elections that a busy machine could disturb, and they often wait.
+  // These files often wait, and run no elections that CPU contention could disturb.
   {
     name: 'end-to-end',
     globs: [
@@ -93,7 +97,10 @@ const projects: readonly Project[] = [
   },
   {
     name: 'clusters',
-    globs: ['{processes,browser}/**', 'node/network/{dual-stack,probe,strangers,transport}.test.ts'],
+    globs: [
+      '{processes,browser}/**',
+      'node/core/network/{dual-stack,probe,pending-connections,transport}.test.ts',
+    ],
     isQuick: false,
     ...withDeadlines,
   },

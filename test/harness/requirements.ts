@@ -8,17 +8,17 @@ import { delimiter, join } from 'node:path'
 // Debian installs nginx, haproxy and nft there, outside the PATH of users other than root.
 process.env['PATH'] = [process.env['PATH'], '/usr/sbin'].join(delimiter)
 
-/** Something that a test needs. */
+/** A program or platform that a test needs. */
 export type Requirement = {
   readonly name: string
   readonly isMet: boolean
-  /** How to meet it, usually a command. Null if that takes another machine: then CI skips the test, too. */
+  /** How to meet the requirement, usually a command. Null if it needs another platform; CI then skips the test too. */
   readonly remedy: string | null
 }
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** The requirements for lack of which the test, or a part of it, did not run. */
+    /** The unmet requirements that made the test, or a part of it, skip. */
     missing?: readonly Requirement[]
   }
 }
@@ -43,7 +43,7 @@ export function program(name: string, packageName = name): Requirement {
 export const linux: Requirement = { name: 'Linux', isMet: process.platform === 'linux', remedy: null }
 
 /**
- * Returns the requirements that are not met. If one of them takes another machine, returns only that one.
+ * Returns the unmet requirements. If one of them needs another platform, returns only that one.
  *
  * @throws In CI (`CI` is set), if a requirement with a remedy is not met.
  */

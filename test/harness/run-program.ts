@@ -1,4 +1,3 @@
-/** Runs another program from a test, without blocking the event loop. */
 import { spawn } from 'node:child_process'
 import type { SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'
@@ -8,9 +7,9 @@ import { text } from 'node:stream/consumers'
 export type Outcome = { readonly code: number; readonly stdout: string; readonly stderr: string }
 
 /**
- * Runs a program to its end. The caller checks the exit code.
+ * Runs a program to completion without blocking the event loop. The caller checks the exit code.
  *
- * @throws If the program does not start or a signal ends it, so that a killed program never looks like a quiet one.
+ * @throws If the program fails to start or is killed by a signal, so that empty output is never mistaken for success.
  */
 export async function runProgram(
   file: string,

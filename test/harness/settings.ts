@@ -19,6 +19,7 @@ const environment = z
 /** `quick` is `npm test`. `rest` is what `quick` leaves out of `all`. `soak` runs the randomized tests only. */
 export type Tier = typeof environment.SOUK_TEST_TIER
 
+/** The tier of this test run. */
 export const tier: Tier = environment.SOUK_TEST_TIER
 
 /** The seed of every randomized test. It is 1 unless the soak tier or a replay sets it. */

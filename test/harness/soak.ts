@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 
-/** The other tiers use the seeds below this one. */
+/** Lower seeds are reserved for the other tiers. */
 const seedMin = 100_000
 const seedMax = 2 ** 30
 

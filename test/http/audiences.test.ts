@@ -1,6 +1,6 @@
-/** With an address of their own for operators (--admin-http), shoppers can't read what only operators need. */
+/** With a separate port for operators (--admin-http), the public port does not serve their routes. */
 import { expect, test } from 'vitest'
-import { asAdmin, stockedShop } from '../worlds/shop.ts'
+import { asAdmin, stockedShop } from '../fixtures/shop.ts'
 
 const forOperators = [
   '/metrics',
@@ -11,17 +11,17 @@ const forOperators = [
   '/admin/log-on',
   '/api/admin/orders',
   '/api/admin/log-level',
-  // The same in other words.
+  // The same paths, percent-encoded.
   '/%6detrics',
   '/api/%63luster',
   '/api/cluster?x',
 ]
 
-test('the address of the shop has nothing for operators, and theirs has everything', async () => {
-  const { door } = (await stockedShop()).door
+test('the public port serves no operator routes, and the admin port serves all routes', async () => {
+  const { app } = (await stockedShop()).app
   const [shop, operators] = [
-    await door.listen('127.0.0.1', 0, 'shoppers'),
-    await door.listen('127.0.0.1', 0, 'everybody'),
+    await app.listen('127.0.0.1', 0, 'shoppers'),
+    await app.listen('127.0.0.1', 0, 'everybody'),
   ]
   const get = async ({ port }: { port: number }, path: string) => {
     const answer = await fetch(`http://127.0.0.1:${port}${path}`, { headers: asAdmin, redirect: 'manual' })
@@ -41,5 +41,5 @@ test('the address of the shop has nothing for operators, and theirs has everythi
     expect((await get(shop, path)).text).not.toMatch(/\/(admin|cluster|metrics)\b/)
   for (const path of ['/docs', '/openapi.json'])
     expect((await get(operators, path)).text).toMatch(/\/(admin|cluster|metrics)\b/)
-  await door.close()
+  await app.close()
 })

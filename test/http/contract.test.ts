@@ -1,56 +1,56 @@
-/** The HTTP interface as an outsider reads it: what a black-box walk along its description once found wanting. */
+/** Regression tests for deviations from the API's documentation that a black-box review found. */
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
-import { faultCodes } from '../../node/kit/faults.ts'
-import { asAdmin, ask, guest, startShop, stockedShop } from '../worlds/shop.ts'
-import type { Answered } from '../worlds/shop.ts'
+import { errorCodes } from '../../node/util/errors.ts'
+import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../fixtures/shop.ts'
+import type { TestResponse } from '../fixtures/shop.ts'
 
-const problemIn = ({ status, json }: Answered): unknown[] => [status, json['type']]
+const problemIn = ({ status, json }: TestResponse): unknown[] => [status, json['type']]
 
 describe('bodies', () => {
-  test('a missing body is 400: without a body there is no type to be wrong', async () => {
-    const { door } = await stockedShop()
-    const { token } = await guest(door)
+  test('a missing body is 400, not 415', async () => {
+    const { app } = await stockedShop()
+    const { token } = await guest(app)
     const key = { 'idempotency-key': 'k' }
     const missing = [
-      await ask(door, '/api/accounts', { method: 'POST' }),
-      await ask(door, '/api/session', { method: 'POST' }),
-      await ask(door, '/api/cart/items', { method: 'POST', token }),
-      await ask(door, '/api/orders', { method: 'POST', token, headers: key }),
-      await ask(door, '/api/admin/import', { method: 'POST', headers: asAdmin }),
-      await ask(door, '/api/admin/products/x', { method: 'PUT', headers: asAdmin }),
+      await fetchFrom(app, '/api/accounts', { method: 'POST' }),
+      await fetchFrom(app, '/api/session', { method: 'POST' }),
+      await fetchFrom(app, '/api/cart/items', { method: 'POST', token }),
+      await fetchFrom(app, '/api/orders', { method: 'POST', token, headers: key }),
+      await fetchFrom(app, '/api/admin/import', { method: 'POST', headers: asAdmin }),
+      await fetchFrom(app, '/api/admin/products/x', { method: 'PUT', headers: asAdmin }),
     ]
     for (const answer of missing) expect(problemIn(answer)).toEqual([400, '/problems/invalid-request'])
   })
 
   test('a body without a type is 415, and so is a compressed one', async () => {
-    const { door } = await stockedShop()
+    const { app } = await stockedShop()
     const bytes = new TextEncoder().encode('{"email":"a@b.example","password":"password"}')
-    expect(problemIn(await ask(door, '/api/session', { body: bytes }))).toEqual([
+    expect(problemIn(await fetchFrom(app, '/api/session', { body: bytes }))).toEqual([
       415,
       '/problems/unsupported-type',
     ])
     const type = 'application/json'
     const packed = { body: bytes, type, headers: { 'content-encoding': 'gzip' } }
-    const refused = await ask(door, '/api/session', packed)
+    const refused = await fetchFrom(app, '/api/session', packed)
     expect(problemIn(refused)).toEqual([415, '/problems/unsupported-type'])
     expect(refused.headers.get('accept-encoding')).toBe('identity')
     const plain = { body: bytes, type, headers: { 'content-encoding': 'identity' } }
-    expect((await ask(door, '/api/session', plain)).status).toBe(401)
+    expect((await fetchFrom(app, '/api/session', plain)).status).toBe(401)
   })
 })
 
-describe('orders of administrators', () => {
-  test('a status that is none is 400, one that can not be reached a conflict', async () => {
-    const { door } = await stockedShop()
-    const { token } = await guest(door)
-    await ask(door, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+describe('admin order API', () => {
+  test('an unknown status is 400, and an invalid transition is a conflict', async () => {
+    const { app } = await stockedShop()
+    const { token } = await guest(app)
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
     const headers = { 'idempotency-key': 'k' }
-    const order = await ask(door, '/api/orders', { token, json: { hash: '*' }, headers })
+    const order = await fetchFrom(app, '/api/orders', { token, json: { hash: '*' }, headers })
     const path = `/api/admin/orders/${String(order.json['id'])}`
     const become = async (status: string) =>
-      problemIn(await ask(door, path, { method: 'PATCH', headers: asAdmin, json: { status } }))
+      problemIn(await fetchFrom(app, path, { method: 'PATCH', headers: asAdmin, json: { status } }))
     for (const status of ['placed', 'pending', 'refused'])
       expect(await become(status)).toEqual([409, '/problems/conflict'])
     expect(await become('lost')).toEqual([400, '/problems/invalid-request'])
@@ -59,11 +59,11 @@ describe('orders of administrators', () => {
 })
 
 test.each([{ method: 'PATCH', json: { eligible: false } }, { method: 'DELETE' }])(
-  'what asks first says what would happen and how to confirm it: $method',
+  'a change that needs confirmation explains its consequence and how to confirm: $method',
   async (request) => {
-    const { door } = await startShop({ nodes: 2 })
+    const { app } = await startShop({ nodes: 2 })
     const path = '/api/admin/cluster/members/n2'
-    const asked = await ask(door, path, { ...request, headers: asAdmin })
+    const asked = await fetchFrom(app, path, { ...request, headers: asAdmin })
     expect(problemIn(asked)).toEqual([409, '/problems/needs-confirmation'])
     expect(asked.json).toMatchObject({
       detail: expect.stringMatching(
@@ -71,9 +71,9 @@ test.each([{ method: 'PATCH', json: { eligible: false } }, { method: 'DELETE' }]
       ) as string,
       consequence: 'orders would be on one disk, that of n1',
     })
-    const wrong = await ask(door, `${path}?confirm=yes`, { ...request, headers: asAdmin })
+    const wrong = await fetchFrom(app, `${path}?confirm=yes`, { ...request, headers: asAdmin })
     expect(problemIn(wrong)).toEqual([400, '/problems/invalid-request'])
-    const confirmed = await ask(door, `${path}?confirm=one-disk`, { ...request, headers: asAdmin })
+    const confirmed = await fetchFrom(app, `${path}?confirm=one-disk`, { ...request, headers: asAdmin })
     expect(confirmed.status).toBeLessThan(300)
   },
 )
@@ -85,15 +85,15 @@ describe('the OpenAPI document', () => {
     responses: { [status: string]: { headers?: object } }
   }
 
-  test('names every problem, what every request and answer carries, and every parameter of a path', async () => {
-    const { door } = await stockedShop()
-    const { json } = await ask(door, '/openapi.json')
+  test('lists every problem type, the common headers, and every path parameter', async () => {
+    const { app } = await stockedShop()
+    const { json } = await fetchFrom(app, '/openapi.json')
     const document = json as unknown as {
       paths: { [path: string]: { [method: string]: Operation } }
       components: { schemas: { Problem: { properties: { type: { enum: string[] } } } } }
     }
     expect(document.components.schemas.Problem.properties.type.enum).toEqual(
-      faultCodes.map((code) => `/problems/${code}`),
+      errorCodes.map((code) => `/problems/${code}`),
     )
     for (const path of ['/openapi.json', '/docs', '/problems/{name}'])
       expect(Object.keys(document.paths)).toContain(path)
@@ -120,9 +120,9 @@ describe('sockets', () => {
     ['two Hosts', 'GET /healthz HTTP/1.1\r\nHost: a\r\nHost: b\r\n'],
     ['CONNECT', 'CONNECT a:80 HTTP/1.1\r\nHost: x\r\n'],
   ]
-  test('what is no request for us gets a problem, with the headers of every answer', async () => {
-    const { door } = await stockedShop()
-    const server = await door.door.listen('127.0.0.1', 0)
+  test('an unsupported request gets problem details with the standard headers', async () => {
+    const { app } = await stockedShop()
+    const server = await app.app.listen('127.0.0.1', 0)
     const raw = async (request: string): Promise<string> => {
       const socket = connect(server.port, '127.0.0.1')
       socket.write(request)
@@ -137,6 +137,6 @@ describe('sockets', () => {
     }
     const odd = 'GET /healthz HTTP/1.1\r\nHost: x\r\nExpect: a-banana\r\nConnection: close\r\n\r\n'
     expect(await raw(odd)).toMatch(/^HTTP\/1\.1 200 /)
-    await door.door.close()
+    await app.app.close()
   })
 })

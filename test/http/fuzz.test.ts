@@ -1,8 +1,8 @@
-/** Seeded nonsense at every route: a clear answer, never 500, and the door goes on answering. */
+/** Fuzzes every route with seeded input: no response is a 500, and the node keeps serving. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { adminToken, ask, guest, stockedShop } from '../worlds/shop.ts'
-import type { Door } from '../worlds/shop.ts'
+import { adminToken, fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
+import type { TestNode } from '../fixtures/shop.ts'
 import { cases } from '../harness/settings.ts'
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS']
@@ -141,13 +141,13 @@ const nonsense = fc.oneof(
     ),
 )
 
-/** The one line that the bearer token "x" brings about. */
+/** The only expected log line, caused by the bearer token "x". */
 const guessed = 'somebody sends wrong keys for the back office'
 
-test('never 500', async () => {
-  const { doors, logged } = await stockedShop({ nodes: 2 })
-  const door = doors[0] as Door
-  const { token } = await guest(door)
+test('no input causes a 500', async () => {
+  const { apps, logged } = await stockedShop({ nodes: 2 })
+  const app = apps[0] as TestNode
+  const { token } = await guest(app)
   const tokens = [adminToken, token, '']
   await fc.assert(
     fc.asyncProperty(
@@ -161,15 +161,19 @@ test('never 500', async () => {
       async (method, path, value, query, headers, bearer, body) => {
         const search = query.map(([name, text]) => `${name}=${text}`).join('&')
         const sent = method === 'GET' || method === 'HEAD' ? null : body
-        const { status, headers: given } = await ask(door, `${path.replace(':x', () => value)}?${search}`, {
-          method,
-          headers: {
-            ...(bearer === '' ? {} : { authorization: `Bearer ${bearer}` }),
-            ...(sent === null ? {} : { 'content-type': 'application/json' }),
-            ...Object.fromEntries(headers),
+        const { status, headers: given } = await fetchFrom(
+          app,
+          `${path.replace(':x', () => value)}?${search}`,
+          {
+            method,
+            headers: {
+              ...(bearer === '' ? {} : { authorization: `Bearer ${bearer}` }),
+              ...(sent === null ? {} : { 'content-type': 'application/json' }),
+              ...Object.fromEntries(headers),
+            },
+            ...(sent === null ? {} : { body: sent }),
           },
-          ...(sent === null ? {} : { body: sent }),
-        })
+        )
         expect(logged.filter(({ message }) => message !== guessed)).toEqual([])
         expect(status).toBeLessThan(504)
         expect(status).not.toBe(500)

@@ -1,16 +1,16 @@
 /** Amounts in a currency for which ISO 4217 has two digits, and the runtime's `Intl` has none. */
 import { expect, test } from 'vitest'
-import { asAdmin, ask, guest, startShop } from '../worlds/shop.ts'
+import { asAdmin, fetchFrom, guest, startShop } from '../fixtures/shop.ts'
 
 const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
 const price = { amount: 499_050, currency: 'HUF', digits: 2 }
 
 async function startForintShop() {
-  const { door } = await startShop({ settings: { currency: 'HUF' }, http })
+  const { app } = await startShop({ nodeConfig: { currency: 'HUF' }, http })
   const body =
     'Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\nlamp,Lamp,currency,HUF,LAMP,4990.50'
-  await ask(door, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })
-  return door
+  await fetchFrom(app, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })
+  return app
 }
 
 function findAmounts(value: unknown): unknown[] {
@@ -19,10 +19,10 @@ function findAmounts(value: unknown): unknown[] {
 }
 
 test('every amount in the API names its digits', async () => {
-  const door = await startForintShop()
-  const { token } = await guest(door)
-  const cart = await ask(door, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
-  const order = await ask(door, '/api/orders', {
+  const app = await startForintShop()
+  const { token } = await guest(app)
+  const cart = await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+  const order = await fetchFrom(app, '/api/orders', {
     token,
     json: { hash: '*' },
     headers: { 'idempotency-key': 'a' },
@@ -38,30 +38,32 @@ test('every amount in the API names its digits', async () => {
     '/api/admin/export?format=jsonl',
     '/api/admin/events?after=oldest&types=order',
   ]
-  const responses = await Promise.all(paths.map(async (path) => await ask(door, path, { headers: asAdmin })))
+  const responses = await Promise.all(
+    paths.map(async (path) => await fetchFrom(app, path, { headers: asAdmin })),
+  )
   for (const { text } of [cart, order, ...responses]) {
     const amounts = findAmounts(JSON.parse(text))
     expect(amounts).not.toEqual([])
     for (const amount of amounts) expect(amount).toEqual(price)
   }
-  const { json } = await ask(door, '/api/products/lamp')
+  const { json } = await fetchFrom(app, '/api/products/lamp')
   expect(json['variants']?.[0]?.['options']).toEqual({ currency: 'HUF' })
 })
 
 test('pages, structured data, filters and the CSV export use the stored digits', async () => {
-  const door = await startForintShop()
-  const { text } = await ask(door, '/products/lamp')
+  const app = await startForintShop()
+  const { text } = await fetchFrom(app, '/products/lamp')
   expect(text).toMatch(/HUF\s4,990\.50/)
   expect(text).toContain('"price":"4990.50"')
-  expect((await ask(door, '/?from=4990&to=4991')).text).toContain('/products/lamp')
-  expect((await ask(door, '/api/admin/export', { headers: asAdmin })).text).toContain(',4990.50,')
+  expect((await fetchFrom(app, '/?from=4990&to=4991')).text).toContain('/products/lamp')
+  expect((await fetchFrom(app, '/api/admin/export', { headers: asAdmin })).text).toContain(',4990.50,')
 })
 
 test('a price with other digits than the shop’s is refused', async () => {
-  const door = await startForintShop()
+  const app = await startForintShop()
   const put = async (digits: number) => {
     const json = { title: 'Lamp', variants: [{ sku: 'LAMP', price: { ...price, digits } }] }
-    return await ask(door, '/api/admin/products/lamp', { method: 'PUT', headers: asAdmin, json })
+    return await fetchFrom(app, '/api/admin/products/lamp', { method: 'PUT', headers: asAdmin, json })
   }
   expect((await put(0)).json).toMatchObject({ status: 400, errors: [{ path: 'variants.0.price.digits' }] })
   expect((await put(2)).status).toBe(200)

@@ -1,38 +1,38 @@
 /** The log line and the metrics of each request. */
 import { expect, test, vi } from 'vitest'
 import { Payments } from '../../http/orders/payments.ts'
-import type { OrderRecord } from '../../node/orders/order.ts'
-import { Clerk } from './office/clerk.ts'
-import { asAdmin, ask, guest, signer, startShop, stockedShop } from '../worlds/shop.ts'
-import type { Ask, Door, Shop } from '../worlds/shop.ts'
+import type { OrderRecord } from '../../node/shop/orders/order.ts'
+import { AdminClient } from './admin/admin-client.ts'
+import { asAdmin, fetchFrom, guest, signer, startShop, stockedShop } from '../fixtures/shop.ts'
+import type { TestRequest, TestNode, TestShop } from '../fixtures/shop.ts'
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736'
 const from = '192.0.2.1'
 
-async function debug(door: Door): Promise<void> {
+async function debug(app: TestNode): Promise<void> {
   const request = { method: 'PUT', headers: asAdmin, json: { level: 'debug' } }
-  expect((await ask(door, '/api/admin/log-level', request)).status).toBe(200)
+  expect((await fetchFrom(app, '/api/admin/log-level', request)).status).toBe(200)
 }
 
-const linesOf = ({ logged }: Shop): object[] =>
+const findLines = ({ logged }: TestShop): object[] =>
   logged.filter(({ message }) => message === 'answered a request').map(({ data }) => data)
 
-test('at level debug each request has a line, with its trace and without what is personal', async () => {
+test('at level debug, each request is logged with its trace id and without personal data', async () => {
   const shop = await stockedShop({ nodes: 2 })
-  const [first, second] = shop.doors as [Door, Door]
+  const [first, second] = shop.apps as [TestNode, TestNode]
   const { token, home } = await guest(first)
   const away = home === 'n1' ? second : first
   const headers = { traceparent: `00-${traceId}-00f067aa0ba902b7-01` }
-  const add: Ask = { token, headers, from, json: { sku: 'LAMP', quantity: 1 } }
-  await ask(away, '/api/cart/items', add)
-  expect(linesOf(shop)).toEqual([])
+  const add: TestRequest = { token, headers, from, json: { sku: 'LAMP', quantity: 1 } }
+  await fetchFrom(away, '/api/cart/items', add)
+  expect(findLines(shop)).toEqual([])
   await debug(away)
   shop.cluster.sent.length = 0
   const toldAtHome = vi.spyOn(shop.cluster.host(home).parts.logger, 'debug')
-  await ask(away, '/api/cart/items', add)
-  await ask(away, '/nothing/personal?note=personal')
+  await fetchFrom(away, '/api/cart/items', add)
+  await fetchFrom(away, '/nothing/personal?note=personal')
   const about = { method: 'POST', route: '/api/cart/items', status: 200, trace: traceId, home }
-  expect(linesOf(shop)).toEqual([
+  expect(findLines(shop)).toEqual([
     { ...about, durationMs: expect.any(Number) as number },
     expect.objectContaining({ method: '*', route: '*', status: 404 }),
   ])
@@ -43,22 +43,22 @@ test('at level debug each request has a line, with its trace and without what is
   expect(toldAtHome).toHaveBeenCalledWith(atHome, 'did a request as home')
 })
 
-test('the line of an unexpected error names the route, and nothing that is in the address', async () => {
-  const { door, logged } = await startShop({
+test('an unexpected error is logged with the route pattern, not the URL', async () => {
+  const { app, logged } = await startShop({
     http: { publicUrl: 'https://a.example', paymentUrl: 'https://b.example' },
   })
   const fail = (): never => {
     throw new TypeError('broken')
   }
-  door.replica.orders.get = fail
-  door.replica.webhooks.find = fail
+  app.node.orders.get = fail
+  app.node.webhooks.find = fail
   const order = { id: `o${'1'.repeat(32)}`, status: 'placed', total: 1 } as OrderRecord
   const payments = new Payments(signer, { page: 'https://b.example', shop: '' }, () =>
-    door.replica.logTime.nowMs(),
+    app.node.clusterTime.nowMs(),
   )
   const reference = new URL(payments.urlFor(order) ?? '').searchParams.get('reference') ?? ''
-  expect((await ask(door, `/api/payments/${reference}`)).status).toBe(500)
-  expect((await (await Clerk.at(door)).get('/admin/webhooks/personal?more=personal')).status).toBe(500)
+  expect((await fetchFrom(app, `/api/payments/${reference}`)).status).toBe(500)
+  expect((await (await AdminClient.at(app)).get('/admin/webhooks/personal?more=personal')).status).toBe(500)
   const lines = logged.filter(({ level }) => level === 'error')
   expect(lines).toMatchObject([
     { data: { method: 'GET', route: '/api/payments/{reference}' } },
@@ -78,9 +78,9 @@ test.each([
   ['two headers', false, `00-${traceId}-00f067aa0ba902b7-01, 00-${traceId}-00f067aa0ba902b7-01`],
 ])('traceparent: %s', async (name, isGood, traceparent = name) => {
   const shop = await startShop()
-  await debug(shop.door)
-  await ask(shop.door, '/healthz', { from, headers: { traceparent } })
-  const { trace } = linesOf(shop).at(-1) as { trace: string }
+  await debug(shop.app)
+  await fetchFrom(shop.app, '/healthz', { from, headers: { traceparent } })
+  const { trace } = findLines(shop).at(-1) as { trace: string }
   expect(trace).toMatch(/^[0-9a-f]{32}$/)
   expect(trace === traceId).toBe(isGood)
 })

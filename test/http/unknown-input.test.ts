@@ -1,8 +1,8 @@
 /** The API refuses input that it would otherwise ignore. The first tests walk all operations of the OpenAPI document. */
 import { expect, test } from 'vitest'
-import { asAdmin, ask, guest, lamp, stockedShop } from '../worlds/shop.ts'
-import type { Ask, Door } from '../worlds/shop.ts'
-import { order } from './office/clerk.ts'
+import { asAdmin, fetchFrom, guest, lamp, stockedShop } from '../fixtures/shop.ts'
+import type { TestRequest, TestNode } from '../fixtures/shop.ts'
+import { placeGuestOrder } from './admin/admin-client.ts'
 
 type Operation = {
   readonly security?: readonly object[]
@@ -11,15 +11,15 @@ type Operation = {
 type Document = { readonly paths: { readonly [path: string]: { readonly [method: string]: Operation } } }
 
 /** Returns each operation of the API with a path and a request that pass authentication. */
-async function listOperations(door: Door) {
-  const { token } = await guest(door)
-  const document = JSON.parse((await ask(door, '/openapi.json')).text) as Document
+async function listOperations(app: TestNode) {
+  const { token } = await guest(app)
+  const document = JSON.parse((await fetchFrom(app, '/openapi.json')).text) as Document
   const paths = Object.entries(document.paths).filter(([path]) => path.startsWith('/api/'))
   const operations = paths.flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, { security, requestBody }]) => {
       const caller =
         security?.some((scheme) => 'administrator' in scheme) === true ? { headers: asAdmin } : { token }
-      const request: Ask = { method: method.toUpperCase(), ...caller }
+      const request: TestRequest = { method: method.toUpperCase(), ...caller }
       return {
         path: path.replaceAll(/\{\w+\}/g, 'x'),
         request,
@@ -31,12 +31,12 @@ async function listOperations(door: Door) {
   return operations
 }
 
-test('every operation names an unknown field, also if it takes no body', async () => {
-  const { door } = await stockedShop()
-  for (const { path, request, types } of await listOperations(door)) {
+test('every operation rejects an unknown field by name, also if it takes no body', async () => {
+  const { app } = await stockedShop()
+  for (const { path, request, types } of await listOperations(app)) {
     const isUpload = types.length > 0 && !types.includes('application/json')
     if (request.method === 'GET' || isUpload) continue
-    const { json } = await ask(door, path, { ...request, json: { surplus: 1 } })
+    const { json } = await fetchFrom(app, path, { ...request, json: { surplus: 1 } })
     expect([path, json['status'], json['errors']?.[0]]).toEqual([
       path,
       400,
@@ -45,19 +45,19 @@ test('every operation names an unknown field, also if it takes no body', async (
   }
 })
 
-test('every operation names an unknown query parameter', async () => {
-  const { door } = await stockedShop()
-  for (const { path, request } of await listOperations(door)) {
-    const { json } = await ask(door, `${path}?surplus=1`, request)
+test('every operation rejects an unknown query parameter by name', async () => {
+  const { app } = await stockedShop()
+  for (const { path, request } of await listOperations(app)) {
+    const { json } = await fetchFrom(app, `${path}?surplus=1`, request)
     expect([path, json['status'], json['errors']?.[0]?.['path']]).toEqual([path, 400, 'surplus'])
   }
 })
 
-test('a change with a precondition that nothing evaluates is refused', async () => {
-  const { door } = await stockedShop()
+test('a write with an unsupported precondition header is rejected', async () => {
+  const { app } = await stockedShop()
   const put = async (name: string, json: object, preconditions: object) => {
     const headers = { ...asAdmin, ...preconditions }
-    const { json: problem } = await ask(door, `/api/admin/${name}`, { method: 'PUT', headers, json })
+    const { json: problem } = await fetchFrom(app, `/api/admin/${name}`, { method: 'PUT', headers, json })
     return [problem['status'], problem['errors']?.[0]?.['path']]
   }
   const [key, synonyms] = [{ role: 'operator' }, { groups: [], revision: 0 }]
@@ -67,8 +67,8 @@ test('a change with a precondition that nothing evaluates is refused', async () 
 })
 
 test('the response cache does not bypass the checks of the query; pages and probes ignore tracking parameters', async () => {
-  const { door } = await stockedShop()
-  const { port } = await door.door.listen('127.0.0.1', 0)
+  const { app } = await stockedShop()
+  const { port } = await app.app.listen('127.0.0.1', 0)
   const expected = {
     '/api/products?catgory=lamps': 400,
     '/api/products?tag=linen&tag=summer': 400,
@@ -87,39 +87,43 @@ test('the response cache does not bypass the checks of the query; pages and prob
 })
 
 test('an endpoint without a body accepts an empty object, and nothing else', async () => {
-  const { door } = await stockedShop()
-  expect((await ask(door, '/api/guests', { json: {} })).status).toBe(201)
-  expect((await ask(door, '/api/guests', { body: 'name=Ada', type: 'text/plain' })).status).toBe(400)
-  expect((await ask(door, '/api/products', { headers: { 'content-length': '12' } })).status).toBe(400)
+  const { app } = await stockedShop()
+  expect((await fetchFrom(app, '/api/guests', { json: {} })).status).toBe(201)
+  expect((await fetchFrom(app, '/api/guests', { body: 'name=Ada', type: 'text/plain' })).status).toBe(400)
+  expect((await fetchFrom(app, '/api/products', { headers: { 'content-length': '12' } })).status).toBe(400)
 })
 
 test('a refund with an amount, or with a shipment, changes nothing', async () => {
-  const { door } = await stockedShop()
-  const path = `/api/admin/orders/${(await order(door, 'Ada')).id}`
+  const { app } = await stockedShop()
+  const path = `/api/admin/orders/${(await placeGuestOrder(app, 'Ada')).id}`
   const patch = async (json: object) =>
-    (await ask(door, path, { method: 'PATCH', headers: asAdmin, json })).json
+    (await fetchFrom(app, path, { method: 'PATCH', headers: asAdmin, json })).json
   await patch({ status: 'paid', reference: 'payment' })
   for (const [name, value] of Object.entries({ amount: 100, shipment: { tracking: '1' } })) {
     const problem = await patch({ status: 'refunded', reference: 'refund', [name]: value })
     expect(problem).toMatchObject({ status: 400, errors: [{ path: name }] })
   }
-  expect((await ask(door, path, { headers: asAdmin })).json['payment']).toBe('paid')
+  expect((await fetchFrom(app, path, { headers: asAdmin })).json['payment']).toBe('paid')
 })
 
 test('a line of an import with an unknown field is rejected, with the path of the field', async () => {
-  const { door } = await stockedShop()
+  const { app } = await stockedShop()
   const body = JSON.stringify({ handle: 'lamp', variants: [{ ...lamp.variants[0], stock: 3 }] })
-  const { json } = await ask(door, '/api/admin/import', { body, type: 'application/jsonl', headers: asAdmin })
+  const { json } = await fetchFrom(app, '/api/admin/import', {
+    body,
+    type: 'application/jsonl',
+    headers: asAdmin,
+  })
   expect(json['rejected']).toEqual([{ line: 1, reason: 'variants.0.stock: unknown field' }])
 })
 
 test('an import names the columns that it does not read, and reads all of an export', async () => {
-  const { door } = await stockedShop()
+  const { app } = await stockedShop()
   const load = async (body: string) =>
-    (await ask(door, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })).json
+    (await fetchFrom(app, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })).json
   const misspelled = await load('handle,Variant SKU,Variant Prize,\nlamp,LAMP,1.00,')
   expect(misspelled).toMatchObject({ unchanged: 1, ignoredColumns: ['Variant Prize'] })
-  const { text } = await ask(door, '/api/admin/export', { headers: asAdmin })
+  const { text } = await fetchFrom(app, '/api/admin/export', { headers: asAdmin })
   expect(Object.keys(await load(text))).toEqual([
     'created',
     'updated',
@@ -134,9 +138,9 @@ test.each([
   ['webhooks/books', { url: 'https://books.example/' }, 'name'],
   ['keys/ada', { role: 'reader' }, 'name'],
 ])('the response for %s can be sent back, but not under another name', async (name, json, field) => {
-  const { door } = await stockedShop()
+  const { app } = await stockedShop()
   const put = async (body: object, suffix = '') =>
-    await ask(door, `/api/admin/${name}${suffix}`, { method: 'PUT', headers: asAdmin, json: body })
+    await fetchFrom(app, `/api/admin/${name}${suffix}`, { method: 'PUT', headers: asAdmin, json: body })
   await put(json)
   const response = (await put(json)).json as object
   expect((await put(response)).json).toEqual(response)

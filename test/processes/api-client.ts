@@ -1,20 +1,21 @@
-/**
- * Requests to real nodes, as a client that trusts nothing: what is promised of every answer is checked of every answer.
- */
+/** An HTTP client for real nodes that checks the API's general guarantees on every response. */
 import assert, { AssertionError } from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TestCluster } from '../worlds/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
 
+/** A parsed JSON object. */
 export type Json = { readonly [name: string]: unknown }
-export type ApiAnswer = {
+/** An HTTP response with its parsed body. */
+export type ApiResponse = {
   readonly status: number
   readonly headers: Headers
   readonly text: string
-  /** Empty when the body is no JSON object. */
+  /** Empty if the body is not a JSON object. */
   readonly json: Json
 }
-export type Ask = {
+/** The options of one API request. */
+export type ApiRequest = {
   readonly method?: string
   readonly token?: string
   readonly key?: string
@@ -24,14 +25,14 @@ export type Ask = {
   readonly headers?: { readonly [name: string]: string }
 }
 
-/** No answer of a healthy cluster takes longer. */
+/** A healthy cluster always responds within this time. */
 const requestTimeoutMs = 10_000
 const retryForMs = 20_000
 const retryDelayMs = 50
-/** Nothing was done, or nobody knows: the same request may be sent again. */
-const unsettled: ReadonlySet<number> = new Set([429, 503, 504])
+/** Statuses after which the request had no effect or an unknown one, and may be retried. */
+const retryableStatuses: ReadonlySet<number> = new Set([429, 503, 504])
 
-function headersOf({ token, key, json, type, headers }: Ask): Headers {
+function toHeaders({ token, key, json, type, headers }: ApiRequest): Headers {
   const all = new Headers(headers)
   if (token !== undefined) all.set('authorization', `Bearer ${token}`)
   if (key !== undefined) all.set('idempotency-key', key)
@@ -40,7 +41,7 @@ function headersOf({ token, key, json, type, headers }: Ask): Headers {
   return all
 }
 
-function checkProblem({ status, headers, json }: ApiAnswer, method: string): void {
+function checkProblem({ status, headers, json }: ApiResponse, method: string): void {
   assert.equal(headers.get('content-type'), 'application/problem+json')
   if (status === 503 || status === 429) assert.match(headers.get('retry-after') ?? '', /^[1-9]\d*$/)
   if (method === 'HEAD') return
@@ -51,18 +52,19 @@ function checkProblem({ status, headers, json }: ApiAnswer, method: string): voi
   )
 }
 
-/** The status, and of a problem its type without the path: `409 empty-cart`. */
-export function outcome({ status, json }: ApiAnswer): string {
+/** Summarizes a response as its status and problem code, such as `409 empty-cart`. */
+export function outcome({ status, json }: ApiResponse): string {
   const type = json['type']
   return typeof type === 'string' ? `${status} ${type.replace('/problems/', '')}` : String(status)
 }
 
+/** Sends API requests to the nodes of a test cluster. */
 export class ApiClient {
   readonly cluster: TestCluster
   readonly nodes: readonly string[]
   readonly #keepsConnections: boolean
 
-  /** Nodes are killed and started: a kept connection would be one to a former life. Benchmarks keep them all the same. */
+  /** Keep-alive is off by default, because tests kill nodes. Benchmarks turn it on. */
   constructor(cluster: TestCluster, nodes: readonly string[], keepsConnections = false) {
     this.cluster = cluster
     this.nodes = nodes
@@ -73,10 +75,10 @@ export class ApiClient {
     return this.cluster.adminToken()
   }
 
-  async ask(node: string, path: string, ask: Ask = {}): Promise<ApiAnswer> {
+  async ask(node: string, path: string, ask: ApiRequest = {}): Promise<ApiResponse> {
     const { method = 'GET', json, body } = ask
     const payload = json === undefined ? body : JSON.stringify(json)
-    const headers = headersOf(ask)
+    const headers = toHeaders(ask)
     if (!this.#keepsConnections) headers.set('connection', 'close')
     const response = await fetch(this.cluster.url(node, path), {
       method,
@@ -100,16 +102,16 @@ export class ApiClient {
     return answer
   }
 
-  /** Asks one node after the other, a change with one key, until there is an answer that stands. */
-  async insist(path: string, ask: Ask = {}, first = 0): Promise<ApiAnswer> {
-    const asked = ask.method === undefined ? ask : { key: randomUUID(), ...ask }
+  /** Retries a request across the nodes, with one idempotency key, until it gets a final response. */
+  async requestWithRetry(path: string, options: ApiRequest = {}, first = 0): Promise<ApiResponse> {
+    const asked = options.method === undefined ? options : { key: randomUUID(), ...options }
     const deadlineMs = performance.now() + retryForMs
     for (let attempt = first; ; attempt += 1) {
       const node = this.nodes[attempt % this.nodes.length] as string
       let last: string
       try {
         const answer = await this.ask(node, path, asked)
-        if (!unsettled.has(answer.status)) return answer
+        if (!retryableStatuses.has(answer.status)) return answer
         last = `${answer.status} ${answer.text}`
       } catch (error) {
         if (error instanceof AssertionError) throw error
@@ -120,9 +122,9 @@ export class ApiClient {
     }
   }
 
-  /** Asks several nodes and returns one outcome for each. */
-  async outcomes(path: string, ask: Ask = {}, nodes = this.nodes): Promise<string[]> {
-    return await Promise.all(nodes.map(async (node) => outcome(await this.ask(node, path, ask))))
+  /** Sends a request to several nodes and returns each node's `outcome`. */
+  async outcomes(path: string, options: ApiRequest = {}, nodes = this.nodes): Promise<string[]> {
+    return await Promise.all(nodes.map(async (node) => outcome(await this.ask(node, path, options))))
   }
 
   async guest(node: string): Promise<{ token: string; user: string; home: string; away: string[] }> {
@@ -136,7 +138,7 @@ export class ApiClient {
     }
   }
 
-  async putProduct(node: string, handle: string, amount: number, status = 'active'): Promise<ApiAnswer> {
+  async putProduct(node: string, handle: string, amount: number, status = 'active'): Promise<ApiResponse> {
     const variants = [{ sku: handle.toUpperCase(), price: { amount, currency: 'USD' } }]
     const json = { title: `Product ${handle}`, status, variants }
     const answer = await this.ask(node, `/api/admin/products/${handle}`, {
@@ -148,13 +150,13 @@ export class ApiClient {
     return answer
   }
 
-  async add(node: string, token: string, sku: string, quantity = 1, key?: string): Promise<ApiAnswer> {
+  async add(node: string, token: string, sku: string, quantity = 1, key?: string): Promise<ApiResponse> {
     const json = { sku, quantity }
     const ask = { method: 'POST', token, json, ...(key === undefined ? {} : { key }) }
     return await this.ask(node, '/api/cart/items', ask)
   }
 
-  async order(node: string, token: string, key: string, json: unknown): Promise<ApiAnswer> {
+  async order(node: string, token: string, key: string, json: unknown): Promise<ApiResponse> {
     return await this.ask(node, '/api/orders', { method: 'POST', token, key, json })
   }
 }

@@ -1,11 +1,11 @@
-/** The HTTP interface of a real cluster of three: the same shop at every node. */
+/** The HTTP API of a real three-node cluster behaves the same at every node. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { ClusterView } from '../../node/cluster/view.ts'
+import type { ClusterView } from '../../node/core/cluster/status.ts'
 import { ApiClient, outcome } from './api-client.ts'
-import type { ApiAnswer } from './api-client.ts'
-import { primaryOf, settled, viewsOf, votersOf } from './cluster-state.ts'
-import { prepareCluster, until } from '../worlds/real-cluster.ts'
-import type { ClusterInfo } from '../worlds/real-cluster.ts'
+import type { ApiResponse } from './api-client.ts'
+import { waitForPrimary, waitForConvergence, fetchStatuses, voterNames } from './cluster-state.ts'
+import { prepareCluster, until } from '../fixtures/real-cluster.ts'
+import type { ClusterInfo } from '../fixtures/real-cluster.ts'
 
 type Prepared = Awaited<ReturnType<typeof prepareCluster>>
 let prepared: Prepared
@@ -17,7 +17,7 @@ const usd = (amount: number): object => ({ amount, currency: 'USD', digits: 2 })
 beforeAll(async () => {
   prepared = await prepareCluster({ env: { SOUK_ORDER_WAIT: '1s' } })
   api = new ApiClient(prepared.cluster, nodes)
-  started = await prepared.cluster.verb('up', '3')
+  started = await prepared.cluster.command('up', '3')
   const { headers } = await api.putProduct('n2', 'shade', 250)
   const seen = { headers: { 'souk-catalog-version': headers.get('souk-catalog-version') as string } }
   await api.outcomes('/api/products/shade', seen)
@@ -25,8 +25,8 @@ beforeAll(async () => {
 
 afterAll(async () => await prepared.close(false))
 
-/** All pages of a list, each asked of the next node in turn. */
-async function pagesOf(path: string, token?: string): Promise<{ [name: string]: unknown }[]> {
+/** Fetches all pages of a list, each from a different node in turn. */
+async function fetchAllPages(path: string, token?: string): Promise<{ [name: string]: unknown }[]> {
   const items: { [name: string]: unknown }[] = []
   let cursor: string | null = null
   for (let page = 0; page === 0 || cursor !== null; page += 1) {
@@ -39,20 +39,20 @@ async function pagesOf(path: string, token?: string): Promise<{ [name: string]: 
   return items
 }
 
-const hashOf = ({ json }: ApiAnswer): string => json['hash'] as string
+const getHash = ({ json }: ApiResponse): string => json['hash'] as string
 
-test('the launcher returns when the sample is loaded and nobody is still catching up with it', () => {
+test('the launcher returns once every node has loaded the sample catalog', () => {
   expect(started.nodes.map(({ state }) => state)).toEqual(['ready', 'ready', 'ready'])
   expect(started.primary).toMatch(/^n[123]$/)
 })
 
-test('a list of products goes on at any node', async () => {
-  const handles = (await pagesOf('/api/products?limit=100&sort=-price')).map(({ handle }) => handle)
+test('a product list can be paginated across nodes', async () => {
+  const handles = (await fetchAllPages('/api/products?limit=100&sort=-price')).map(({ handle }) => handle)
   const { total } = (await api.ask('n1', '/api/products?limit=1')).json
   expect([new Set(handles).size, handles.length]).toEqual([total, total])
 })
 
-test('a cart takes each key once and is shown at any node, and every answer names its home', async () => {
+test('a cart deduplicates by key, is readable at any node, and every response names its home server', async () => {
   const { token, home } = await api.guest('n1')
   const told = `${home} ${api.cluster.url(home)}`
   for (const [index, node] of nodes.entries()) {
@@ -69,9 +69,9 @@ test('a cart takes each key once and is shown at any node, and every answer name
 })
 
 describe('an order', () => {
-  test('is placed once for one key, and tells the same at every node', async () => {
+  test('is placed once per key, and reads the same at every node', async () => {
     const { token, user } = await api.guest('n1')
-    const hash = hashOf(await api.add('n2', token, 'SHADE', 2))
+    const hash = getHash(await api.add('n2', token, 'SHADE', 2))
     const body = { hash, contact: { name: 'Ada' }, note: 'ring twice' }
     const placed = await api.order('n3', token, 'order-1', body)
     expect(placed.status).toBe(201)
@@ -98,12 +98,12 @@ describe('an order', () => {
     }
     await api.add('n1', token, 'SHADE')
     const next = await api.order('n2', token, 'order-2', { hash: '*' })
-    expect(await pagesOf('/api/orders?limit=1', token)).toEqual([next.json, placed.json])
+    expect(await fetchAllPages('/api/orders?limit=1', token)).toEqual([next.json, placed.json])
   })
 
-  test('is pending without a majority, and ends when there is one; its key may be repeated anywhere', async () => {
+  test('stays pending without a quorum and completes when it returns; its key can be retried at any node', async () => {
     const { token, home, away } = await api.guest('n1')
-    const hash = hashOf(await api.add('n1', token, 'SHADE'))
+    const hash = getHash(await api.add('n1', token, 'SHADE'))
     await Promise.all(away.map((node) => api.cluster.pause(node)))
     const pending = await api.order(home, token, 'pending', { hash })
     expect([pending.status, pending.json]).toEqual([
@@ -138,9 +138,9 @@ describe('an order', () => {
 })
 
 describe('the cluster', () => {
-  test('tells the truth about its nodes, its primary and its copies', async () => {
-    const [view] = (await settled(api.cluster, nodes)) as [ClusterView, ...ClusterView[]]
-    expect(await primaryOf(api.cluster, nodes)).toBe(view.primary?.node)
+  test('reports its nodes, primary and replicas accurately', async () => {
+    const [view] = (await waitForConvergence(api.cluster, nodes)) as [ClusterView, ...ClusterView[]]
+    expect(await waitForPrimary(api.cluster, nodes)).toBe(view.primary?.node)
     expect(view.members).toEqual(
       nodes.map((node) =>
         expect.objectContaining({ node, alive: true, voter: true, eligible: true, draining: false }),
@@ -150,10 +150,10 @@ describe('the cluster', () => {
     const order = { method: 'POST', token: api.admin, json: { node: to } }
     const handed = await api.ask('n2', '/api/admin/cluster/primary', order)
     expect([handed.status, handed.json['node']]).toEqual([200, to])
-    expect(await primaryOf(api.cluster, nodes, view.primary?.node)).toBe(to)
+    expect(await waitForPrimary(api.cluster, nodes, view.primary?.node)).toBe(to)
   })
 
-  test('a removed member knows it, and serves nobody any more', async () => {
+  test('a removed member learns of its removal and stops serving', async () => {
     const path = '/api/admin/cluster/members/n3'
     expect(outcome(await api.ask('n2', path, { method: 'DELETE', token: api.admin }))).toBe('204')
     await until('n3 knows', async () => outcome(await api.ask('n3', '/readyz')) === '503 behind', 3_000)
@@ -166,8 +166,8 @@ describe('the cluster', () => {
     await until(
       'the others show who is left, and that both vote',
       async () => {
-        const left = await viewsOf(api.cluster, ['n1', 'n2'])
-        return left?.every((view) => view.members.length === 2 && votersOf(view).join() === 'n1,n2')
+        const left = await fetchStatuses(api.cluster, ['n1', 'n2'])
+        return left?.every((view) => view.members.length === 2 && voterNames(view).join() === 'n1,n2')
       },
       5_000,
     )

@@ -1,6 +1,6 @@
 /**
- * A shopper who adds, sets and removes through random nodes or one balancer, and compares each answer with an obvious
- * cart of its own: what was acknowledged must be there, whatever happens to the nodes meanwhile (promise P5).
+ * A shopper who changes a cart through random nodes or a load balancer, and compares each response with a model. Every
+ * acknowledged change must survive node failures (guarantee P5).
  */
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
@@ -8,21 +8,22 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { seededRandom } from '../sim/machines/random.ts'
 import type { SeededRandom } from '../sim/machines/random.ts'
-import type { WebClient } from '../worlds/web-client.ts'
+import type { WebClient } from '../fixtures/web-client.ts'
 
+/** The SKUs that test shoppers buy. */
 export const sampleSkus = ['LAMP', 'RUG', 'TRAY'] as const
 
 type BusyShopperOptions = {
   readonly seed: number
-  /** Every status other than 200, 201 and 202 is an error, and so is a broken connection. */
+  /** Treats any status other than 200, 201 and 202, and any broken connection, as a failure. */
   readonly isStrict: boolean
-  /** The session is in the cookie, as in a browser; else in the Authorization header. */
+  /** Sends the session in a cookie, like a browser, instead of the Authorization header. */
   readonly byCookie?: boolean
-  /** Between two changes: the nodes share their processor with the shoppers. */
+  /** The pause between changes, which leaves CPU time for the nodes. */
   readonly pauseMs: number
 }
 
-type Answer = { status: number; body: Record<string, unknown>; acks: string | null }
+type CartResponse = { status: number; body: Record<string, unknown>; acks: string | null }
 type Cart = {
   items: { sku: string; quantity: number }[]
   complete: boolean
@@ -31,19 +32,18 @@ type Cart = {
 }
 type Order = { id: string; number: string | null; status: string; lines: { sku: string; quantity: number }[] }
 
-/** Somebody must serve the cart again within this. */
+/** The cart must be available again within this time. */
 const retryForMs = 30_000
 const retryDelayMs = 20
 
+/** A simulated shopper who keeps changing a cart and verifies every response. */
 export class BusyShopper {
   readonly name: string
-  /** Node whose cart was shown last. */
+  /** The home server in the latest response. */
   home = ''
-  /** Acknowledged changes. */
+  /** The number of acknowledged changes. */
   changes = 0
-  /**
-   * Answers that said themselves that something may be missing: a member did not answer its new home within two seconds.
-   */
+  /** The number of responses marked incomplete, because a new home server missed its read quorum for two seconds. */
   incomplete = 0
   readonly statuses = new Set<number>()
   #addresses: readonly WebClient[]
@@ -61,12 +61,12 @@ export class BusyShopper {
   }
 
   async arrive(): Promise<void> {
-    const { status, body } = await this.#insist('POST', '/api/guests')
+    const { status, body } = await this.#requestWithRetry('POST', '/api/guests')
     assert.equal(status, 201, `${this.name} is no guest: ${JSON.stringify(body)}`)
     this.home = (body['home'] as { node: string }).node
   }
 
-  /** Until `leave`. */
+  /** Keeps shopping until `leave` is called. */
   async shop(): Promise<void> {
     while (!this.#hasLeft) {
       await this.#change()
@@ -74,7 +74,7 @@ export class BusyShopper {
     }
   }
 
-  /** From now on only through these nodes. */
+  /** Sends all further requests through these nodes. */
   goThrough(addresses: readonly WebClient[]): void {
     this.#addresses = addresses
   }
@@ -83,38 +83,38 @@ export class BusyShopper {
     this.#hasLeft = true
   }
 
-  /** Looks at the cart at a random node, until it is complete: exactly what was acknowledged is in it. */
+  /** Reads the cart until it is complete, and asserts that it holds exactly the acknowledged changes. */
   async check(): Promise<void> {
-    await this.#untilComplete(({ status }, cart) => void this.#isRight('GET', status, cart))
+    await this.#untilComplete(({ status }, cart) => void this.#verify('GET', status, cart))
   }
 
-  /** Orders what is in the cart. The same request again is the same order, and there is no other. */
+  /** Places an order, and asserts that a retry returns the same order and creates no other. */
   async order(): Promise<void> {
     await this.#do('POST', sampleSkus[0], 1)
     let hash = ''
     await this.#untilComplete(({ status }, cart) => {
-      this.#isRight('GET', status, cart)
+      this.#verify('GET', status, cart)
       ;({ hash } = cart)
     })
     const key = randomUUID()
-    const first = await this.#insist('POST', '/api/orders', { hash }, key)
+    const first = await this.#requestWithRetry('POST', '/api/orders', { hash }, key)
     const order = await this.#untilPlaced(first)
     assert.deepEqual(quantities(order.lines), this.#wanted(), `${this.name}: the order is not the cart`)
-    const { body: again } = await this.#insist('POST', '/api/orders', { hash }, key)
+    const { body: again } = await this.#requestWithRetry('POST', '/api/orders', { hash }, key)
     assert.deepEqual([again['id'], again['number']], [order.id, order.number], `${this.name}: another order`)
     this.#expected.clear()
     await this.check()
-    const { body: orders } = await this.#insist('GET', '/api/orders')
+    const { body: orders } = await this.#requestWithRetry('GET', '/api/orders')
     const ids = (orders['items'] as Order[]).map(({ id }) => id)
     assert.deepEqual(ids, [order.id], `${this.name}: other orders`)
   }
 
-  async #untilPlaced(first: Answer): Promise<Order> {
+  async #untilPlaced(first: CartResponse): Promise<Order> {
     const deadlineMs = performance.now() + retryForMs
     for (
       let answer = first;
       ;
-      answer = await this.#insist('GET', `/api/orders/${String(first.body['id'])}`)
+      answer = await this.#requestWithRetry('GET', `/api/orders/${String(first.body['id'])}`)
     ) {
       const words = `${this.name}: ${answer.status} ${JSON.stringify(answer.body)}`
       assert.ok([200, 201, 202].includes(answer.status) && performance.now() < deadlineMs, words)
@@ -140,22 +140,22 @@ export class BusyShopper {
   async #do(method: 'DELETE' | 'PUT' | 'POST', sku: string, quantity: number): Promise<void> {
     const path = method === 'POST' ? '/api/cart/items' : `/api/cart/items/${sku}`
     const json = { DELETE: undefined, PUT: { quantity }, POST: { sku, quantity } }[method]
-    const { status, body } = await this.#insist(method, path, json)
+    const { status, body } = await this.#requestWithRetry(method, path, json)
     const before = method === 'POST' ? (this.#expected.get(sku) ?? 0) : 0
     this.#expected.set(sku, before + quantity)
     this.changes += 1
-    if (this.#isRight(`${method} ${sku}`, status, body as unknown as Cart)) return
-    // A removal misses the entries that an incomplete cart did not show, so repeat it when the cart is whole.
+    if (this.#verify(`${method} ${sku}`, status, body as unknown as Cart)) return
+    // A removal misses the entries that an incomplete cart lacked, so repeat it once the cart is complete.
     this.incomplete += 1
     if (method === 'POST') return await this.check()
     await this.#untilComplete(() => undefined)
     await this.#do(method, sku, quantity)
   }
 
-  async #untilComplete(look: (answer: Answer, cart: Cart) => void): Promise<void> {
+  async #untilComplete(look: (answer: CartResponse, cart: Cart) => void): Promise<void> {
     const deadlineMs = performance.now() + retryForMs
     for (;;) {
-      const answer = await this.#insist('GET', '/api/cart')
+      const answer = await this.#requestWithRetry('GET', '/api/cart')
       const cart = answer.body as unknown as Cart
       if (cart.complete || answer.status !== 200) return look(answer, cart)
       assert.ok(performance.now() < deadlineMs, `${this.name}: the cart does not become complete`)
@@ -163,8 +163,8 @@ export class BusyShopper {
     }
   }
 
-  /** False when the answer says itself that something may be missing; throws when it is wrong. */
-  #isRight(what: string, status: number, cart: Cart): boolean {
+  /** Compares a cart with the model. Returns false if it is marked incomplete, and throws if it is wrong. */
+  #verify(what: string, status: number, cart: Cart): boolean {
     const words = `${this.name}, change ${this.changes}, ${what} at ${cart.home?.node}, before that at ${this.home}`
     assert.equal(status, 200, `${words}: ${JSON.stringify(cart)}`)
     this.home = cart.home.node
@@ -173,8 +173,13 @@ export class BusyShopper {
     return true
   }
 
-  /** With one key, at one random address after the other, until there is an answer. */
-  async #insist(method: string, path: string, json?: unknown, key: string = randomUUID()): Promise<Answer> {
+  /** Retries a request at random nodes, with one idempotency key, until it gets a final response. */
+  async #requestWithRetry(
+    method: string,
+    path: string,
+    json?: unknown,
+    key: string = randomUUID(),
+  ): Promise<CartResponse> {
     const deadlineMs = performance.now() + retryForMs
     for (;;) {
       const address = this.#random.pick(this.#addresses)
@@ -182,7 +187,7 @@ export class BusyShopper {
       try {
         const answer = await this.#ask(address, method, path, key, json)
         const isOnOneDisk = answer.acks !== null && answer.acks.startsWith('1/')
-        // On one disk only is no promise: the same request again brings it to more.
+        // A change with only one ack is not guaranteed. Retrying replicates it further.
         if (answer.status !== 503 && answer.status !== 504 && !isOnOneDisk) return answer
         failure = `${answer.status} ${answer.acks} ${JSON.stringify(answer.body)}`
       } catch (error) {
@@ -194,8 +199,14 @@ export class BusyShopper {
     }
   }
 
-  async #ask(address: WebClient, method: string, path: string, key: string, json: unknown): Promise<Answer> {
-    const { status, headers, text } = await address.ask(path, {
+  async #ask(
+    address: WebClient,
+    method: string,
+    path: string,
+    key: string,
+    json: unknown,
+  ): Promise<CartResponse> {
+    const { status, headers, text } = await address.request(path, {
       method,
       headers: {
         ...this.#session,
@@ -205,8 +216,8 @@ export class BusyShopper {
       ...(json === undefined ? {} : { body: JSON.stringify(json) }),
     })
     this.statuses.add(status)
-    // A balancer's own words are HTML.
-    const body = (text.startsWith('{') ? JSON.parse(text) : { text }) as Answer['body']
+    // The load balancer's own error pages are HTML.
+    const body = (text.startsWith('{') ? JSON.parse(text) : { text }) as CartResponse['body']
     const acks = headers['souk-cart-acks']
     const [cookie] = headers['set-cookie'] ?? []
     if (cookie !== undefined && this.#options.byCookie === true)
@@ -216,7 +227,7 @@ export class BusyShopper {
   }
 }
 
-/** They shop until `task` is done; whatever goes wrong for one of them ends it. */
+/** Runs `task` while the shoppers shop. Rejects if any shopper fails. */
 export async function shopWhile(shoppers: readonly BusyShopper[], task: () => Promise<void>): Promise<void> {
   const shopping = Promise.all(shoppers.map((shopper) => shopper.shop()))
   try {

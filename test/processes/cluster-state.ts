@@ -1,52 +1,57 @@
-/** The state that the nodes of a test cluster report, and the products that its shoppers buy. */
-import type { ClusterView } from '../../node/cluster/view.ts'
-import { until } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
+/** Helpers that read and wait for the state of a test cluster. */
+import type { ClusterView } from '../../node/core/cluster/status.ts'
+import { until } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { sampleSkus } from './busy-shopper.ts'
-import type { OrderAnswer } from './shopper.ts'
+import type { OrderBody } from './shopper.ts'
 
-export async function viewOf(cluster: TestCluster, node: string): Promise<ClusterView> {
+/** Fetches a node's view of the cluster. */
+export async function fetchStatus(cluster: TestCluster, node: string): Promise<ClusterView> {
   const response = await fetch(cluster.url(node, '/api/cluster'), { signal: AbortSignal.timeout(5_000) })
   return (await response.json()) as ClusterView
 }
 
-/** Null while one of them does not answer. */
-export async function viewsOf(cluster: TestCluster, nodes: readonly string[]): Promise<ClusterView[] | null> {
-  return await Promise.all(nodes.map((node) => viewOf(cluster, node))).catch(() => null)
+/** Fetches the status of all `nodes`, or returns null if any does not respond. */
+export async function fetchStatuses(
+  cluster: TestCluster,
+  nodes: readonly string[],
+): Promise<ClusterView[] | null> {
+  return await Promise.all(nodes.map((node) => fetchStatus(cluster, node))).catch(() => null)
 }
 
-export function votersOf({ members }: ClusterView): string[] {
+/** Returns the names of the voters. */
+export function voterNames({ members }: ClusterView): string[] {
   return members.filter(({ voter }) => voter).map(({ node }) => node)
 }
 
-/** Each node takes each for alive: until then the cluster has lost two when another one is killed. */
+/** Returns whether all nodes see each other as alive. Only then is it safe to kill another one. */
 export async function allAlive(cluster: TestCluster, nodes: readonly string[]): Promise<boolean> {
-  const views = await viewsOf(cluster, nodes)
+  const views = await fetchStatuses(cluster, nodes)
   return views?.flatMap(({ members }) => members).every(({ alive }) => alive) === true
 }
 
-/** The primary that all these nodes know, when it is another than `former`. */
-export async function primaryOf(
+/** Waits until all `nodes` agree on a primary other than `former`, and returns its name. */
+export async function waitForPrimary(
   cluster: TestCluster,
   nodes: readonly string[],
   former?: string,
 ): Promise<string> {
   return await until('all know one primary', async () => {
-    const views = await viewsOf(cluster, nodes)
+    const views = await fetchStatuses(cluster, nodes)
     const named = [...new Set(views?.map(({ primary }) => primary?.node))]
     return named.length === 1 && named[0] !== former && named[0]
   })
 }
 
-/** Every node at one catalog, every voter with the same orders, nothing left to deliver. */
-export async function settled(
+/** Waits until all nodes have the same catalog, all voters have the same orders, and no cart awaits sync. */
+export async function waitForConvergence(
   cluster: TestCluster,
   nodes: readonly string[],
   timeoutMs?: number,
 ): Promise<ClusterView[]> {
   const isSettled = async (): Promise<ClusterView[] | false> => {
-    const views = (await viewsOf(cluster, nodes)) ?? []
+    const views = (await fetchStatuses(cluster, nodes)) ?? []
     const catalogs = new Set(views.map(({ catalog }) => JSON.stringify(catalog)))
     const books = new Set(views.flatMap(({ orders }) => (orders === null ? [] : [JSON.stringify(orders)])))
     return catalogs.size === 1 && books.size === 1 && views.every((view) => view.settled) && views
@@ -54,9 +59,9 @@ export async function settled(
   return await until('all nodes agree and are settled', isSettled, timeoutMs)
 }
 
-/** All orders on the disk of a voter, by id. */
-export async function ordersOf(cluster: TestCluster, node: string): Promise<Map<string, OrderAnswer>> {
-  const found = new Map<string, OrderAnswer>()
+/** Returns all orders that a voter stores, by id. */
+export async function fetchOrders(cluster: TestCluster, node: string): Promise<Map<string, OrderBody>> {
+  const found = new Map<string, OrderBody>()
   let cursor: string | null = null
   do {
     const more: string = cursor === null ? '' : `&cursor=${encodeURIComponent(cursor)}`
@@ -64,7 +69,7 @@ export async function ordersOf(cluster: TestCluster, node: string): Promise<Map<
       headers: cluster.adminHeaders(),
       signal: AbortSignal.timeout(5_000),
     })
-    const page = (await response.json()) as { items: OrderAnswer[]; next: string | null }
+    const page = (await response.json()) as { items: OrderBody[]; next: string | null }
     for (const order of page.items) {
       if (found.has(order.id)) throw new Error(`${order.id} is there twice at ${node}`)
       found.set(order.id, order)
@@ -74,9 +79,9 @@ export async function ordersOf(cluster: TestCluster, node: string): Promise<Map<
   return found
 }
 
-/** Puts all that shoppers buy into the catalog of every node. */
-export async function sell(cluster: TestCluster, nodes: readonly string[]): Promise<void> {
+/** Adds the products that test shoppers buy, and waits until every node has them. */
+export async function addSampleProducts(cluster: TestCluster, nodes: readonly string[]): Promise<void> {
   const api = new ApiClient(cluster, nodes)
   for (const sku of sampleSkus) await api.putProduct('n1', sku.toLowerCase(), 1_000)
-  await settled(cluster, nodes)
+  await waitForConvergence(cluster, nodes)
 }

@@ -1,7 +1,6 @@
 /**
- * A disk that fails under a running node: it says so and ends at once, no reply leaves it after that, and what it had
- * acknowledged is there when the disk works again. The failure is the kernel's: writes beyond the limit of a file's size
- * (`ulimit -f`) fail, which SQLite reports as an I/O error.
+ * A node whose disk fails logs the error and exits at once, without losing acknowledged writes. The failure is real:
+ * `ulimit -f` makes writes fail, which SQLite reports as an I/O error.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -10,14 +9,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { until } from '../worlds/real-cluster.ts'
-import { claimBasePort } from '../worlds/ports.ts'
+import { until } from '../fixtures/real-cluster.ts'
+import { claimBasePort } from '../fixtures/ports.ts'
 import { root } from '../repository/sources.ts'
 
 const adminToken = 'an-administrator-token'
-/** Room for the databases of a cluster that begins, not for many products. */
+/** Enough for the databases of a new cluster, but not for many products. */
 const limitKibibytes = 2_048
-/** Some 60 of them fill the write-ahead log of log.db or shop.db. */
+/** About 60 such descriptions make a WAL exceed the limit. */
 const descriptionLength = 16_000
 const productsMax = 400
 
@@ -36,7 +35,7 @@ function start(directory: string, port: number, limit: string): Running {
   return { ended, kill: () => child.kill('SIGKILL') }
 }
 
-async function statusOf(url: string, init: RequestInit = {}): Promise<number | null> {
+async function fetchHttpStatus(url: string, init: RequestInit = {}): Promise<number | null> {
   try {
     const headers = {
       authorization: `Bearer ${adminToken}`,
@@ -49,7 +48,7 @@ async function statusOf(url: string, init: RequestInit = {}): Promise<number | n
   }
 }
 
-test('a node whose disk fails ends with an error, and has kept what it acknowledged', async () => {
+test('a node whose disk fails exits with an error, and loses no acknowledged write', async () => {
   const base = await claimBasePort()
   const directory = mkdtempSync(join(tmpdir(), 'souk-disk-'))
   writeFileSync(join(directory, 'secret'), `k1:${Buffer.alloc(32, 7).toString('base64')}\n`, { mode: 0o600 })
@@ -69,7 +68,10 @@ test('a node whose disk fails ends with an error, and has kept what it acknowled
     variants: [{ sku: `LAMP-${number}`, price: { amount: 1_000, currency: 'USD' } }],
   })
   const put = (number: number): Promise<number | null> =>
-    statusOf(`${url}/api/admin/products/p${number}`, { method: 'PUT', body: JSON.stringify(product(number)) })
+    fetchHttpStatus(`${url}/api/admin/products/p${number}`, {
+      method: 'PUT',
+      body: JSON.stringify(product(number)),
+    })
   await until('the node takes changes', async () => [200, 201].includes((await put(0)) ?? 0))
   const acknowledged: number[] = [0]
   let last: number | null = 200
@@ -84,6 +86,8 @@ test('a node whose disk fails ends with an error, and has kept what it acknowled
 
   running = start(directory, base.port, 'unlimited')
   await until('the node takes changes again', async () => [200, 201].includes((await put(0)) ?? 0))
-  const found = await Promise.all(acknowledged.map((number) => statusOf(`${url}/api/products/p${number}`)))
+  const found = await Promise.all(
+    acknowledged.map((number) => fetchHttpStatus(`${url}/api/products/p${number}`)),
+  )
   expect(new Set(found)).toEqual(new Set([200]))
 })

@@ -1,14 +1,14 @@
-/** Real processes: an erased address leaves every file of every member of a quiet shop, also of one that was down. */
+/** An erased e-mail disappears from every file of every member, even in an idle shop and on a member that was down. */
 import { copyFileSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../worlds/real-cluster.ts'
-import { lamp } from '../worlds/shop.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { lamp } from '../fixtures/shop.ts'
 import { ApiClient } from './api-client.ts'
 
 const email = 'ada.erased@example.test'
 
-/** Returns the files that have the address, in any case. */
+/** Returns the files that contain the e-mail, ignoring case. */
 function findAddress(directory: string): string[] {
   return globSync('**', { cwd: directory }).filter((name) => {
     try {
@@ -20,13 +20,18 @@ function findAddress(directory: string): string[] {
   })
 }
 
-test('an erased address is in no file', async () => {
+test('an erased e-mail remains in no file', async () => {
   await withCluster({ nodes: 3 }, async (cluster, { primary }) => {
     const nodes = ['n1', 'n2', 'n3']
     const away = nodes.find((node) => node !== primary) ?? ''
     const api = new ApiClient(cluster, [primary ?? ''])
     const send = async (method: string, path: string, token: string, json: object) => {
-      const answer = await api.insist(path, { method, json, key: path, ...(token === '' ? {} : { token }) })
+      const answer = await api.requestWithRetry(path, {
+        method,
+        json,
+        key: path,
+        ...(token === '' ? {} : { token }),
+      })
       expect(`${answer.status} ${answer.text}`).toMatch(/^20[01] /)
       return answer.json
     }

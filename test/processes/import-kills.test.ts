@@ -1,17 +1,17 @@
 /**
- * Real processes: the primary dies in the middle of an import, and then the node that was reading the file. The import
- * goes on by itself or by the same request at another node, and each product is there once, everywhere.
+ * Kills the primary during an import, and then the node that reads the file. The import continues or is retried at another
+ * node, and every node ends up with each product exactly once.
  */
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
-import { primaryOf, settled, viewOf } from './cluster-state.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { waitForPrimary, waitForConvergence, fetchStatus } from './cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']
-/** Some dozen log entries: enough to die in the middle of. */
+/** Takes a few dozen log entries, so that a kill can land in the middle. */
 const productsCount = 6_000
 const timeLimitMs = 300_000
-const patienceMs = 120_000
+const waitTimeoutMs = 120_000
 
 const handles = Array.from({ length: productsCount }, (_, number) => `thing-${number}`)
 
@@ -23,10 +23,10 @@ function file(price: number): string {
   return ['Handle,Title,Body (HTML),Variant SKU,Variant Price,Published,Status', ...rows, ''].join('\n')
 }
 
-type Answer = { status: number; created?: number; updated?: number; unchanged?: number }
+type ImportResponse = { status: number; created?: number; updated?: number; unchanged?: number }
 
-/** Resolves with status 0 when the node died over it. */
-async function send(cluster: TestCluster, node: string, key: string, body: string): Promise<Answer> {
+/** Sends an import. Resolves with status 0 if the node died meanwhile. */
+async function send(cluster: TestCluster, node: string, key: string, body: string): Promise<ImportResponse> {
   const headers = { ...cluster.adminHeaders(), 'content-type': 'text/csv', 'idempotency-key': key }
   try {
     const response = await fetch(cluster.url(node, '/api/admin/import'), { method: 'POST', headers, body })
@@ -36,13 +36,13 @@ async function send(cluster: TestCluster, node: string, key: string, body: strin
   }
 }
 
-/** The same request again, at any node that lives, until it is done: what an administrator's script does. */
+/** Retries an import at any live node until it completes, as an administrator's script would. */
 async function sendUntilDone(
   cluster: TestCluster,
   at: readonly string[],
   key: string,
   body: string,
-): Promise<Answer> {
+): Promise<ImportResponse> {
   let turn = 0
   return await until(
     'the import is done',
@@ -50,21 +50,21 @@ async function sendUntilDone(
       const answer = await send(cluster, at[turn++ % at.length] as string, key, body)
       return answer.status === 200 ? answer : null
     },
-    patienceMs,
+    waitTimeoutMs,
   )
 }
 
-async function isUnderWay(cluster: TestCluster, node: string, from: number): Promise<void> {
+async function waitForImportProgress(cluster: TestCluster, node: string, from: number): Promise<void> {
   await until(
     'some of it is in the catalog',
-    async () => (await viewOf(cluster, node)).catalog.version >= from + 2,
-    patienceMs,
+    async () => (await fetchStatus(cluster, node)).catalog.version >= from + 2,
+    waitTimeoutMs,
   )
 }
 
-/** Everybody has the same, and it is the whole file. */
+/** Asserts that all nodes have converged on the whole file. */
 async function expectAll(cluster: TestCluster, price: number): Promise<void> {
-  await settled(cluster, nodes, patienceMs)
+  await waitForConvergence(cluster, nodes, waitTimeoutMs)
   const path = '/api/admin/export?format=jsonl'
   const exported = await fetch(cluster.url('n1', path), { headers: cluster.adminHeaders() })
   const products = (await exported.text())
@@ -76,17 +76,17 @@ async function expectAll(cluster: TestCluster, price: number): Promise<void> {
 }
 
 test(
-  'an import outlives the primary, and the node that it was sent to',
+  'an import survives the death of the primary and of the node that received it',
   async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {
-      const primary = await primaryOf(cluster, nodes)
+      const primary = await waitForPrimary(cluster, nodes)
       const asked = nodes.find((node) => node !== primary) as string
-      const before = (await viewOf(cluster, asked)).catalog.version
+      const before = (await fetchStatus(cluster, asked)).catalog.version
       const sending = send(cluster, asked, 'first', file(10))
-      await isUnderWay(cluster, asked, before)
+      await waitForImportProgress(cluster, asked, before)
       await cluster.crash(primary)
       const first = await sending
-      // It waits for the next primary, or says that it can't know; the same again then finishes it.
+      // The import waits for the next primary or reports an unknown outcome. A retry then completes it.
       expect([200, 503, 500, 504]).toContain(first.status)
       const living = nodes.filter((node) => node !== primary)
       const done = first.status === 200 ? first : await sendUntilDone(cluster, living, 'first', file(10))
@@ -94,11 +94,11 @@ test(
       await cluster.restart(primary)
       await expectAll(cluster, 10)
 
-      const next = await primaryOf(cluster, nodes)
+      const next = await waitForPrimary(cluster, nodes)
       const reading = nodes.find((node) => node !== next) as string
-      const between = (await viewOf(cluster, next)).catalog.version
+      const between = (await fetchStatus(cluster, next)).catalog.version
       const dying = send(cluster, reading, 'second', file(20))
-      await isUnderWay(cluster, next, between)
+      await waitForImportProgress(cluster, next, between)
       await cluster.crash(reading)
       expect((await dying).status).toBe(0)
       const left = nodes.filter((node) => node !== reading)

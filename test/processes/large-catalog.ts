@@ -1,16 +1,13 @@
-/**
- * Puts a large catalog into the databases of a stopped node, as if its log had brought it and been cut since: an import
- * through the API takes a minute for 100,000 products, and what is tested here comes after it.
- */
+/** Seeds a large catalog directly into a stopped node's databases, because importing 100,000 products takes a minute. */
 import { randomBytes } from 'node:crypto'
-import { commandVersion } from '../../node/log/commands.ts'
-import type { Command, CommandBody } from '../../node/log/commands.ts'
-import type { ProductChange, ProductFields } from '../../node/catalog/product.ts'
-import { applyEntry } from '../../node/state/apply.ts'
-import { lifeId } from '../../node/kit/ids.ts'
-import type { CommandId, Handle, Sku } from '../../node/kit/ids.ts'
-import type { OpenedStores } from '../../node/state/databases.ts'
-import { openStores } from '../../node/state/databases.ts'
+import { commandVersion } from '../../node/core/log/commands.ts'
+import type { Command, CommandBody } from '../../node/core/log/commands.ts'
+import type { ProductChange, ProductFields } from '../../node/shop/catalog/product.ts'
+import { applyEntry } from '../../node/core/state/apply.ts'
+import { createIncarnationId } from '../../node/util/ids.ts'
+import type { CommandId, Handle, Sku } from '../../node/util/ids.ts'
+import type { OpenedStores } from '../../node/core/state/databases.ts'
+import { openStores } from '../../node/core/state/databases.ts'
 
 const productsPerVersion = 200
 const words =
@@ -19,7 +16,7 @@ const words =
   )
 const word = (number: number): string => words[number % words.length] as string
 
-/** Some 800 bytes of JSON, as products of shops have. The digits differ, so that packing it is no child's play. */
+/** Returns a product of a realistic 800 bytes. Its varying digits keep it from compressing unrealistically well. */
 function change(number: number): ProductChange {
   const scattered = (number * 2_654_435_761) % 4_294_967_296
   const title = `${word(number)} ${word(scattered)} lamp ${number}`
@@ -55,13 +52,13 @@ function apply(stores: OpenedStores, body: CommandBody): void {
   })
 }
 
-/** `directory`: of a node that is alone in its cluster and stopped. */
+/** Writes `products` products into the data directory of a stopped single-node cluster. */
 export function seedCatalog(directory: string, products: number): void {
   const stores = openStores(directory, {
     createIdentity: () => {
       throw new Error(`${directory} has no databases`)
     },
-    drawLife: () => lifeId(randomBytes(16)),
+    createIncarnationId: () => createIncarnationId(randomBytes(16)),
   })
   for (let from = 0; from < products; from += productsPerVersion) {
     const count = Math.min(productsPerVersion, products - from)

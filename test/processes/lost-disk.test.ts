@@ -1,12 +1,12 @@
-/** Real processes: a node whose disk is lost while the others are down opens no second shop, and comes back by an operator's word. */
+/** A node that lost its disk must not bootstrap a second cluster while the others are down. An operator readmits it. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../worlds/real-cluster.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
 
-test('a lost disk at a start of the whole cluster', async () => {
+test('a node that lost its disk causes no split brain when the whole cluster restarts', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
-    await cluster.verb('down')
+    await cluster.command('down')
     rmSync(join(cluster.directory, 'n1'), { recursive: true })
     await cluster.launch('n1')
     const reason = `no answer from 127.0.0.1:${cluster.basePort + 1002}`
@@ -20,9 +20,9 @@ test('a lost disk at a start of the whole cluster', async () => {
       503,
       expect.stringContaining('no answer from'),
     ])
-    await Promise.all(['n2', 'n3'].map((node) => cluster.verb('start', node)))
-    await cluster.verb('wipe', 'n1')
-    const { nodes } = await cluster.verb('start', 'n1')
+    await Promise.all(['n2', 'n3'].map((node) => cluster.command('start', node)))
+    await cluster.command('wipe', 'n1')
+    const { nodes } = await cluster.command('start', 'n1')
     expect(nodes.map(({ state }) => state)).toEqual(['ready', 'ready', 'ready'])
   })
 })

@@ -1,11 +1,11 @@
-/** Two of three processes are killed: the one that is left says what is wrong, once, and what to do. */
+/** After two of three nodes are killed, the survivor reports the lost quorum once, with the remedy. */
 import { expect, test } from 'vitest'
 import { ApiClient, outcome } from './api-client.ts'
-import { until, withCluster } from '../worlds/real-cluster.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
 
 type Line = { readonly level: number | string; readonly msg: string }
 
-test('the survivor of three says in its log and at its probes that orders are waiting, and when they go on', async () => {
+test('the survivor of three reports quorum loss and recovery in its log and its probes', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     const probes = async (): Promise<string[]> =>

@@ -1,24 +1,24 @@
 /**
- * Real processes: home and primary killed together again and again while orders are being placed (P2, P3, P4). Every 201 and
- * 202 is accounted for exactly once afterwards, at every voter, and what was put into the carts was sold or is still there.
+ * Repeatedly kills the home server and the primary together while orders are placed (guarantees P2, P3, P4). Every accepted
+ * order must exist exactly once on every voter, and every added item must be sold or still in its cart.
  */
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import type { ClusterView } from '../../node/cluster/view.ts'
-import type { UserId } from '../../node/kit/ids.ts'
-import { orderIdOf } from '../../node/orders/freezing.ts'
-import { until, withCluster } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
+import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { UserId } from '../../node/util/ids.ts'
+import { computeOrderId } from '../../node/shop/orders/checkout.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
-import { ordersOf, primaryOf, settled, votersOf } from './cluster-state.ts'
+import { fetchOrders, waitForPrimary, waitForConvergence, voterNames } from './cluster-state.ts'
 import { ApiShopper, quantities } from './shopper.ts'
-import type { OrderAnswer } from './shopper.ts'
+import type { OrderBody } from './shopper.ts'
 
-/** In the normal run, which should not take a quarter of an hour; SOUK_KILLS=20 for the long one. */
+/** The default keeps the run short. Set SOUK_KILLS=20 for a long run. */
 const killsWanted = Number(process.env['SOUK_KILLS'] ?? 6)
-/** Twenty rounds of some four seconds, on a machine that may be ten times as busy. */
+/** Allows twenty rounds of about four seconds on a machine that is ten times slower. */
 const timeLimitMs = 900_000
-const patienceMs = 180_000
+const waitTimeoutMs = 180_000
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
 const shoppersCount = 4
 const sku = 'LAMP'
@@ -31,18 +31,18 @@ type Ordered = {
   id: string
   number: string | null
 }
-/** The answers that shoppers got. */
+/** Records the responses that shoppers received. */
 class Ledger {
   readonly orders: Ordered[] = []
-  /** Keys whose outcome nobody was told. */
+  /** Idempotency keys of orders with an unknown outcome. */
   readonly unknown: { key: string; shopper: ApiShopper }[] = []
   readonly acknowledged = new Map<ApiShopper, number>()
-  /** Additions of which nothing was heard: done, or not. */
+  /** The number of cart additions with an unknown outcome, per shopper. */
   readonly doubtful = new Map<ApiShopper, number>()
   placed = 0
   goesOn = true
 
-  /** One lamp into the cart, and an order of it, again and again. */
+  /** Repeatedly adds one lamp to the cart and orders it. */
   async shop(shopper: ApiShopper): Promise<void> {
     for (let turn = 0; this.goesOn; turn += 1) {
       if (!(await this.#add(shopper, turn))) continue
@@ -72,26 +72,26 @@ class Ledger {
   }
 }
 
-/** kill -9 of both in one moment; then orders go on, then both are back. */
+/** Kills the home server and the primary at once with SIGKILL, waits for orders to resume, and restarts both. */
 async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: ApiShopper): Promise<void> {
-  const primary = await primaryOf(cluster, nodes)
+  const primary = await waitForPrimary(cluster, nodes)
   const home = (await shopper.cart()).home.node
   const dying = new Set([home, primary])
   await Promise.all([...dying].map((node) => cluster.crash(node)))
   const before = ledger.placed
-  await until('orders are placed without them', () => ledger.placed >= before + 2, patienceMs)
+  await until('orders are placed without them', () => ledger.placed >= before + 2, waitTimeoutMs)
   await Promise.all([...dying].map((node) => cluster.restart(node)))
 }
 
-/** The differences between the answers and the stored orders. */
-function differences(ledger: Ledger, kept: Map<string, OrderAnswer>): string[] {
+/** Returns the discrepancies between the responses and the stored orders. */
+function differences(ledger: Ledger, stored: Map<string, OrderBody>): string[] {
   const askedFor = (one: { key: string; shopper: ApiShopper }): string =>
-    orderIdOf(one.shopper.user as UserId, one.key)
+    computeOrderId(one.shopper.user as UserId, one.key)
   const asked = new Set([...ledger.unknown, ...ledger.orders].map(askedFor))
-  // A refusal names its reason, not the order.
+  // A rejection carries no order, so only 201 and 202 can be compared.
   const promised = ledger.orders.filter(({ status }) => status === 201 || status === 202)
   const lost = promised.flatMap((told) => {
-    const order = kept.get(told.id)
+    const order = stored.get(told.id)
     const ends = told.status === 201 ? ['placed'] : ['placed', 'refused', 'cancelled']
     const isKept =
       told.id === askedFor(told) &&
@@ -99,17 +99,17 @@ function differences(ledger: Ledger, kept: Map<string, OrderAnswer>): string[] {
       (told.status === 202 || order?.number === told.number)
     return isKept ? [] : [`${told.status} ${told.id} ${told.number}: ${JSON.stringify(order)}`]
   })
-  const strangers = [...kept.keys()].filter((id) => !asked.has(id)).map((id) => `nobody asked for ${id}`)
-  const numbers = [...kept.values()].flatMap(({ number }) => (number === null ? [] : [number]))
+  const strangers = [...stored.keys()].filter((id) => !asked.has(id)).map((id) => `nobody asked for ${id}`)
+  const numbers = [...stored.values()].flatMap(({ number }) => (number === null ? [] : [number]))
   const twice = numbers.filter((number, index) => numbers.indexOf(number) !== index)
   return [...lost, ...strangers, ...twice.map((number) => `${number} is of two orders`)]
 }
 
-/** Sold once or still in the cart: nothing lost, nothing doubled. */
+/** Asserts that each added item was either sold once or is still in the cart. */
 async function checkConservation(
   ledger: Ledger,
   shopper: ApiShopper,
-  kept: Map<string, OrderAnswer>,
+  kept: Map<string, OrderBody>,
 ): Promise<void> {
   const mine = [...kept.values()].filter((order) => order.user === shopper.user && order.status === 'placed')
   const sold = mine.flatMap(({ lines }) => lines).reduce((sum, { quantity }) => sum + quantity, 0)
@@ -133,15 +133,15 @@ test(
         await killTogether(cluster, ledger, shoppers[kill % shoppersCount] as ApiShopper)
       ledger.goesOn = false
       await Promise.all(shopping)
-      const [view] = await settled(cluster, nodes)
-      const voters = votersOf(view as ClusterView)
+      const [view] = await waitForConvergence(cluster, nodes)
+      const voters = voterNames(view as ClusterView)
       expect(voters).toHaveLength(5)
-      const books = await Promise.all(voters.map((voter) => ordersOf(cluster, voter)))
-      const kept = books[0] as Map<string, OrderAnswer>
+      const books = await Promise.all(voters.map((voter) => fetchOrders(cluster, voter)))
+      const kept = books[0] as Map<string, OrderBody>
       for (const book of books) expect(book).toEqual(kept)
       expect(differences(ledger, kept)).toEqual([])
       for (const shopper of shoppers) await checkConservation(ledger, shopper, kept)
-      // The same key again, anywhere: the same order.
+      // A retry with the same key at any node returns the same order.
       const some = ledger.orders.filter(({ status }) => status === 201).filter((_, index) => index % 10 === 0)
       for (const [index, { key, shopper, hash, number }] of some.entries()) {
         const again = await shopper.order(hash, key, index)

@@ -1,32 +1,32 @@
 /**
- * A primary that stands still (SIGSTOP) with requests on their way to it and others arriving meanwhile: when it goes on,
- * it answers none of them as if it were primary still (state, then the clock, then the answer; P1, P4).
+ * A primary is paused with SIGSTOP while requests are in flight. After it resumes, it must not serve any of them from stale
+ * state (guarantees P1, P4).
  */
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { primaryOf, settled } from './cluster-state.ts'
+import { waitForPrimary, waitForConvergence } from './cluster-state.ts'
 import { ApiClient, outcome } from './api-client.ts'
-import type { ApiAnswer } from './api-client.ts'
-import { until, withCluster } from '../worlds/real-cluster.ts'
+import type { ApiResponse } from './api-client.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
 
 const nodes = ['n1', 'n2', 'n3']
-/** Pauses, each of whoever is primary then. */
+/** How many times the current primary is paused. */
 const pauses = 2
-/** Requests of each kind that a paused node finds when it goes on. */
-const asked = 8
+/** The number of requests of each kind that queue up at the paused node. */
+const requestCount = 8
 
-/** Broken connections and limits of time are answers too, of which nothing is known. */
-async function outcomesOf(answers: readonly Promise<ApiAnswer>[]): Promise<string[]> {
+/** Collects the outcomes of requests. Broken connections and timeouts count as unknown outcomes. */
+async function collectOutcomes(answers: readonly Promise<ApiResponse>[]): Promise<string[]> {
   const told = await Promise.allSettled(answers)
   return told.map((one) => (one.status === 'fulfilled' ? outcome(one.value) : 'unknown'))
 }
 
-test('a primary that was paused with requests in flight answers none of them from its past', async () => {
+test('a primary that was paused with requests in flight serves none of them from stale state', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     const token = api.admin
     for (let pause = 1; pause <= pauses; pause += 1) {
-      const primary = await primaryOf(cluster, nodes)
+      const primary = await waitForPrimary(cluster, nodes)
       const other = nodes.find((node) => node !== primary) as string
       const product = `/api/admin/products/lamp-${pause}`
       const sku = `LAMP-${pause}`
@@ -44,18 +44,20 @@ test('a primary that was paused with requests in flight answers none of them fro
       expect(placed.status).toBe(201)
       const order = `/api/admin/orders/${String(placed.json['id'])}`
 
-      // Under way when it stops, wherever they are then.
-      const underWay = Array.from({ length: asked }, (_, number) => {
+      // These requests are in flight when the pause begins.
+      const underWay = Array.from({ length: requestCount }, (_, number) => {
         const handle = `/api/admin/products/new-${pause}-${number}`
         const variants = [{ sku: `NEW-${pause}-${number}`, price: { amount: 100, currency: 'USD' } }]
         return {
           handle,
-          // Heard at once: whatever becomes of it, it is an answer.
-          told: outcomesOf([api.ask(primary, handle, { method: 'PUT', token, json: { ...json, variants } })]),
+          // Attach the handler now, so that a failure is not an unhandled rejection.
+          told: collectOutcomes([
+            api.ask(primary, handle, { method: 'PUT', token, json: { ...json, variants } }),
+          ]),
         }
       })
       await cluster.pause(primary)
-      const next = await primaryOf(
+      const next = await waitForPrimary(
         cluster,
         nodes.filter((node) => node !== primary),
         primary,
@@ -68,7 +70,7 @@ test('a primary that was paused with requests in flight answers none of them fro
 
       // These begin after the change and the cancellation were acknowledged.
       const stale = { ...change, headers: { 'if-match': etag }, body: JSON.stringify({ vendor: 'past' }) }
-      const all = Array.from({ length: asked }, (_, number) => number)
+      const all = Array.from({ length: requestCount }, (_, number) => number)
       const reads = all.map(() => api.ask(primary, `/api/admin/orders?user=${guest.user}`, { token }))
       const changes = all.map(() => api.ask(primary, product, stale))
       const shipments = all.map(() =>
@@ -78,7 +80,7 @@ test('a primary that was paused with requests in flight answers none of them fro
       const seen = (await Promise.allSettled(reads)).flatMap((read) =>
         read.status === 'fulfilled' && read.value.status === 200 ? [read.value.json['items']] : [],
       )
-      // It may refuse all of those reads, but it answers again soon.
+      // The node may reject all of those reads, but must serve reads again soon.
       const later = await until('it answers reads again', async () => {
         const { status, json: page } = await api.ask(primary, `/api/admin/orders?user=${guest.user}`, {
           token,
@@ -86,11 +88,11 @@ test('a primary that was paused with requests in flight answers none of them fro
         return status === 200 && page['items']
       })
       for (const items of [...seen, later]) expect(items).toMatchObject([{ status: 'cancelled' }])
-      for (const told of await outcomesOf(changes))
+      for (const told of await collectOutcomes(changes))
         expect(['412 precondition-failed', '503 no-primary', '504 outcome-unknown', 'unknown']).toContain(
           told,
         )
-      for (const told of await outcomesOf(shipments))
+      for (const told of await collectOutcomes(shipments))
         expect(['409 conflict', '503 no-primary', '504 outcome-unknown', 'unknown']).toContain(told)
       const lost: string[] = []
       for (const { handle, told } of underWay) {
@@ -98,7 +100,7 @@ test('a primary that was paused with requests in flight answers none of them fro
         if ((await told).includes('200') && status !== 200) lost.push(handle)
       }
       expect(lost).toEqual([])
-      await settled(cluster, nodes)
+      await waitForConvergence(cluster, nodes)
     }
   })
 })

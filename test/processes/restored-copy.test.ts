@@ -1,12 +1,12 @@
-/** A back-up of a node's directory is put back, which nobody should do: no order that was acknowledged since is lost. */
+/** Restoring an old copy of a data directory is an operator error, but must lose no acknowledged order. */
 import { randomUUID } from 'node:crypto'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
 import { ApiClient } from './api-client.ts'
-import { until, withCluster } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
 
 const remedy = 'this directory is an old copy'
 
@@ -21,8 +21,8 @@ async function placeOrders(api: ApiClient, node: string, token: string, count: n
   return numbers
 }
 
-/** On its disk, `node` knows of a later life or age than the copied directory has. */
-function remembersMore(cluster: TestCluster, node: string, copied: string): boolean {
+/** Returns whether `node` has persisted a later incarnation or age than the copied directory holds. */
+function knowsLaterIncarnation(cluster: TestCluster, node: string, copied: string): boolean {
   const [own, other] = [node, copied].map(
     (name) => new Database(join(cluster.directory, name, 'log.db'), { readonly: true }),
   ) as [Database.Database, Database.Database]
@@ -36,7 +36,7 @@ function remembersMore(cluster: TestCluster, node: string, copied: string): bool
   }
 }
 
-function putBack(cluster: TestCluster, node: string): void {
+function restoreCopy(cluster: TestCluster, node: string): void {
   const directory = join(cluster.directory, node)
   rmSync(directory, { recursive: true })
   cpSync(`${directory}-copy`, directory, { recursive: true })
@@ -46,8 +46,14 @@ function copy(cluster: TestCluster, node: string): void {
   cpSync(join(cluster.directory, node), join(cluster.directory, `${node}-copy`), { recursive: true })
 }
 
-/** n1 alone has the orders, n2 the copy, n3 was away: no orders are taken until n1 is back, and then all are there. Returns the next number. */
-async function nothingIsLost(cluster: TestCluster, numbers: readonly string[]): Promise<string | undefined> {
+/**
+ * With the orders only on n1, a stale n2 and a lagging n3: asserts that no order is placed until n1 returns, and that none
+ * is lost. Returns the next order number.
+ */
+async function expectNoOrderLost(
+  cluster: TestCluster,
+  numbers: readonly string[],
+): Promise<string | undefined> {
   const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
   await cluster.launch('n3')
   await until('n3 listens', () =>
@@ -60,7 +66,7 @@ async function nothingIsLost(cluster: TestCluster, numbers: readonly string[]): 
   expect([copied.code, cluster.log('n2')]).toEqual([1, expect.stringContaining(remedy)])
   expect((await cluster.run('start', 'n2')).stderr).toContain(remedy)
   for (const node of ['n1', 'n3']) await cluster.restart(node)
-  await cluster.verb('wipe', 'n2', '--yes')
+  await cluster.command('wipe', 'n2', '--yes')
   await cluster.restart('n2')
   await until('every node has every order', async () => {
     const headers = cluster.adminHeaders()
@@ -81,17 +87,19 @@ test('a copy that was made between a stop and the next start', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     await api.putProduct('n1', 'lamp', 1_000)
-    await cluster.verb('stop', 'n2')
+    await cluster.command('stop', 'n2')
     copy(cluster, 'n2')
     await cluster.restart('n2')
     // A node is ready when it has met one other member, which may be n1.
-    await until('n3 remembers that n2 has started again', () => remembersMore(cluster, 'n3', 'n2-copy'))
+    await until('n3 remembers that n2 has started again', () =>
+      knowsLaterIncarnation(cluster, 'n3', 'n2-copy'),
+    )
     await cluster.crash('n3')
     const { token } = await api.guest('n1')
     const numbers = await placeOrders(api, 'n1', token, 5)
     for (const node of ['n1', 'n2']) await cluster.crash(node)
-    putBack(cluster, 'n2')
-    expect(numbers).not.toContain(await nothingIsLost(cluster, numbers))
+    restoreCopy(cluster, 'n2')
+    expect(numbers).not.toContain(await expectNoOrderLost(cluster, numbers))
   })
 })
 
@@ -105,12 +113,12 @@ test('a copy of a running node, whose primary died', async () => {
     copy(cluster, 'n2')
     await cluster.restart('n2')
     numbers.push(...(await placeOrders(api, 'n1', token, 2)))
-    // A node says once a second that it has written.
-    await until('n3 remembers that n2 has gone on', () => remembersMore(cluster, 'n3', 'n2-copy'))
+    // A node announces its age once per second.
+    await until('n3 remembers that n2 has gone on', () => knowsLaterIncarnation(cluster, 'n3', 'n2-copy'))
     await cluster.crash('n3')
     numbers.push(...(await placeOrders(api, 'n1', token, 3)))
     for (const node of ['n1', 'n2']) await cluster.crash(node)
-    putBack(cluster, 'n2')
-    expect(numbers).not.toContain(await nothingIsLost(cluster, numbers))
+    restoreCopy(cluster, 'n2')
+    expect(numbers).not.toContain(await expectNoOrderLost(cluster, numbers))
   })
 })

@@ -1,12 +1,12 @@
-/** Real processes: shop through different nodes while the home and the primary are killed (issue: "a cluster you can shop at"). */
+/** End to end: shops through different nodes while the home server and the primary are killed. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { ClusterView } from '../../node/cluster/view.ts'
-import { withCluster } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
+import type { ClusterView } from '../../node/core/cluster/status.ts'
+import { withCluster } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
-import { ordersOf, primaryOf, settled, viewOf, votersOf } from './cluster-state.ts'
+import { fetchOrders, waitForPrimary, waitForConvergence, fetchStatus, voterNames } from './cluster-state.ts'
 import { ApiShopper, quantities } from './shopper.ts'
 import { root } from '../repository/sources.ts'
 
@@ -27,17 +27,20 @@ async function someSkus(cluster: TestCluster, node: string): Promise<string[]> {
   return items.map(({ variants }) => (variants[0] as { sku: string }).sku)
 }
 
-/** Import anywhere, shop through every node, kill home, kill primary, restart; nothing lost, nothing doubled. */
-async function walk(cluster: TestCluster, nodes: readonly string[], together: boolean): Promise<void> {
+/**
+ * Imports, shops through every node, kills the home server and the primary, restarts them, and checks for lost or duplicate
+ * data.
+ */
+async function runScenario(cluster: TestCluster, nodes: readonly string[], together: boolean): Promise<void> {
   await importSample(cluster, nodes.at(-1) as string)
-  await settled(cluster, nodes)
+  await waitForConvergence(cluster, nodes)
   const [first, second, third] = (await someSkus(cluster, 'n1')) as [string, string, string]
   const shopper = await ApiShopper.arrive(new ApiClient(cluster, nodes))
   expect((await shopper.add(first, 2, 0)).status).toBe(200)
   const added = await shopper.add(second, 1, 1)
   expect(added.headers.get('souk-cart-acks')).toBe('2/2')
   const home = (await shopper.cart()).home.node
-  const primary = await primaryOf(cluster, nodes)
+  const primary = await waitForPrimary(cluster, nodes)
   const dead = new Set(together ? [home, primary] : [home])
   await Promise.all([...dead].map((node) => cluster.crash(node)))
   const cart = await shopper.cart(1)
@@ -46,7 +49,7 @@ async function walk(cluster: TestCluster, nodes: readonly string[], together: bo
   expect((await shopper.add(third, 3, 2)).status).toBe(200)
   for (const node of dead) await cluster.restart(node)
   if (!together) {
-    const now = await primaryOf(cluster, nodes)
+    const now = await waitForPrimary(cluster, nodes)
     await cluster.crash(now)
     dead.clear()
     dead.add(now)
@@ -62,17 +65,17 @@ async function walk(cluster: TestCluster, nodes: readonly string[], together: bo
   })
   for (const node of dead) await cluster.restart(node)
   expect(quantities(await shopper.cart())).toEqual({})
-  const views = await settled(cluster, nodes)
-  const voters = votersOf(views[0] as ClusterView)
+  const views = await waitForConvergence(cluster, nodes)
+  const voters = voterNames(views[0] as ClusterView)
   expect(voters).toHaveLength(3)
   for (const voter of voters) {
-    const kept = [...(await ordersOf(cluster, voter)).values()]
+    const kept = [...(await fetchOrders(cluster, voter)).values()]
     expect(kept).toEqual([expect.objectContaining({ id: order.id, status: 'placed' })])
   }
 }
 
-/** Warnings and errors in the logs; a machine that was too busy for a node is no fault of the node. */
-function complaints(cluster: TestCluster, nodes: readonly string[]): string[] {
+/** Returns the warnings and errors in the logs, except for those caused by an overloaded machine. */
+function loggedProblems(cluster: TestCluster, nodes: readonly string[]): string[] {
   for (const node of nodes) expect(cluster.log(node)).toContain('"level":"info"')
   const lines = nodes.flatMap((node) => cluster.log(node).split('\n'))
   return lines.filter(
@@ -81,20 +84,20 @@ function complaints(cluster: TestCluster, nodes: readonly string[]): string[] {
 }
 
 describe('a cluster you can shop at', () => {
-  test('three nodes: home killed, then the primary; the logs hold nothing to worry about', async () => {
+  test('three nodes: the home server is killed, then the primary, and no unexpected warning is logged', async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {
       const nodes = ['n1', 'n2', 'n3']
-      await walk(cluster, nodes, false)
-      await cluster.verb('down')
-      expect(complaints(cluster, nodes)).toEqual([])
+      await runScenario(cluster, nodes, false)
+      await cluster.command('down')
+      expect(loggedProblems(cluster, nodes)).toEqual([])
     })
   })
 
   test('five nodes, three of them voters: home and primary killed at once', async () => {
     await withCluster({ nodes: 5, eligible: 3 }, async (cluster) => {
       const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
-      expect(votersOf(await viewOf(cluster, 'n5'))).toHaveLength(3)
-      await walk(cluster, nodes, true)
+      expect(voterNames(await fetchStatus(cluster, 'n5'))).toHaveLength(3)
+      await runScenario(cluster, nodes, true)
     })
   })
 })

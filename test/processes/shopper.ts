@@ -1,12 +1,14 @@
-/** A guest who asks any node, and repeats with one key what was not answered. */
 import { randomUUID } from 'node:crypto'
 import type { z } from 'zod'
-import type { cartDocument, orderDocument } from '../../http/kit/documents.ts'
-import type { ApiAnswer, ApiClient, Ask } from './api-client.ts'
+import type { cartResponse, orderResponse } from '../../http/common/response-schemas.ts'
+import type { ApiResponse, ApiClient, ApiRequest } from './api-client.ts'
 
-export type CartAnswer = z.infer<typeof cartDocument>
-export type OrderAnswer = z.infer<typeof orderDocument>
+/** A cart as the API returns it. */
+export type CartBody = z.infer<typeof cartResponse>
+/** An order as the API returns it. */
+export type OrderBody = z.infer<typeof orderResponse>
 
+/** A guest who uses the JSON API at any node, and retries with the same idempotency key. */
 export class ApiShopper {
   readonly user: string
   readonly #token: string
@@ -23,34 +25,35 @@ export class ApiShopper {
     return new ApiShopper(api, token, user)
   }
 
-  /** One attempt at one node. */
-  async at(node: string, path: string, ask: Ask = {}): Promise<ApiAnswer> {
-    return await this.#api.ask(node, path, { ...ask, token: this.#token })
+  /** Sends one request to one node, without retries. */
+  async at(node: string, path: string, options: ApiRequest = {}): Promise<ApiResponse> {
+    return await this.#api.ask(node, path, { ...options, token: this.#token })
   }
 
-  /** `first`: number of the node that is asked first. */
-  async cart(first = 0): Promise<CartAnswer> {
-    const { status, text } = await this.#api.insist('/api/cart', { token: this.#token }, first)
+  /** Fetches the cart, trying the node at position `first` first. */
+  async cart(first = 0): Promise<CartBody> {
+    const { status, text } = await this.#api.requestWithRetry('/api/cart', { token: this.#token }, first)
     if (status !== 200) throw new Error(`no cart: ${status} ${text}`)
-    return JSON.parse(text) as CartAnswer
+    return JSON.parse(text) as CartBody
   }
 
-  async add(sku: string, quantity: number, first = 0): Promise<ApiAnswer> {
+  async add(sku: string, quantity: number, first = 0): Promise<ApiResponse> {
     const ask = { method: 'POST', token: this.#token, json: { sku, quantity } }
-    return await this.#api.insist('/api/cart/items', ask, first)
+    return await this.#api.requestWithRetry('/api/cart/items', ask, first)
   }
 
   async order(
     hash: string,
     key: string = randomUUID(),
     first = 0,
-  ): Promise<{ status: number; order: OrderAnswer }> {
+  ): Promise<{ status: number; order: OrderBody }> {
     const ask = { method: 'POST', token: this.#token, key, json: { hash } }
-    const { status, text } = await this.#api.insist('/api/orders', ask, first)
-    return { status, order: JSON.parse(text) as OrderAnswer }
+    const { status, text } = await this.#api.requestWithRetry('/api/orders', ask, first)
+    return { status, order: JSON.parse(text) as OrderBody }
   }
 }
 
-export function quantities(cart: CartAnswer): { [sku: string]: number } {
+/** Returns a cart's quantities by SKU. */
+export function quantities(cart: CartBody): { [sku: string]: number } {
   return Object.fromEntries(cart.items.map(({ sku, quantity }) => [sku, quantity]))
 }

@@ -1,4 +1,4 @@
-/** A node under signals, a closed terminal and an unwritable log. SIGHUP makes it read its files again. */
+/** How a node handles signals, a closed terminal and an unwritable log. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess, StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
@@ -6,25 +6,25 @@ import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { until } from '../worlds/real-cluster.ts'
-import { claimBasePort } from '../worlds/ports.ts'
+import { until } from '../fixtures/real-cluster.ts'
+import { claimBasePort } from '../fixtures/ports.ts'
 import { root } from '../repository/sources.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
 
-type Alone = {
+type StandaloneNode = {
   /** The shell command that starts the node. */
   readonly command: string
   readonly log: string
-  /** Of the cluster secret, the administrator token and the log level. */
+  /** The paths of the cluster secret, the administrator token and the log level. */
   readonly files: { readonly secret: string; readonly token: string; readonly level: string }
-  /** Status of a GET; null when nobody answers. */
-  readonly ask: (path: string, token?: string) => Promise<number | null>
+  /** Returns the status of a GET request, or null if the node does not respond. */
+  readonly getStatus: (path: string, token?: string) => Promise<number | null>
   readonly isReady: () => Promise<boolean>
   readonly run: (program: string, args: readonly string[], stdio: StdioOptions) => ChildProcess
 }
 
-/** A node by itself, which is killed at the end of the test. */
-async function alone(stopDelay = '0s'): Promise<Alone> {
+/** Prepares a single node that is killed at the end of the test. */
+async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
   const base = await claimBasePort()
   const directory = mkdtempSync(join(tmpdir(), 'souk-signals-'))
   const [secret, token, level, log] = ['secret', 'token', 'level', 'log'].map((name) =>
@@ -53,7 +53,7 @@ async function alone(stopDelay = '0s'): Promise<Alone> {
     command: `exec "${join(root, 'scripts/souk')}" start --name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`,
     log,
     files: { secret, token, level },
-    ask,
+    getStatus: ask,
     isReady: async () => (await ask('/readyz')) === 200,
     run: (program, args, stdio) => {
       const child = spawn(program, args, { stdio })
@@ -63,8 +63,8 @@ async function alone(stopDelay = '0s'): Promise<Alone> {
   }
 }
 
-test('SIGHUP reads the secret, the token and the log level again; a wrong file changes nothing', async () => {
-  const node = await alone()
+test('SIGHUP reloads the secret, the token and the log level; an invalid file changes nothing', async () => {
+  const node = await createStandaloneNode()
   const { secret, token, level } = node.files
   const log = openSync(node.log, 'w')
   const child = node.run('sh', ['-c', node.command], ['ignore', log, log])
@@ -76,7 +76,7 @@ test('SIGHUP reads the secret, the token and the log level again; a wrong file c
     await until('it has heard', () => linesWith('SIGHUP') > before)
   }
   const statusFor = async (given: string): Promise<number | null> =>
-    await node.ask('/api/admin/log-level', given)
+    await node.getStatus('/api/admin/log-level', given)
   writeFileSync(token, 'another-administrator-token')
   writeFileSync(level, 'debug')
   await hangUp()
@@ -89,20 +89,20 @@ test('SIGHUP reads the secret, the token and the log level again; a wrong file c
   await hangUp()
   expect(linesWith('line 1: expected KEYID:BASE64KEY')).toBe(1)
   expect([await statusFor('another-administrator-token'), await node.isReady()]).toEqual([200, true])
-  // Operators have an address of their own.
-  expect(await node.ask('/metrics')).toBe(404)
+  // Metrics are served only on the admin port.
+  expect(await node.getStatus('/metrics')).toBe(404)
   child.kill('SIGTERM')
   expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
 })
 
-test('a node that is stopped serves on until a balancer has noticed; a second signal ends the wait', async () => {
-  const node = await alone('1h')
+test('a stopping node keeps serving for the stop delay; a second signal ends the delay', async () => {
+  const node = await createStandaloneNode('1h')
   const log = openSync(node.log, 'w')
   const child = node.run('sh', ['-c', node.command], ['ignore', log, log])
   await until('it is ready', node.isReady)
   child.kill('SIGTERM')
-  await until('it says that it stops', async () => (await node.ask('/readyz')) === 503)
-  expect([await node.ask('/api/products'), await node.ask('/healthz')]).toEqual([200, 200])
+  await until('it says that it stops', async () => (await node.getStatus('/readyz')) === 503)
+  expect([await node.getStatus('/api/products'), await node.getStatus('/healthz')]).toEqual([200, 200])
   child.kill('SIGTERM')
   expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
   expect(readFileSync(node.log, 'utf8')).toContain('"stopped"')
@@ -112,8 +112,8 @@ test(
   'a terminal that closes stops its node cleanly',
   needs(linux, program('script', 'bsdutils')),
   async () => {
-    const node = await alone()
-    // The end of `script` closes the terminal that it made.
+    const node = await createStandaloneNode()
+    // Killing `script` closes the pseudo-terminal that it created.
     const terminal = node.run('script', ['-qc', `${node.command} > ${node.log}`, '/dev/null'], 'ignore')
     await until('it is ready', node.isReady)
     terminal.kill('SIGKILL')
@@ -123,8 +123,8 @@ test(
   },
 )
 
-test('a log whose disk is full does not end the node', needs(linux), async () => {
-  const node = await alone()
+test('a node keeps running when its log output is on a full disk', needs(linux), async () => {
+  const node = await createStandaloneNode()
   const child = node.run('sh', ['-c', node.command], ['ignore', openSync('/dev/full', 'w'), 'ignore'])
   await until('it is ready', node.isReady)
   child.kill('SIGTERM')

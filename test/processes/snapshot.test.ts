@@ -1,13 +1,13 @@
-/** Real processes: new and wiped nodes take snapshots while the cluster is written to, and no lease is lost over it. */
+/** New and wiped nodes install snapshots under write load, and the primary keeps its lease. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { prepareCluster, until } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
-import { primaryOf, settled, viewOf, votersOf } from './cluster-state.ts'
+import { prepareCluster, until } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { waitForPrimary, waitForConvergence, fetchStatus, voterNames } from './cluster-state.ts'
 import { seedCatalog } from './large-catalog.ts'
 
-/** Made on the event loop, a copy of this many would hold it up for longer than a heartbeat. */
+/** Large enough that a snapshot taken on the event loop would block it for longer than a heartbeat. */
 const products = 5_000
 const writeEveryMs = 20
 
@@ -16,7 +16,10 @@ async function installed(cluster: TestCluster, node: string): Promise<number> {
   return Number(/snapshots_installed_total\S* (\d+)/.exec(text)?.[1] ?? 0)
 }
 
-/** Changes one product after the other until it is stopped; resolves with how many changes were acknowledged. */
+/**
+ * Starts changing products continuously. The returned function stops that and resolves with the number of acknowledged
+ * changes.
+ */
 function writer(cluster: TestCluster): () => Promise<number> {
   let ended = false
   const run = async (): Promise<number> => {
@@ -34,7 +37,8 @@ function writer(cluster: TestCluster): () => Promise<number> {
     return number
   }
   const running = run()
-  // Whoever stops it hears of it; when the test has failed for another reason, the cluster is closed under it.
+  // The stop function rethrows errors. If the test fails earlier, closing the cluster must not cause an unhandled
+  // rejection.
   running.catch(() => undefined)
   return async () => {
     ended = true
@@ -46,23 +50,24 @@ test('new and wiped nodes catch up by snapshot under load, without an election',
   const { cluster, close } = await prepareCluster({})
   let failed = true
   try {
-    await cluster.verb('up', '1', '--no-sample')
-    await cluster.verb('stop', 'n1')
+    await cluster.command('up', '1', '--no-sample')
+    await cluster.command('stop', 'n1')
     seedCatalog(join(cluster.directory, 'n1'), products)
     await cluster.restart('n1')
     // A node is ready before it has won the election that follows its start.
-    await primaryOf(cluster, ['n1'])
-    const before = await viewOf(cluster, 'n1')
+    await waitForPrimary(cluster, ['n1'])
+    const before = await fetchStatus(cluster, 'n1')
     const stop = writer(cluster)
-    await cluster.verb('up', '3')
-    const threeVoters = async (): Promise<boolean> => votersOf(await viewOf(cluster, 'n1')).length === 3
+    await cluster.command('up', '3')
+    const threeVoters = async (): Promise<boolean> =>
+      voterNames(await fetchStatus(cluster, 'n1')).length === 3
     await until('there are three voters', threeVoters)
-    await cluster.verb('wipe', 'n3')
+    await cluster.command('wipe', 'n3')
     await cluster.restart('n3')
     await until('there are three voters again', threeVoters)
     const changes = await stop()
     expect(changes).toBeGreaterThan(0)
-    const agreed = await settled(cluster, ['n1', 'n2', 'n3'])
+    const agreed = await waitForConvergence(cluster, ['n1', 'n2', 'n3'])
     expect(agreed[0]?.catalog.version).toBe(before.catalog.version + changes)
     expect(agreed.map(({ term }) => term)).toEqual([before.term, before.term, before.term])
     for (const node of ['n2', 'n3']) expect(await installed(cluster, node)).toBeGreaterThan(0)

@@ -1,14 +1,14 @@
-/** Two nodes: both keep every order, so that either disk may be lost, and neither takes orders alone. */
+/** In a two-node cluster both nodes store every order, so either disk may be lost, but neither node takes orders alone. */
 import { expect, test } from 'vitest'
 import { ApiClient, outcome } from './api-client.ts'
-import { viewOf, viewsOf, votersOf } from './cluster-state.ts'
-import { until, withCluster } from '../worlds/real-cluster.ts'
+import { fetchStatus, fetchStatuses, voterNames } from './cluster-state.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
 
-test('a cluster of two keeps orders on both disks, waits while one is away, and asks before it becomes one', async () => {
+test('a two-node cluster stores orders on both nodes, waits while one is down, and needs confirmation to shrink', async () => {
   await withCluster({ nodes: 2 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2'])
     await api.putProduct('n2', 'lamp', 1_000)
-    expect(votersOf(await viewOf(cluster, 'n2'))).toEqual(['n1', 'n2'])
+    expect(voterNames(await fetchStatus(cluster, 'n2'))).toEqual(['n1', 'n2'])
     const json = { email: 'ada@example.test', password: 'correct horse' }
     expect(outcome(await api.ask('n2', '/api/accounts', { method: 'POST', json }))).toBe('201')
     const session = await api.ask('n2', '/api/session', { method: 'POST', json })
@@ -18,7 +18,7 @@ test('a cluster of two keeps orders on both disks, waits while one is away, and 
     expect(placed.status).toBe(201)
     expect((await api.ask('n2', '/api/orders', { token })).json).toEqual({ items: [placed.json], next: null })
     await until('both disks have the order', async () => {
-      const [one, other] = (await viewsOf(cluster, api.nodes)) ?? []
+      const [one, other] = (await fetchStatuses(cluster, api.nodes)) ?? []
       return one?.orders?.count === 1 && other?.orders?.digest === one.orders.digest
     })
     expect(await api.outcomes('/api/orders?cursor=zzz', { token })).toEqual([
@@ -51,9 +51,9 @@ test('a cluster of two keeps orders on both disks, waits while one is away, and 
       '409 needs-confirmation',
       expect.stringContaining('?confirm=one-disk'),
     ])
-    expect(votersOf(await viewOf(cluster, 'n2'))).toEqual(['n1', 'n2'])
-    await cluster.verb('remove', 'n1', '--yes')
-    expect(votersOf(await viewOf(cluster, 'n2'))).toEqual(['n2'])
+    expect(voterNames(await fetchStatus(cluster, 'n2'))).toEqual(['n1', 'n2'])
+    await cluster.command('remove', 'n1', '--yes')
+    expect(voterNames(await fetchStatus(cluster, 'n2'))).toEqual(['n2'])
     expect((await api.order('n2', token, 'once', { hash: '*' })).json).toEqual(placed.json)
   })
 })

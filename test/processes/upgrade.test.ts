@@ -1,7 +1,4 @@
-/**
- * Real processes: the last release and this one are one cluster. Nodes are upgraded one after the other while shoppers
- * go on, go back, and are upgraded again (docs/upgrading.md).
- */
+/** A rolling upgrade from the previous release, a rollback and a second upgrade, all while shoppers keep shopping. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -9,19 +6,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { root } from '../repository/sources.ts'
-import { until, withCluster } from '../worlds/real-cluster.ts'
-import type { TestCluster } from '../worlds/real-cluster.ts'
-import { WebClient } from '../worlds/web-client.ts'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { WebClient } from '../fixtures/web-client.ts'
 import { BusyShopper, shopWhile } from './busy-shopper.ts'
-import { allAlive, ordersOf, sell, settled } from './cluster-state.ts'
+import { allAlive, fetchOrders, addSampleProducts, waitForConvergence } from './cluster-state.ts'
 import { needs, type Requirement } from '../harness/requirements.ts'
 
 const nodes = ['n1', 'n2', 'n3']
-/** npm has to install the last release. */
+/** Includes the time for npm to install the previous release. */
 const testTimeoutMs = 300_000
 
 const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
-/** The first heading is this release. The second one names its commit. */
+/** The changelog's second heading names the previous release and its commit. */
 const [, heading = ''] = changelog.match(/^## .*$/gm) ?? []
 const [, version, commit = ''] = /^## (\S+) – [\d-]+, commit (\w+)$/.exec(heading) ?? []
 assert(version !== undefined, `CHANGELOG.md must name the commit of the previous release: ${heading}`)
@@ -31,7 +28,7 @@ const history: Requirement = {
   remedy: 'git fetch --unshallow',
 }
 
-/** The last release, installed as an operator does it. */
+/** Installs the previous release as an operator would, and returns its directory. */
 function lastRelease(): string {
   const directory = mkdtempSync(join(tmpdir(), `souk-${version}-`))
   onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -47,23 +44,23 @@ test(
   async () => {
     const old = lastRelease()
     await withCluster({ nodes: 3, release: old }, async (cluster) => {
-      await sell(cluster, nodes)
-      const doors = nodes.map((node) => new WebClient(cluster.address(node)))
+      await addSampleProducts(cluster, nodes)
+      const apps = nodes.map((node) => new WebClient(cluster.address(node)))
       const options = { isStrict: true, pauseMs: 40 }
       const shoppers = Array.from(
         { length: 4 },
-        (_, seed) => new BusyShopper(`shopper ${seed + 1}`, doors, { ...options, seed }),
+        (_, seed) => new BusyShopper(`shopper ${seed + 1}`, apps, { ...options, seed }),
       )
       for (const shopper of shoppers) await shopper.arrive()
       let buyers = 0
-      /** As a balancer does it, nobody is sent to the node meanwhile. */
+      /** Restarts a node on another release, and routes shoppers around it as a load balancer would. */
       const move = async (node: string, from: string, to: string): Promise<void> => {
-        const others = doors.filter(({ name }) => name !== node)
+        const others = apps.filter(({ name }) => name !== node)
         for (const shopper of shoppers) shopper.goThrough(others)
         await restart(cluster, node, from, to)
-        for (const shopper of shoppers) shopper.goThrough(doors)
+        for (const shopper of shoppers) shopper.goThrough(apps)
         buyers += 1
-        const buyer = new BusyShopper(`buyer ${buyers}`, doors, { ...options, seed: 100 + buyers })
+        const buyer = new BusyShopper(`buyer ${buyers}`, apps, { ...options, seed: 100 + buyers })
         await buyer.arrive()
         await buyer.order()
         await changeOrder(cluster, node, { status: 'shipped', shipment: { tracking: '1' } })
@@ -77,14 +74,14 @@ test(
         await shopper.check()
         expect([...shopper.statuses].filter((status) => ![200, 201].includes(status))).toEqual([])
       }
-      await settled(cluster, nodes)
-      for (const node of nodes) expect((await ordersOf(cluster, node)).size).toBe(buyers)
+      await waitForConvergence(cluster, nodes)
+      for (const node of nodes) expect((await fetchOrders(cluster, node)).size).toBe(buyers)
       await changeOrder(cluster, 'n1', { status: 'paid', reference: 'pi_1' })
     })
   },
 )
 
-/** The newest order, at a node of either release. */
+/** Changes the newest order through a node of either release. */
 async function changeOrder(cluster: TestCluster, node: string, change: object): Promise<void> {
   const headers = { ...cluster.adminHeaders(), 'content-type': 'application/json' }
   const listed = await fetch(cluster.url(node, '/api/admin/orders?limit=1'), { headers })
@@ -105,9 +102,9 @@ const versionIn = (release: string): string =>
 
 async function restart(cluster: TestCluster, node: string, from: string, to: string): Promise<void> {
   cluster.release = from
-  await cluster.verb('stop', node)
+  await cluster.command('stop', node)
   cluster.release = to
-  await cluster.verb('start', node)
+  await cluster.command('start', node)
   await until(`everybody has heard of ${node} again`, () => allAlive(cluster, nodes))
   const { info } = (await (await fetch(cluster.url(node, '/openapi.json'))).json()) as Description
   expect(info.version).toBe(versionIn(to))

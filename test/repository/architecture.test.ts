@@ -7,7 +7,7 @@ import { repositoryFiles, root } from './sources.ts'
 const page = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')
 const files = new Set(repositoryFiles())
 
-/** The rows of the table of guarantees: each id, such as P1, with the test files that the row names. */
+/** The rows of the guarantee table: each id, such as P1, with the test files that the row names. */
 const guarantees = [...page.matchAll(/^\| (P\d+) \|.*$/gm)].map(([row, id]) => ({
   id,
   tests: [...row.matchAll(/`(test\/[^`]+)`/g)].flatMap(([, path]) => path ?? []),
@@ -24,14 +24,14 @@ test('every file that it names exists', () => {
   const named = [...page.matchAll(/`([\w.-]+(?:\/[\w.-]+)+\.(?:ts|js|txt|sh|md))`/g)].flatMap(
     ([, path]) => path ?? [],
   )
-  expect(named).toContain('node/log/driver.ts')
+  expect(named).toContain('node/core/log/driver.ts')
   expect(named.filter((path) => !files.has(path) && !files.has(`node/${path}`))).toEqual([])
 })
 
-test('its table has every room', () => {
+test('its table lists every module', () => {
   const folders = [...files].flatMap((path) => /^(http|crdt|node\/[\w-]+)\/.*\.ts$/.exec(path)?.[1] ?? [])
-  const rooms = new Set(folders.filter((folder) => folder !== 'node/kit'))
-  expect(rooms).toContain('node/log')
+  const rooms = new Set(folders.filter((folder) => folder !== 'node/util'))
+  expect(rooms).toContain('node/core/log')
   expect([...rooms].filter((room) => !page.includes(`| [${room}](${room}/README.md) |`))).toEqual([])
 })
 

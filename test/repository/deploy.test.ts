@@ -1,14 +1,14 @@
-/** The files that start nodes elsewhere agree with the program. */
+/** Tests that the Dockerfile, Compose file, Kubernetes manifests and systemd unit match the program. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { clusterFlags } from '../../command/client.ts'
+import { clusterFlags } from '../../cli/client.ts'
 import { systemRoutes } from '../../http/cluster/health.ts'
 import { environmentName } from '../../node/process/command-line.ts'
 import { nodeFlags } from '../../node/process/flags.ts'
-import { factsOf, repositoryFiles, root } from './sources.ts'
+import { analyzeSource, repositoryFiles, root } from './sources.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -29,7 +29,7 @@ test.each(files)('%s has only flags that exist', (file) => {
   expect(used.filter((name) => !flags.has(name))).toEqual([])
 })
 
-test('health checks ask addresses that there are, at the port that is served', () => {
+test('health checks use existing paths on the served port', () => {
   const paths = systemRoutes.map(({ path }) => path)
   const asked = [...read(image).matchAll(/127\.0\.0\.1:(\d+)(\/\w+)/g)].map(([, port, path]) => [port, path])
   const probed = [...read(manifests).matchAll(/httpGet: \{ path: (\/\w+)/g)].map(([, path]) => path)
@@ -40,7 +40,7 @@ test('health checks ask addresses that there are, at the port that is served', (
   expect(ports).toEqual(Array(3).fill(['8080', '9080']))
 })
 
-test('nobody kills a node that is stopping cleanly', () => {
+test('stop timeouts outlast a graceful shutdown', () => {
   const secondsOf = (file: string, name: RegExp): number => Number(name.exec(read(file))?.[1])
   const restSeconds = secondsOf('node/main.ts', /stopTimeoutMs = (\d+)_000/)
   const usualDelay = Number.parseInt(nodeFlags['stop-delay'].fallback)
@@ -56,12 +56,12 @@ test('nobody kills a node that is stopping cleanly', () => {
   for (const [grace, delay] of graces) expect(grace).toBeGreaterThan(delay + restSeconds)
 })
 
-/** The program that a start command runs, and all files that it imports. */
+/** Returns the entry point of `souk` and all files that it imports. */
 function programFiles(): string[] {
   const entry = /\$root\/([\w/-]+\.ts)/.exec(read('scripts/souk'))?.[1] as string
   const found = new Set([entry])
   for (const path of found)
-    for (const { target, typeOnly } of factsOf(path, read(path)).imports)
+    for (const { target, typeOnly } of analyzeSource(path, read(path)).imports)
       if (!typeOnly && /^\w[\w/-]*\/[\w/.-]+\.tsx?$/.test(target)) found.add(target)
   return [...found]
 }
@@ -77,27 +77,23 @@ test('the image has every file of the program', () => {
   )
 })
 
-test('the service may write where the guide puts back-ups', () => {
+test('the service may write to the backup directory that the guide uses', () => {
   const directory = /--backup-to (\/[\w/]+)/.exec(read('docs/operating.md'))?.[1]
   expect(read(unit)).toContain(`\nReadWritePaths=-${directory}\n`)
 })
 
-test(
-  'systemd reads the service without a complaint',
-  needs(linux, program('systemd-analyze', 'systemd')),
-  () => {
-    const directory = mkdtempSync(join(tmpdir(), 'souk-unit-'))
-    try {
-      const path = join(directory, 'souk.service')
-      // A link, because the path of the repository may have spaces.
-      const installation = join(directory, 'installation')
-      symlinkSync(root, installation)
-      writeFileSync(path, read(unit).replaceAll('/opt/souk', installation))
-      const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
-      // It also reads the units of this machine, and may complain of them.
-      expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])
-    } finally {
-      rmSync(directory, { recursive: true })
-    }
-  },
-)
+test('systemd accepts the unit without warnings', needs(linux, program('systemd-analyze', 'systemd')), () => {
+  const directory = mkdtempSync(join(tmpdir(), 'souk-unit-'))
+  try {
+    const path = join(directory, 'souk.service')
+    // A symlink, because the repository's path may contain spaces.
+    const installation = join(directory, 'installation')
+    symlinkSync(root, installation)
+    writeFileSync(path, read(unit).replaceAll('/opt/souk', installation))
+    const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
+    // systemd also loads this machine's own units, and may warn about them.
+    expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+})

@@ -1,8 +1,8 @@
-/** The documents name files, flags and problems that exist, and leave none out that their readers need. */
+/** Tests that the documents name only files, flags and problem codes that exist, and omit none. */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect, test } from 'vitest'
-import { problemKinds } from '../../http/kit/problems.ts'
+import { problemKinds } from '../../http/common/problems.ts'
 import { nodeFlags } from '../../node/process/flags.ts'
 import { repositoryFiles, root } from './sources.ts'
 
@@ -15,19 +15,19 @@ function read(path: string): string {
   return readFileSync(join(root, path), 'utf8')
 }
 
-/** Targets of relative links, without the part of the page. */
-function linksOf(text: string): string[] {
+/** Returns the targets of relative links, without fragments. */
+function findLinks(text: string): string[] {
   const targets = [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, target = '']) => target.replace(/#.*/, ''))
   return targets.filter((target) => target !== '' && !target.includes(':'))
 }
 
-/** Paths of files in backquotes. */
-function pathsOf(text: string): string[] {
+/** Returns the file paths in backticks. */
+function findPaths(text: string): string[] {
   const named = text.matchAll(/`([\w.-]+(?:\/[\w.-]+)+\.(?:ts|js|json|css|txt|sh|md|csv|cfg|conf))`/g)
   return [...named].map(([, path = '']) => path)
 }
 
-/** A folder counts as well. */
+/** Whether the repository has this file or folder. */
 function exists(path: string): boolean {
   return files.has(path) || [...files].some((file) => file.startsWith(`${path.replace(/\/$/, '')}/`))
 }
@@ -35,14 +35,14 @@ function exists(path: string): boolean {
 test.each(documents)('every file that %s names exists', (document) => {
   const text = read(document)
   const folder = posix.dirname(document)
-  const links = linksOf(text).filter((link) => !exists(posix.join(folder, link)))
+  const links = findLinks(text).filter((link) => !exists(posix.join(folder, link)))
   const places = ['', 'node', folder, `test/${folder}`]
-  const paths = pathsOf(text).filter((path) => !places.some((from) => files.has(posix.join(from, path))))
+  const paths = findPaths(text).filter((path) => !places.some((from) => files.has(posix.join(from, path))))
   expect([...links, ...paths]).toEqual([])
 })
 
-/** As GitHub makes them of headings. */
-function anchorsOf(text: string): string[] {
+/** Returns the anchors that GitHub generates for the headings. */
+function findAnchors(text: string): string[] {
   const headings = text.replace(/```[\s\S]*?```/g, '').matchAll(/^#+ (.+)$/gm)
   return [...headings].map(([, title = '']) =>
     title
@@ -56,15 +56,17 @@ test.each(documents)('every section that %s links to exists', (document) => {
   const links = [...read(document).matchAll(/\]\(([^)\s:#]*)#([^)\s]+)\)/g)]
   const broken = links.filter(([, path = '', anchor = '']) => {
     const target = path === '' ? document : posix.join(posix.dirname(document), path)
-    return !anchorsOf(read(target)).includes(anchor)
+    return !findAnchors(read(target)).includes(anchor)
   })
   expect(broken.map(([link]) => link)).toEqual([])
 })
 
 test('the documents are found', () => {
-  expect(documents).toEqual(expect.arrayContaining(['README.md', 'docs/operating.md', 'node/log/README.md']))
-  expect(linksOf(read('README.md'))).toContain('ARCHITECTURE.md')
-  expect(pathsOf(read('ARCHITECTURE.md'))).toContain('node/log/driver.ts')
+  expect(documents).toEqual(
+    expect.arrayContaining(['README.md', 'docs/operating.md', 'node/core/log/README.md']),
+  )
+  expect(findLinks(read('README.md'))).toContain('ARCHITECTURE.md')
+  expect(findPaths(read('ARCHITECTURE.md'))).toContain('node/core/log/driver.ts')
 })
 
 test('docs/operating.md names every flag of a node', () => {

@@ -1,38 +1,40 @@
-/** Rules about the code itself: layers, determinism, and what must not be in the repository. */
+/** Tests the rules for the source tree: layering, determinism, and no machine-specific paths. */
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { circles, violations } from './rooms.ts'
-import { factsOf, repositoryFiles, root } from './sources.ts'
+import { findCycles, findViolations } from './modules.ts'
+import { analyzeSource, repositoryFiles, root } from './sources.ts'
 
 const files = repositoryFiles()
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const isSource = (path: string): boolean => /\.tsx?$/.test(path)
 
 describe('the repository', () => {
-  test('keeps the import rule, and time and chance in their places', () => {
-    const found = files.filter(isSource).flatMap((path) => violations(path, factsOf(path, read(path))))
+  test('respects the layers, and uses clocks and randomness only where allowed', () => {
+    const found = files
+      .filter(isSource)
+      .flatMap((path) => findViolations(path, analyzeSource(path, read(path))))
     expect(found.join('\n')).toBe('')
   })
 
-  test('has no files that import each other in a circle', () => {
+  test('has no import cycles', () => {
     const sources = files.filter((path) => isSource(path) && /^(command|node|http|crdt)\//.test(path))
     const imports = sources.map((path) => {
-      const targets = factsOf(path, read(path)).imports.map(({ target }) => target)
+      const targets = analyzeSource(path, read(path)).imports.map(({ target }) => target)
       return [path, targets] as const
     })
     expect(new Map(imports).get('node/node.ts')).toContain('node/wiring.ts')
-    expect(circles(new Map(imports))).toEqual([])
+    expect(findCycles(new Map(imports))).toEqual([])
   })
 
-  test('names no package registry and no place on one machine', () => {
+  test('names no package registry and no machine-specific path', () => {
     const binary = /\.(png|jpe?g|gif|ico|woff2?|gz|db)$/
     const found = files.filter((path) => !binary.test(path)).flatMap((path) => foreignNames(path, read(path)))
     expect(found.join('\n')).toBe('')
   })
 
-  test('locks packages without saying where they were downloaded', () => {
+  test('has no download URLs in the lockfile', () => {
     const lock = JSON.parse(read('package-lock.json')) as {
       packages: { [path: string]: { resolved?: string } }
     }
@@ -40,18 +42,18 @@ describe('the repository', () => {
     expect(hosts.map(([path, { resolved }]) => `${path}: ${resolved}`).join('\n')).toBe('')
   })
 
-  test('has npm install a Node.js only where scripts/with-node finds the one at hand too old', () => {
+  test('installs a Node.js through npm only if the system one is too old for scripts/with-node', () => {
     const least = /versions\.node\) < (\d+)/.exec(read('scripts/with-node'))?.[1]
     const { packages } = JSON.parse(read('package-lock.json')) as {
       packages: { [path: string]: { bin?: { node?: string }; engines?: { node?: string } } }
     }
     const runtimes = Object.values(packages).filter(({ bin }) => bin?.node !== undefined)
-    // npm forgets this when it updates one of them: write it into package-lock.json again.
+    // npm drops this field when it updates one of these packages. Restore it in package-lock.json.
     expect(runtimes.map(({ engines }) => engines?.node)).toEqual(Array(4).fill(`<${least}`))
   })
 })
 
-/** Short roots such as /app are words in many a URL, so only deeper ones are looked for. The guide installs to /opt/souk. */
+/** Short roots such as /app also occur in URLs, so only deeper paths are searched for. The guide installs to /opt/souk. */
 const machinePaths = [root, homedir()].filter((path) => path.split('/').length > 2 && path !== '/opt/souk')
 const foreign = /\bregistry\.[a-z0-9-]+\.[a-z]+|(?<![\w./:-])\/(work|root|Users|home)\/[\w.-]+\/[\w.-]+/i
 
@@ -64,7 +66,7 @@ function foreignNames(path: string, text: string): string[] {
 }
 
 describe('the checker itself', () => {
-  const check = (path: string, source: string): string[] => violations(path, factsOf(path, source))
+  const check = (path: string, source: string): string[] => findViolations(path, analyzeSource(path, source))
 
   const forbidden: [string, string][] = [
     ['crdt/a.ts', `import { step } from '../node/raft/raft.ts'`],
@@ -86,11 +88,11 @@ describe('the checker itself', () => {
     ['node/homes/a.ts', `import type { Carts } from '../carts/carts.ts'`],
     ['node/homes/a.ts', `import { setTimeout as sleep } from 'node:timers/promises'`],
     ['node/homes/rules.ts', `import { Homes } from './homes.ts'`],
-    ['node/orders/decide.ts', `import { readFileSync } from 'node:fs'`],
+    ['node/shop/orders/apply.ts', `import { readFileSync } from 'node:fs'`],
     ['node/wiring.ts', `import { app } from '../http/app.ts'`],
     ['http/a.tsx', `import { Node } from '../node/node.ts'`],
-    ['command/client.ts', `import { runNode } from '../node/main.ts'`],
-    ['command/verbs/a.ts', `import { Orders } from '../../node/orders/orders.ts'`],
+    ['cli/client.ts', `import { runNode } from '../node/main.ts'`],
+    ['command/verbs/a.ts', `import { Orders } from '../../node/shop/orders/orders.ts'`],
     ['http/a.tsx', `import Database from 'better-sqlite3'`],
     ['examples/a.ts', `import type { Money } from '../node/kit/money.ts'`],
     ['test/node/a.test.ts', `import '../../node/main.ts'`],
@@ -117,7 +119,7 @@ describe('the checker itself', () => {
     ],
     ['node/state/a.ts', `import Database from 'better-sqlite3'; import { join } from 'node:path'`],
     ['node/network/a.ts', `import { createLibp2p } from 'libp2p'; setTimeout(() => {}, 1)`],
-    ['command/verbs/start.ts', `const { runNode } = await import('../../node/main.ts')`],
+    ['cli/commands/start.ts', `const { runNode } = await import('../../node/main.ts')`],
     ['command/a.ts', `import type { ClusterView } from '../node/cluster/view.ts'; Date.now()`],
     ['examples/a.ts', `import { createTransport } from 'nodemailer'; import { readFileSync } from 'node:fs'`],
     ['node/main.ts', `import { app } from '../http/app.ts'; Date.now()`],
@@ -128,18 +130,18 @@ describe('the checker itself', () => {
     expect(check(path, source)).toEqual([])
   })
 
-  test('finds circles, however long', () => {
+  test('finds cycles of any length', () => {
     const imports = new Map([
       ['a', ['b', 'd']],
       ['b', ['c']],
       ['c', ['b']],
       ['d', []],
     ])
-    expect(circles(imports)).toEqual(['b', 'c'])
-    expect(circles(new Map([...imports, ['c', ['d']]]))).toEqual([])
+    expect(findCycles(imports)).toEqual(['b', 'c'])
+    expect(findCycles(new Map([...imports, ['c', ['d']]]))).toEqual([])
   })
 
-  test('says where, and what', () => {
+  test('reports the location and the rule', () => {
     expect(check('node/raft/a.ts', `\nconst now = Date.now()`)).toEqual([
       'node/raft/a.ts:2 names Date; use a port',
     ])

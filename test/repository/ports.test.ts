@@ -1,33 +1,33 @@
-/** The contract suites leave no method of the ports out: a new one without a test of it fails here. */
+/** Tests that the contract suites mention every method of each port. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { repositoryFiles, root } from './sources.ts'
 
-/** Ports that have a real and a simulated (or a file and a memory) version, and where they are declared. */
+/** The ports that have two implementations, and the files that declare them. */
 const ports = {
-  Transport: 'node/network/port.ts',
-  TransportHandlers: 'node/network/port.ts',
-  LogReader: 'node/raft/types.ts',
-  SnapshotSink: 'node/state/snapshots/sink.ts',
+  Transport: 'node/core/network/port.ts',
+  TransportHandlers: 'node/core/network/port.ts',
+  LogReader: 'node/core/raft/types.ts',
+  SnapshotSink: 'node/core/state/snapshots/sink.ts',
 }
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
-/** The suites, and what they share: the worlds record what a transport tells its handlers. */
+/** The contract suites and their fixtures. */
 const suites = repositoryFiles()
   .filter((path) => /^test\/(node\/(log\/store|network\/transport|state\/)|worlds\/store-world)/.test(path))
   .map(read)
   .join('\n')
 
-function membersOf(name: string, source: string): string[] {
+function listMembers(name: string, source: string): string[] {
   const body =
     new RegExp(`export (?:interface|type) ${name}\\b[^{]*\\{(.*?)\\n\\}`, 's').exec(source)?.[1] ?? ''
   return [...body.matchAll(/^ {2}(\w+)[<(]/gm)].flatMap(([, member]) => member ?? [])
 }
 
 test.each(Object.entries(ports))('%s', (name, file) => {
-  const members = membersOf(name, read(file))
+  const members = listMembers(name, read(file))
   expect(members.length).toBeGreaterThan(0)
   expect(members.filter((member) => !new RegExp(`\\.${member}\\b|\\b${member}\\(`).test(suites))).toEqual([])
 })

@@ -1,9 +1,9 @@
-/** Whoever adds a table or a key of `meta` decides whether non-voters need it. Without a decision they would silently lack it. */
+/** Forces a decision on whether each table and `meta` key goes to non-voters, which would otherwise silently lack it. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { openMemory } from '../../node/sqlite/open.ts'
-import { publicMeta, publicTables, shopSchema } from '../../node/state/shop-schema.ts'
+import { openMemory } from '../../node/core/sqlite/open.ts'
+import { publicMeta, publicTables, shopSchema } from '../../node/core/state/shop-schema.ts'
 
 const privateTables = [
   'accounts',

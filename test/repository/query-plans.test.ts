@@ -1,15 +1,15 @@
 /**
  * SQLite runs on the event loop, so a statement that scans or sorts a growing table stalls its node. This checks each statement
- * whose text is constant. Order lists, whose text depends on the filters, have `test/node/orders/order-pages.test.ts`.
+ * whose text is constant. Order lists, whose text depends on the filters, have `test/node/shop/orders/order-pages.test.ts`.
  */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { logSchema } from '../../node/log/store.ts'
-import { openMemory } from '../../node/sqlite/open.ts'
-import { localSchema } from '../../node/state/local-schema.ts'
-import { shopSchema } from '../../node/state/shop-schema.ts'
-import { findUnboundedSteps } from '../worlds/query-plans.ts'
+import { logSchema } from '../../node/core/log/store.ts'
+import { openMemory } from '../../node/core/sqlite/open.ts'
+import { localSchema } from '../../node/core/state/local-schema.ts'
+import { shopSchema } from '../../node/core/state/shop-schema.ts'
+import { findUnboundedSteps } from '../fixtures/query-plans.ts'
 
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
@@ -19,9 +19,9 @@ const exceptions = [
   // Reads one end of the primary key, and stops at its limit.
   /SELECT [^()]* FROM \w+ ORDER BY (number|starts|decided_index|account)( DESC)? LIMIT (\?|1)/,
   /max\((number|"index"|starts|id)\)/,
-  // Only the beginnings of statements, which are checked whole.
+  // Prefixes of statements whose full text is checked separately.
   /^SELECT .* (USING \(decided_index\)|INDEXED BY products_by_id|AS payment FROM orders)$/,
-  // Only the thread that makes a snapshot counts the accounts.
+  // Runs only in the snapshot worker thread.
   /^SELECT count\(\*\) AS count FROM accounts$/,
   // An account has a bounded number of addresses.
   /FROM addresses WHERE account = \? ORDER BY number$/,
@@ -49,7 +49,7 @@ test('no statement scans or sorts a table that grows', () => {
   )
   onTestFinished(() => databases.forEach((database) => database.close()))
   const statements = globSync(join(import.meta.dirname, '../../node/**/*.ts'))
-    // These run in a thread, or before the node serves.
+    // These files run in a worker thread, or before the node serves requests.
     .filter(
       (file) => !/-schema\.ts$|\/snapshots\/|\/(recovery|restoring|open|integrity-thread)\.ts$/.test(file),
     )

@@ -1,6 +1,6 @@
 /** No request body of the OpenAPI document allows unknown fields. */
 import { expect, test } from 'vitest'
-import { ask, startShop } from '../worlds/shop.ts'
+import { fetchFrom, startShop } from '../fixtures/shop.ts'
 
 type Document = {
   readonly paths: {
@@ -24,8 +24,8 @@ function findOpenObjects(document: Document, value: unknown, location: string): 
 }
 
 test('every object in a request body is a z.strictObject, at any depth', async () => {
-  const { door } = await startShop()
-  const document = JSON.parse((await ask(door, '/openapi.json')).text) as Document
+  const { app } = await startShop()
+  const document = JSON.parse((await fetchFrom(app, '/openapi.json')).text) as Document
   const open = Object.entries(document.paths).flatMap(([path, methods]) =>
     Object.values(methods).flatMap(({ requestBody }) => findOpenObjects(document, requestBody, path)),
   )

@@ -18,7 +18,7 @@ function findFiles(folders: RegExp, pattern: RegExp): string[] {
 const product = /^(node|crdt|http|command|scripts|examples|docs)\//
 const replicated = /^(node|crdt)\//
 
-test('nothing asks Intl for the digits of a currency, or for a list of valid values', () => {
+test('no code uses Intl for currency digits or lists of valid values', () => {
   expect(findFiles(product, /resolvedOptions|supportedValuesOf/)).toEqual([])
 })
 
@@ -36,19 +36,19 @@ test('the replicated modules use Unicode tables only where another version of th
   // The categories Cc, Co and Cs never change.
   const unicodeTables = /\.normalize\(|\.to(Lower|Upper)Case\(|localeCompare|\\p\{(?!C[cos]\})/
   const reviewed = {
-    'registration accepts only ASCII addresses': ['node/accounts/accounts.ts', 'node/kit/ids.ts'],
+    'registration accepts only ASCII addresses': ['node/shop/accounts/accounts.ts', 'node/util/ids.ts'],
     'the normal form of an assigned character never changes': ['node/process/system.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
-      'node/catalog/search/glossary.ts',
-      'node/catalog/search/ranking.ts',
-      'node/catalog/search/terms.ts',
-      'node/catalog/words.ts',
-      'node/orders/order-pages.ts',
+      'node/shop/catalog/search/term-dictionary.ts',
+      'node/shop/catalog/search/ranking.ts',
+      'node/shop/catalog/search/terms.ts',
+      'node/shop/catalog/normalize.ts',
+      'node/shop/orders/order-pages.ts',
     ],
     'the names of nodes and flags are ASCII': [
-      'node/cluster/operators/condition-rules.ts',
-      'node/cluster/operators/history.ts',
-      'node/cluster/view.ts',
+      'node/core/cluster/monitoring/health.ts',
+      'node/core/cluster/monitoring/stats-history.ts',
+      'node/core/cluster/status.ts',
       'node/process/command-line.ts',
     ],
   }

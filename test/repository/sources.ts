@@ -1,4 +1,4 @@
-/** Reads the repository's own files and says what a source file imports and names, from its syntax tree. */
+/** Lists the repository's files, and extracts the imports and global names of a source file from its syntax tree. */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
@@ -7,7 +7,7 @@ import { parseAst } from 'vitest/node'
 
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 
-/** Paths (relative to the root) of all files that are in the repository or would be added to it. */
+/** Returns the paths of all tracked and unignored files, relative to the root. */
 export function repositoryFiles(): string[] {
   const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard']
   const listed = execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 })
@@ -16,7 +16,7 @@ export function repositoryFiles(): string[] {
 }
 
 export type Import = {
-  /** A path relative to the root for a file of ours, else the specifier as written. */
+  /** A path relative to the root for a file in the repository, else the specifier as written. */
   readonly target: string
   readonly typeOnly: boolean
   /** Imported names; `*` for everything. */
@@ -27,7 +27,7 @@ export type Import = {
 /** A use of a name, such as `Date` or `process.hrtime`, as a value or as a type. */
 export type Use = { readonly name: string; readonly line: number }
 
-export type Facts = { readonly imports: readonly Import[]; readonly uses: readonly Use[] }
+export type SourceInfo = { readonly imports: readonly Import[]; readonly uses: readonly Use[] }
 
 type SyntaxNode = { readonly type: string; readonly start: number; readonly [field: string]: unknown }
 
@@ -35,25 +35,25 @@ function isNode(value: unknown): value is SyntaxNode {
   return typeof value === 'object' && value !== null && 'type' in value && typeof value.type === 'string'
 }
 
-/** The facts of one TypeScript file; `path` is relative to the root. Throws when it can't be parsed. */
-export function factsOf(path: string, source: string): Facts {
+/** Parses a TypeScript file, whose `path` is relative to the root. Throws on a syntax error. */
+export function analyzeSource(path: string, source: string): SourceInfo {
   const program: unknown = parseAst(source, { lang: path.endsWith('x') ? 'tsx' : 'ts' })
   const imports: Import[] = []
   const uses: Use[] = []
   const lineOf = (node: SyntaxNode): number => source.slice(0, node.start).split('\n').length
   const visit = (node: SyntaxNode): void => {
-    const found = importOf(path, node)
+    const found = toImport(path, node)
     if (found !== null) imports.push({ ...found, line: lineOf(node) })
-    const name = useOf(node)
+    const name = getUsedName(node)
     if (name !== null) uses.push({ name, line: lineOf(node) })
-    for (const child of childrenOf(node)) visit(child)
+    for (const child of getChildren(node)) visit(child)
   }
   if (isNode(program)) visit(program)
   return { imports, uses }
 }
 
-/** The parts of a node. Labels of members are left out: `shop.performance` is not `performance`. */
-function childrenOf(node: SyntaxNode): SyntaxNode[] {
+/** Returns a node's children, except property names: `shop.performance` is not a use of `performance`. */
+function getChildren(node: SyntaxNode): SyntaxNode[] {
   const label = node['computed'] === true ? null : labelField(node.type)
   const children: SyntaxNode[] = []
   for (const [field, value] of Object.entries(node)) {
@@ -71,27 +71,27 @@ function labelField(type: string): string | null {
     : null
 }
 
-function useOf(node: SyntaxNode): string | null {
+function getUsedName(node: SyntaxNode): string | null {
   if (node.type === 'MemberExpression') return memberName(node)
   return node.type === 'Identifier' ? String(node['name']) : null
 }
 
-/** `Math.random` for both `Math.random` and `globalThis.Math.random`; null for what is not plain names. */
+/** Returns `Math.random` for both `Math.random` and `globalThis.Math.random`, and null for other kinds of expression. */
 function memberName(node: SyntaxNode): string | null {
   const { object, property } = node as { object?: unknown; property?: unknown }
   if (!isNode(object) || !isNode(property)) return null
   const last =
     property.type === 'Literal' ? property['value'] : node['computed'] === true ? null : property['name']
-  const first = object.type === 'MemberExpression' ? memberName(object) : nameOf(object)
+  const first = object.type === 'MemberExpression' ? memberName(object) : getName(object)
   if (typeof last !== 'string' || first === null) return null
   return first === 'globalThis' || first === 'global' ? last : `${first}.${last}`
 }
 
-function nameOf(node: SyntaxNode): string | null {
+function getName(node: SyntaxNode): string | null {
   return node.type === 'Identifier' ? String(node['name']) : null
 }
 
-function importOf(path: string, node: SyntaxNode): Omit<Import, 'line'> | null {
+function toImport(path: string, node: SyntaxNode): Omit<Import, 'line'> | null {
   const isImport = /^(Import(Declaration|Expression)|Export(Named|All)Declaration|TSImportType)$/.test(
     node.type,
   )

@@ -1,4 +1,4 @@
-/** The launcher's decisions that need no processes. */
+/** Unit tests of the local cluster launcher that start no node processes. */
 import {
   existsSync,
   mkdirSync,
@@ -16,17 +16,17 @@ import {
   claimDirectory,
   deleteData,
   ensureSecrets,
-  filesOf,
+  getClusterFiles,
   newRecord,
-  placeOf,
-  placesOf,
+  getNode,
+  listNodes,
   readRecord,
-  withAsked,
+  applyOptions,
   withMoreNodes,
   writeRecord,
 } from '../../scripts/cluster/directory.ts'
-import { Failure } from '../../command/failure.ts'
-import type { ClusterView } from '../../node/cluster/view.ts'
+import { CliError } from '../../cli/errors.ts'
+import type { ClusterView } from '../../node/core/cluster/status.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { lockDifference } from '../../scripts/cluster/installed.ts'
 import { withLock } from '../../scripts/cluster/lock.ts'
@@ -34,11 +34,11 @@ import { parseOptions } from '../../scripts/cluster/options.ts'
 import { processState } from '../../scripts/cluster/process.ts'
 import { listIgnoredVariables, nodeArguments, nodeEnvironment } from '../../scripts/cluster/start.ts'
 import {
-  judge,
+  pickLatestView,
   statusJson,
   statusTable,
   type NodeStatus,
-  type StateWord,
+  type NodeState,
 } from '../../scripts/cluster/status.ts'
 import { linux, needs } from '../harness/requirements.ts'
 
@@ -53,7 +53,7 @@ afterEach(() => {
 })
 
 describe('the command line', () => {
-  test('without anything is up 3 in ./.souk', () => {
+  test('defaults to up 3 in ./.souk', () => {
     expect(parseOptions([])).toEqual({
       verb: { kind: 'up', count: 3 },
       data: '.souk',
@@ -77,10 +77,10 @@ describe('the command line', () => {
     [['down'], { kind: 'down' }],
     [['-h'], { kind: 'help' }],
   ])('%j', (args, verb) => {
-    expect(parseOptions(args).verb).toEqual(verb)
+    expect(parseOptions(args).command).toEqual(verb)
   })
 
-  test('takes options before and after the verb', () => {
+  test('accepts options before and after the command', () => {
     const before = parseOptions(['--data', 'd', '--base-port=9000', '--eligible', '3', '--fresh', 'up', '5'])
     expect(before).toEqual(
       parseOptions(['up', '5', '--fresh', '--eligible=3', '--base-port', '9000', '--data=d']),
@@ -109,27 +109,27 @@ describe('the command line', () => {
     [['--unknown']],
     [['status', '--fresh']],
     [['status', '--follow']],
-  ])('%j is wrong usage', (args) => {
+  ])('%j is a usage error', (args) => {
     expect(() => parseOptions(args)).toThrow(UsageError)
   })
 })
 
-describe('the directory', () => {
-  test('is for its owner only, and so are the secrets', () => {
+describe('the data directory', () => {
+  test('has owner-only permissions, as do the secrets', () => {
     claimDirectory(directory)
     ensureSecrets(directory, [])
-    const { secret, adminToken } = filesOf(directory)
+    const { secret, adminToken } = getClusterFiles(directory)
     expect(statSync(directory).mode & 0o777).toBe(0o700)
     for (const file of [secret, adminToken]) expect(statSync(file).mode & 0o777).toBe(0o600)
     const [, key = ''] = /^[0-9a-f]{8}:([A-Za-z0-9+/]{43}=)\n$/.exec(readFileSync(secret, 'utf8')) ?? []
     expect(Buffer.from(key, 'base64')).toHaveLength(32)
   })
 
-  test('keeps its secrets, and does not make new ones under nodes with data', () => {
+  test('preserves its secrets, and does not regenerate them for nodes with data', () => {
     ensureSecrets(directory, [])
-    const { secret } = filesOf(directory)
+    const { secret } = getClusterFiles(directory)
     const before = readFileSync(secret, 'utf8')
-    const place = placeOf(directory, fresh, 1)
+    const place = getNode(directory, fresh, 1)
     mkdirSync(place.directory)
     writeFileSync(join(place.directory, 'log.db'), '')
     ensureSecrets(directory, [place])
@@ -138,7 +138,7 @@ describe('the directory', () => {
     expect(() => ensureSecrets(directory, [place])).toThrow(/cluster-secret is missing/)
   })
 
-  test('of somebody else is refused, and --fresh deletes nothing that is not ours', () => {
+  test('is rejected if it has foreign files, and --fresh deletes only the launcher’s files', () => {
     writeFileSync(join(directory, 'thesis.txt'), '')
     expect(() => claimDirectory(directory)).toThrow(/thesis.txt/)
     writeRecord(directory, fresh)
@@ -150,7 +150,7 @@ describe('the directory', () => {
     expect(existsSync(join(directory, 'thesis.txt'))).toBe(true)
   })
 
-  test('that can’t be made is named, and not tried for ever', needs(linux), () => {
+  test('fails with a clear error if it can’t be created', needs(linux), () => {
     expect(() => claimDirectory('/proc/souk')).toThrow(/can't make the directory \/proc\/souk: ENOENT/)
   })
 
@@ -162,27 +162,29 @@ describe('the directory', () => {
   test.each(['', '{', '[]', 'null', '{"format":"souk-cluster-1","nodes":["n1"]}'])(
     'damaged record %j',
     (text) => {
-      writeFileSync(filesOf(directory).record, text)
+      writeFileSync(getClusterFiles(directory).record, text)
       expect(() => readRecord(directory)).toThrow(/damaged/)
     },
   )
 
-  test('remembers base port and K', () => {
+  test('stores --base-port and --eligible', () => {
     const record = withMoreNodes({ ...fresh, basePort: 9000, eligible: 3 }, 5)
     writeRecord(directory, record)
     expect(readRecord(directory)).toEqual(record)
-    expect(withAsked(directory, record, { basePort: 9000, eligible: 3 })).toEqual(record)
-    expect(() => withAsked(directory, record, { basePort: 9100, eligible: null })).toThrow(/base port 9000/)
-    expect(() => withAsked(directory, record, { basePort: null, eligible: 4 })).toThrow(/--eligible 3/)
+    expect(applyOptions(directory, record, { basePort: 9000, eligible: 3 })).toEqual(record)
+    expect(() => applyOptions(directory, record, { basePort: 9100, eligible: null })).toThrow(
+      /base port 9000/,
+    )
+    expect(() => applyOptions(directory, record, { basePort: null, eligible: 4 })).toThrow(/--eligible 3/)
   })
 
-  test('takes another K as long as no node changes by it', () => {
+  test('accepts a new --eligible only if no existing node is affected', () => {
     const record = withMoreNodes(fresh, 3)
-    expect(withAsked(directory, record, { basePort: null, eligible: 3 }).eligible).toBe(3)
-    expect(() => withAsked(directory, record, { basePort: null, eligible: 2 })).toThrow(Failure)
+    expect(applyOptions(directory, record, { basePort: null, eligible: 3 }).eligible).toBe(3)
+    expect(() => applyOptions(directory, record, { basePort: null, eligible: 2 })).toThrow(CliError)
   })
 
-  test('never gives the index of a removed node to another one', () => {
+  test('never reuses the index of a removed node', () => {
     const three = withMoreNodes(fresh, 3)
     const two = { ...three, nodes: three.nodes.filter((index) => index !== 3) }
     expect(withMoreNodes(two, 1).nodes).toEqual([1, 2, 4])
@@ -193,9 +195,9 @@ describe('the directory', () => {
 describe("a node's arguments", () => {
   const record = withMoreNodes({ ...fresh, basePort: 9000, eligible: 2 }, 3)
   const flags = (index: number, state = record): string =>
-    nodeArguments(directory, state, placeOf(directory, state, index)).join(' ')
+    nodeArguments(directory, state, getNode(directory, state, index)).join(' ')
 
-  test('are what node/main.ts takes', () => {
+  test('are accepted by souk start', () => {
     expect(flags(2)).toBe(
       `--name n2 --data ${directory}/n2 --http 127.0.0.1:9002 --p2p 127.0.0.1:10002 ` +
         `--shop 127.0.0.1:9000 --public-url http://127.0.0.1:9000 --secret-file ${directory}/cluster-secret ` +
@@ -204,7 +206,7 @@ describe("a node's arguments", () => {
     expect(flags(3)).toMatch(/--not-eligible$/)
   })
 
-  test('are the same at every start, and impossible when no node has data any more', () => {
+  test('are stable across starts, and refused when all nodes have lost their data', () => {
     const first = flags(2)
     const begun = { ...record, initialised: true }
     expect(() => flags(2, begun)).toThrow(/the cluster is lost/)
@@ -218,9 +220,9 @@ describe("a node's arguments", () => {
 })
 
 describe('the state of a process', () => {
-  const place = (): ReturnType<typeof placeOf> => placeOf(directory, fresh, 1)
+  const place = (): ReturnType<typeof getNode> => getNode(directory, fresh, 1)
 
-  test('is stopped without, and dead with, a pid file of nobody', () => {
+  test('is stopped without a pid file, and dead with a stale one', () => {
     expect(processState(place())).toEqual({ kind: 'stopped' })
     for (const text of ['4194304999', 'nonsense', '']) {
       writeFileSync(place().pidFile, text)
@@ -228,7 +230,7 @@ describe('the state of a process', () => {
     }
   })
 
-  test("is dead when the pid is another program's by now", () => {
+  test('is dead if another program has reused the pid', () => {
     writeFileSync(place().pidFile, `${process.pid}\n`)
     expect(processState(place())).toEqual({ kind: 'dead' })
   })
@@ -237,23 +239,25 @@ describe('the state of a process', () => {
 describe('the status', () => {
   const view = (term: number, primary: string | null): ClusterView =>
     ({ term, primary: primary && { node: primary, url: '' }, members: [] }) as unknown as ClusterView
-  const node = (index: number, state: StateWord, seen: ClusterView | null): NodeStatus => ({
-    place: placeOf(directory, fresh, index),
+  const node = (index: number, state: NodeState, seen: ClusterView | null): NodeStatus => ({
+    place: getNode(directory, fresh, index),
     pid: 1,
     state,
     view: seen,
   })
 
-  test('believes the highest term, and no primary whose process is gone', () => {
+  test('uses the highest term, and ignores a primary whose process has exited', () => {
     const both = [node(1, 'ready', view(3, 'n1')), node(2, 'ready', view(4, 'n2'))]
-    expect(judge(both).primary).toBe('n2')
-    expect(judge([node(1, 'ready', view(4, null)), node(2, 'ready', view(4, 'n2'))]).primary).toBe('n2')
-    expect(judge([node(1, 'dead', null), node(2, 'ready', view(3, 'n1'))]).primary).toBeNull()
-    expect(judge([node(1, 'paused', null), node(2, 'ready', view(3, 'n1'))]).primary).toBeNull()
-    expect(judge([node(1, 'dead', null)])).toEqual({ view: null, primary: null })
+    expect(pickLatestView(both).primary).toBe('n2')
+    expect(pickLatestView([node(1, 'ready', view(4, null)), node(2, 'ready', view(4, 'n2'))]).primary).toBe(
+      'n2',
+    )
+    expect(pickLatestView([node(1, 'dead', null), node(2, 'ready', view(3, 'n1'))]).primary).toBeNull()
+    expect(pickLatestView([node(1, 'paused', null), node(2, 'ready', view(3, 'n1'))]).primary).toBeNull()
+    expect(pickLatestView([node(1, 'dead', null)])).toEqual({ view: null, primary: null })
   })
 
-  test('begins with the shop’s address for people, and is for programs what docs/operating.md promises', () => {
+  test('the table starts with the shop’s URL, and the JSON has the documented format', () => {
     const status = { nodes: [node(1, 'ready', view(1, 'n1'))], view: view(1, 'n1'), primary: 'n1' }
     expect(statusTable('/somewhere', fresh, status)).toMatch(/^http:\/\/127\.0\.0\.1:8080 is the shop/)
     expect(JSON.parse(statusJson('/somewhere', fresh, status))).toEqual({
@@ -265,9 +269,9 @@ describe('the status', () => {
   })
 })
 
-describe('what is installed', () => {
+describe('the dependency check', () => {
   const entry = { version: '1.0.0', integrity: 'sha512-a' }
-  test('is compared with what is asked for', () => {
+  test('compares installed packages with the lockfile', () => {
     const asked = { packages: { '': {}, a: entry, other: { ...entry, optional: true } } }
     expect(lockDifference(asked, { packages: { a: entry } })).toBeNull()
     expect(lockDifference(asked, {})).toBe('a is missing')
@@ -277,7 +281,7 @@ describe('what is installed', () => {
 })
 
 describe('the lock', () => {
-  test('lets one in at a time, and the next when the first is done or failed', async () => {
+  test('is exclusive, and is released after success or failure', async () => {
     const order: string[] = []
     let release = (): void => {}
     const held = new Promise<void>((resolve) => (release = resolve))
@@ -295,8 +299,8 @@ describe('the lock', () => {
   })
 })
 
-test('places follow from DIR, base port and index', () => {
-  const [, second] = placesOf('/d', withMoreNodes(fresh, 2))
+test('node paths and ports derive from the directory, base port and index', () => {
+  const [, second] = listNodes('/d', withMoreNodes(fresh, 2))
   expect(second).toMatchObject({ name: 'n2', httpPort: 8082, p2pPort: 9082, url: 'http://127.0.0.1:8082' })
 })
 
@@ -310,7 +314,7 @@ test('variables that do not reach the nodes are reported', async () => {
   expect(await listIgnoredVariables({ SOUK_CURRENCY: 'EUR' }, [])).toEqual([])
 })
 
-test('all clients may share one address, unless a trusted proxy tells them apart', () => {
+test('lifts the per-IP shopper limit unless a trusted proxy is configured', () => {
   expect(nodeEnvironment({})).toEqual({ SOUK_SHOPPERS_PER_ADDRESS: '1000000', SOUK_STOP_DELAY: '0s' })
   expect(nodeEnvironment({ SOUK_TRUSTED_PROXY: '127.0.0.1' })).not.toHaveProperty('SOUK_SHOPPERS_PER_ADDRESS')
 })

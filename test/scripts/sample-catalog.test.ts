@@ -22,14 +22,14 @@ describe('the sample catalog', () => {
     expect(drafts.every((row) => row.Published === 'FALSE')).toBe(true)
   })
 
-  test('gives every variant a SKU of its own and a price', () => {
+  test('gives every variant a unique SKU and a price', () => {
     expect(new Set(rows.map((row) => row['Variant SKU'])).size).toBe(rows.length)
     expect(
       rows.filter((row) => !/^\d+\.\d\d$/.test(row['Variant Price']) || row['Variant Price'] === '0.00'),
     ).toEqual([])
   })
 
-  test('describes every product in its own words', () => {
+  test('gives every product a unique description', () => {
     expect(new Set(products.map((row) => row['Body (HTML)'])).size).toBe(products.length)
   })
 })

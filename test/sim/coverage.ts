@@ -1,18 +1,15 @@
-/**
- * These events must happen in a run that is large enough to tell: a fault that never struck, or a rule of consensus that
- * never came to be needed, was not tested, whatever the checkers say (TigerBeetle's coverage marks are the model).
- */
+/** Coverage marks, as in TigerBeetle: events that a large run must hit, or the code behind them went untested. */
 
-/** In so many worlds everything below happens many times over; a run of fewer is only looked at. */
+/** Coverage is enforced only from this many seeds on. */
 const coverageSeedsMin = 50
-/** A rare event comes up in one world of thirty. */
+/** The `rare` events occur in about one run of thirty, and are required only from this many seeds on. */
 const rareSeedsMin = 500
 const rare = ['orders decided refused already-sold']
 
 type Totals = { readonly [name: string]: number }
 
-/** The counters of nodes (node/kit/counters.ts). */
-const counted = [
+/** Node metrics that must be nonzero. */
+const requiredMetrics = [
   'elections_started_total',
   'terms_won_total',
   'hand_overs_total',
@@ -39,8 +36,8 @@ const counted = [
   'webhook_attempts_failed_total',
 ]
 
-/** The events of consensus and disks that the checkers saw. */
-const seen = [
+/** Consensus and disk events that the checkers must observe. */
+const requiredEvents = [
   'conflicts truncated',
   'logs cut',
   'full snapshots installed',
@@ -61,8 +58,8 @@ const seen = [
   'second restores',
 ]
 
-/** The answers that clients got. */
-const met = [
+/** Responses that clients must receive. */
+const requiredResponses = [
   'incomplete carts',
   'under-replicated answers',
   'no-home',
@@ -86,15 +83,15 @@ const met = [
 
 type Sums = { faults: Totals; seen: Totals; totals: Totals; tally: Totals }
 
-/** The expected events that never happened; `faults` are the names of everything that may go wrong. */
-export function neverHappened(sums: Sums, faults: readonly string[], seeds: number): string[] {
+/** Returns the coverage marks that were never hit. `faults` names every fault that the nemesis can inject. */
+export function findMissedCoverage(sums: Sums, faults: readonly string[], seeds: number): string[] {
   if (seeds < coverageSeedsMin) return []
   const missing = (names: readonly string[], totals: Totals): string[] =>
     names.filter((name) => (totals[name] ?? 0) === 0)
   return [
     ...missing(faults, sums.faults),
-    ...missing(seen, sums.seen),
-    ...missing(counted, sums.totals),
-    ...missing(seeds < rareSeedsMin ? met : [...met, ...rare], sums.tally),
+    ...missing(requiredEvents, sums.seen),
+    ...missing(requiredMetrics, sums.totals),
+    ...missing(seeds < rareSeedsMin ? requiredResponses : [...requiredResponses, ...rare], sums.tally),
   ]
 }

@@ -1,4 +1,4 @@
-/** A process that runs the seeds it is sent, one at a time, until its parent has no more. */
+/** A worker process that runs each seed its parent sends, and replies with the report. */
 import { runSeed } from './run-seed.ts'
 
 process.on('message', (seed: number) => {

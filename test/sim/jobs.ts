@@ -1,7 +1,3 @@
-/**
- * Worlds in several processes side by side, each on one core. Reports come in the order of the seeds, so that two runs
- * print the same whatever was quicker.
- */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -10,8 +6,8 @@ import type { SeedReport } from './run-seed.ts'
 
 const program = fileURLToPath(new URL('job.ts', import.meta.url))
 
-/** Rejects when the process ends without an answer: a crash of the runtime itself is a failure as well. */
-function ask(child: ChildProcess, seed: number): Promise<SeedReport> {
+/** Runs one seed in a worker. Rejects if the worker exits first, so that a crash of the runtime fails the run. */
+function runInWorker(child: ChildProcess, seed: number): Promise<SeedReport> {
   return new Promise((resolve, reject) => {
     const ended = (code: number | null, signal: string | null): void =>
       reject(new Error(`the process that ran seed ${seed} ended with ${signal ?? code}`))
@@ -24,7 +20,7 @@ function ask(child: ChildProcess, seed: number): Promise<SeedReport> {
   })
 }
 
-/** All seeds from `from` on, in `jobs` processes; in this one if that is one. */
+/** Runs `count` seeds in `jobs` worker processes, or in this process if `jobs` is 1. Yields reports in seed order. */
 export async function* runSeeds(from: number, count: number, jobs: number): AsyncGenerator<SeedReport> {
   const seeds = Array.from({ length: count }, (_, index) => from + index)
   if (jobs === 1) {
@@ -42,13 +38,13 @@ export async function* runSeeds(from: number, count: number, jobs: number): Asyn
     })
   const reports = seeds.map(async (seed) => {
     const child = await free()
-    const report = await ask(child, seed)
+    const report = await runInWorker(child, seed)
     const next = waiting.shift()
     if (next === undefined) idle.push(child)
     else next(child)
     return report
   })
-  // Each is waited for below; until then a rejection must not count as one that nobody handles.
+  // The reports are awaited in order below. This prevents an unhandled rejection in the meantime.
   for (const report of reports) report.catch(() => undefined)
   try {
     for (const report of reports) yield await report

@@ -1,15 +1,14 @@
 /**
- * `npm run sim -- --seeds N --from S` runs N worlds, on all cores; `--seed S --trace` one, with all that happened in it. Exit code 1
- * when a promise was broken, or when something that must happen (coverage.ts) did not in a run of 50 or more; each failure
- * names its seed and how to see it again.
+ * The simulator's command line (`npm run sim`). Exits with 1 if a guarantee is violated, or if a run of 50 or more seeds
+ * misses a coverage mark. Each failure prints the command that replays it.
  */
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
-import { neverHappened } from './coverage.ts'
+import { findMissedCoverage } from './coverage.ts'
 import { runSeeds } from './jobs.ts'
 import { runSeed } from './run-seed.ts'
 import type { SeedReport } from './run-seed.ts'
-import type { WorldResult } from './world.ts'
+import type { SimulationResult } from './simulation.ts'
 
 const usage = `npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N worlds from seed S on, J at a time
 npm run sim -- --seed S [--trace]                         runs one, and says what happened
@@ -29,7 +28,7 @@ function report(title: string, totals: Totals): void {
   console.log([title, ...lines].join('\n'))
 }
 
-function say({ seed, result, failures }: SeedReport, trace: boolean): void {
+function printReport({ seed, result, failures }: SeedReport, trace: boolean): void {
   if (trace) console.log(result.events.join('\n'))
   if (failures.length === 0) return
   console.log(`seed ${seed} FAILED`)
@@ -76,7 +75,7 @@ async function main(): Promise<number> {
   const take = (reported: SeedReport): void => {
     const { seed, result, failures } = reported
     finished += 1
-    say(reported, values.trace)
+    printReport(reported, values.trace)
     if (failures.length > 0) failed.push(seed)
     addTo(faults, result.faults)
     addTo(tally, result.tally)
@@ -100,12 +99,12 @@ async function main(): Promise<number> {
       `${(sums.virtualMs / 60_000).toFixed(1)} virtual minutes, ${sums.terms} terms, ${sums.committed} entries, ` +
       `${sums.operations} operations, ${sums.messages} messages, ${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / count).toFixed(2)} s each)`,
   )
-  const missing = neverHappened({ faults, tally, totals, seen }, faultNames, count)
+  const missing = findMissedCoverage({ faults, tally, totals, seen }, faultNames, count)
   if (missing.length > 0) console.log(`FAILED: in ${count} worlds never happened: ${missing.join(', ')}`)
   return failed.length > 0 || missing.length > 0 ? 1 : 0
 }
 
-function pickSums({ virtualMs, operations, steps, messages, terms, committed }: WorldResult): Totals {
+function pickSums({ virtualMs, operations, steps, messages, terms, committed }: SimulationResult): Totals {
   return { virtualMs, operations, steps, messages, terms, committed }
 }
 

@@ -1,4 +1,4 @@
-/** Runs the simulator as a program of its own, because an unhandled rejection must fail it as it would end a node. */
+/** Runs the simulator in its own process, so that an unhandled rejection fails it as it would crash a node. */
 import { join } from 'node:path'
 import { runProgram } from '../harness/run-program.ts'
 

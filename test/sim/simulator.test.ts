@@ -1,11 +1,14 @@
-/** Tests the simulator itself. mutants/ shows that its checkers can fail. */
+/** Tests the simulator itself. The mutant tests show that its checkers can fail. */
 import { expect, test } from 'vitest'
 import { seed } from '../harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'
-import { runWorld } from './world.ts'
+import { runSimulation } from './simulation.ts'
 
 test('one seed gives the same run every time', async () => {
-  const [one, other] = [await runWorld({ seed, trace: true }), await runWorld({ seed, trace: true })]
+  const [one, other] = [
+    await runSimulation({ seed, trace: true }),
+    await runSimulation({ seed, trace: true }),
+  ]
   expect(one.events.length).toBeGreaterThan(50)
   expect(other.events).toEqual(one.events)
   expect(other.trace).toBe(one.trace)

@@ -1,7 +1,6 @@
 /**
- * The promises to shoppers while things break (issue "chaos"): reads of the catalog at a live node never fail, cart
- * changes succeed within two seconds of retries while the set has two live members, and orders are accepted again within
- * two seconds of a majority of the voters being alive and in touch.
+ * Checks availability during faults. Catalog reads at a live node never fail. Cart changes succeed within two seconds while
+ * two members of the server set are live. Orders are accepted within two seconds of a quorum being connected.
  */
 import { cartChangeKinds } from '../history.ts'
 import type { Attempt, History, Operation } from '../history.ts'
@@ -14,25 +13,25 @@ export const limits = {
   orderMs: 2_000,
 } as const
 
-/** A read that is not answered in its time says nothing when the machine stood still for so much of it. */
+/** A timed-out read is excused if the machine stalled for this long during it. */
 const stalledReadMs = 1_000
 
-/** A refusal of what does not exist (any more) is an answer. */
-const answers: ReadonlySet<number> = new Set([200, 304, 404])
+/** A 404 counts as available, because products get deleted. */
+const successStatuses: ReadonlySet<number> = new Set([200, 304, 404])
 
-/** Time in which the machine had no processor for the clients, or for a node, is not the cluster's. */
+/** Returns the time in an interval during which the clients or a node were starved of CPU. */
 function stalledMs({ stalls }: History, fromMs: number, toMs: number): number {
   return stalls
     .filter(({ atMs, lastedMs }) => atMs - lastedMs < toMs && atMs > fromMs)
     .reduce((sum, { lastedMs }) => sum + lastedMs, 0)
 }
 
-function readsOfCatalog(history: History, timeline: Timeline): Violation[] {
+function checkCatalogReads(history: History, timeline: Timeline): Violation[] {
   const isFailure = (attempt: Attempt): boolean => {
     const { kind, node, status, problem, asked, calledMs, returnedMs } = attempt
     if (kind !== 'catalog.list' && kind !== 'catalog.read') return false
-    if (status !== null && answers.has(status)) return false
-    // Honest: the node says that it has not what the client saw elsewhere.
+    if (status !== null && successStatuses.has(status)) return false
+    // `behind` is correct if the client demanded a version that the node does not have yet.
     if (problem === 'behind' && asked.seenVersion !== undefined) return false
     if (stalledMs(history, calledMs, returnedMs) > stalledReadMs) return false
     return timeline.isServing(node, calledMs, returnedMs)
@@ -44,11 +43,14 @@ function readsOfCatalog(history: History, timeline: Timeline): Violation[] {
   }))
 }
 
-type ToldSet = { readonly atMs: number; readonly set: readonly string[] }
+type ReportedSet = { readonly atMs: number; readonly set: readonly string[] }
 
-/** The set of a user as it was told last before a moment; null when the members may have changed since. */
+/**
+ * Returns a lookup of a user's last reported server set before a time. It returns null if membership may have changed
+ * since.
+ */
 function serverSets(history: History): (user: string, atMs: number) => readonly string[] | null {
-  const told = new Map<string, ToldSet[]>()
+  const told = new Map<string, ReportedSet[]>()
   for (const { answered, returnedMs } of history.attempts) {
     if (answered.user === undefined || answered.serverSet === undefined) continue
     const sets = told.get(answered.user) ?? []
@@ -67,12 +69,12 @@ function serverSets(history: History): (user: string, atMs: number) => readonly 
 }
 
 type CartChanges = {
-  /** Changes of users whose set had two live members all the time. */
+  /** The number of changes whose server set had two live members throughout. */
   readonly counted: number
   readonly late: readonly Operation[]
 }
 
-/** Which changes of carts took longer than they may, of those that count. */
+/** Returns the cart changes that missed their deadline, among those that the guarantee covers. */
 export function cartChanges(history: History, timeline: Timeline): CartChanges {
   const limitMs = limits.cartChangeMs * history.run.patience
   const setOf = serverSets(history)
@@ -81,15 +83,15 @@ export function cartChanges(history: History, timeline: Timeline): CartChanges {
   )
   const counted = changes.filter(({ asked, calledMs, returnedMs }) => {
     const untilMs = Math.min(returnedMs, calledMs + limitMs)
-    if (timeline.hasAtMostBroken(1, calledMs, untilMs)) return true
+    if (timeline.hasAtMostUnavailable(1, calledMs, untilMs)) return true
     const set = setOf(asked.user ?? '', untilMs)
-    return set !== null && timeline.hasWhole(set, 2, calledMs, untilMs)
+    return set !== null && timeline.hasAvailable(set, 2, calledMs, untilMs)
   })
   const late = counted.filter((operation) => isLate(history, operation, operation.calledMs, limitMs))
   return { counted: counted.length, late }
 }
 
-/** A refusal is in time, too: what is not for sale any more can't be added. */
+/** A timely rejection counts as available, because products go off sale. */
 function isLate(
   history: History,
   { returnedMs }: Pick<Operation, 'returnedMs'>,
@@ -99,9 +101,9 @@ function isLate(
   return returnedMs - sinceMs - stalledMs(history, sinceMs, returnedMs) > limitMs
 }
 
-function cartsInTime(history: History, timeline: Timeline): Violation[] {
+function checkCartLatency(history: History, timeline: Timeline): Violation[] {
   const { counted, late } = cartChanges(history, timeline)
-  // One of a small number proves nothing about one in a thousand.
+  // Always allow one late change, because a small sample cannot show a rate of one in a thousand.
   const allowed = Math.max(1, Math.floor(counted * (1 - limits.cartChangeShare)))
   if (late.length <= allowed) return []
   const worst = late.toSorted((a, b) => b.returnedMs - b.calledMs - (a.returnedMs - a.calledMs)).slice(0, 10)
@@ -112,44 +114,45 @@ function cartsInTime(history: History, timeline: Timeline): Violation[] {
   return [{ promise: 'progress', text, atMs: late[0]?.returnedMs ?? 0 }]
 }
 
-/** The refusals that need the whole cart: it is empty, not the one agreed to, or costs something else. */
+/** The refusals that require a complete cart. */
 const cartRefusals: ReadonlySet<string | null> = new Set(['cart-changed', 'empty-cart', 'price-changed'])
 
 /**
- * When it was answered. An order for items not in the cart is refused only when the whole cart is known; until then
- * the home says so, and whoever has the rest may be down: no order that could have been accepted.
+ * Returns when the order got its response. If it was finally refused because of the cart, an earlier response that the cart
+ * is incomplete counts, because no valid order was delayed.
  */
-function answeredMs({ last, attempts, returnedMs }: Operation): number {
+function respondedAtMs({ last, attempts, returnedMs }: Operation): number {
   if (!cartRefusals.has(last.problem)) return returnedMs
   const told = attempts.find(({ answered }) => answered.detail?.startsWith('not all of the cart is known'))
   return told?.returnedMs ?? returnedMs
 }
 
-/** Spent with nodes that could not answer: how long a shopper waits for one of those is the shopper's affair. */
-function askedInVainMs(timeline: Timeline, { attempts }: Operation, sinceMs: number): number {
+/** Returns the time spent waiting on unavailable nodes, which depends only on the client's timeout. */
+function timeOnDownNodesMs(timeline: Timeline, { attempts }: Operation, sinceMs: number): number {
   return attempts
     .filter(({ node, calledMs, returnedMs }) => !timeline.isServing(node, calledMs, returnedMs))
     .reduce((sum, { calledMs, returnedMs }) => sum + Math.max(0, returnedMs - Math.max(calledMs, sinceMs)), 0)
 }
 
-/** Orders that were not accepted in time, each with what it took since it could have been. */
+/** Returns the orders that missed their deadline, each with its latency since a quorum was available. */
 export function lateOrders(history: History, timeline: Timeline): { operation: Operation; tookMs: number }[] {
   const limitMs = limits.orderMs * history.run.patience
   return history.operations.flatMap((operation) => {
     const { kind, calledMs } = operation
-    const returnedMs = answeredMs(operation)
+    const returnedMs = respondedAtMs(operation)
     if (kind !== 'order.place') return []
-    const calmMs = timeline.calmMajoritySince(returnedMs)
-    // The home must be there as well: at most one node is broken.
-    if (calmMs === null || !timeline.hasAtMostBroken(1, Math.max(calledMs, calmMs), returnedMs)) return []
+    const calmMs = timeline.stableMajoritySince(returnedMs)
+    // The home server is needed too, so at most one node may be down.
+    if (calmMs === null || !timeline.hasAtMostUnavailable(1, Math.max(calledMs, calmMs), returnedMs))
+      return []
     const beganMs = Math.max(calledMs, calmMs)
-    const sinceMs = beganMs + askedInVainMs(timeline, operation, beganMs)
+    const sinceMs = beganMs + timeOnDownNodesMs(timeline, operation, beganMs)
     if (!isLate(history, { returnedMs }, sinceMs, limitMs)) return []
     return [{ operation, tookMs: returnedMs - sinceMs }]
   })
 }
 
-function ordersInTime(history: History, timeline: Timeline): Violation[] {
+function checkOrderLatency(history: History, timeline: Timeline): Violation[] {
   return lateOrders(history, timeline).map(({ operation, tookMs }) => ({
     promise: 'progress',
     text: `order (operation ${operation.number} of ${operation.process}) was not accepted for ${Math.round(tookMs)} ms with a majority in touch: ${operation.last.status} ${operation.last.problem ?? ''}`,
@@ -160,8 +163,8 @@ function ordersInTime(history: History, timeline: Timeline): Violation[] {
 export const availability: Checker = {
   name: 'availability',
   check: (history, timeline) => [
-    ...readsOfCatalog(history, timeline),
-    ...cartsInTime(history, timeline),
-    ...ordersInTime(history, timeline),
+    ...checkCatalogReads(history, timeline),
+    ...checkCartLatency(history, timeline),
+    ...checkOrderLatency(history, timeline),
   ],
 }

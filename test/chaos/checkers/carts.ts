@@ -1,9 +1,8 @@
 /**
- * Carts (P4, P5, P6): what was acknowledged is there, what was removed stays away, nothing is there twice. Each client's
- * operations are replayed against the model of the simulator (test/sim/clients/cart-model.ts), which says for each view how much
- * of each SKU there must be at least and can be at most.
+ * Checks carts (P4, P5, P6): acknowledged additions survive, removals stay removed, and nothing is duplicated. Replays each
+ * client's operations against the simulator's `CartModel`.
  */
-import type { NodeName, OrderId, Sku } from '../../../node/kit/ids.ts'
+import type { NodeName, OrderId, Sku } from '../../../node/util/ids.ts'
 import { CartModel } from '../../sim/clients/cart-model.ts'
 import type { Entry, Stamp } from '../../sim/clients/cart-model.ts'
 import { cartChangeKinds } from '../history.ts'
@@ -13,40 +12,41 @@ import { finalOrders, orderOf, wasPlaced } from './orders.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /**
- * A home that was silent for a while may go on serving until it hears that there is another one (two homes at once are
- * harmless). The next sync tells each of them what the other acknowledged in that time.
+ * How long two home servers can coexist. A node that was unresponsive serves until it learns of the takeover, and the next
+ * anti-entropy round merges their changes.
  */
 const twoHomesMs = 15_000
 
-type Removal = ReturnType<CartModel['ending']>
-type Asking = { readonly id: string; readonly operation: Operation }
+type Removal = ReturnType<CartModel['beginRemoval']>
+type PendingOrder = { readonly id: string; readonly operation: Operation }
 
 /**
- * A home does not show what an order holds, and it may come back. The home may not know yet that the order was decided.
+ * Whether an order may have reserved the entry. A home server hides it until it learns the decision, and it may then
+ * return.
  */
-function mayBeHeld({ endings, wasHeld }: Entry): boolean {
+function mayBeReserved({ removals: endings, wasReserved: wasHeld }: Entry): boolean {
   return wasHeld || endings.some(({ order, sold }) => order !== null && !sold)
 }
 
-/** The answer shows as much of the SKU as the removal should leave. */
-function isAsAsked({ kind, asked, answered }: Operation, sku: Sku): boolean {
+/** Whether the response shows the quantity of `sku` that the removal should leave. */
+function showsRequestedQuantity({ kind, asked, answered }: Operation, sku: Sku): boolean {
   const left = answered.cart?.items.find((item) => item.sku === sku)?.quantity ?? 0
   return left === (kind === 'cart.set' ? asked.quantity : 0)
 }
 
-/** One client: a guest, then perhaps an account, one thing after the other. */
+/** Replays the sequential operations of one client, as a guest and possibly later as an account. */
 class Replay {
   readonly #name: string
   readonly #timeline: Timeline
   readonly #kept: Map<string, OrderSeen>
   readonly #found: Violation[] = []
   readonly #models = new Map<string, CartModel>()
-  /** Orders that were asked for and whose end was not told yet. */
-  readonly #open = new Map<string, Asking>()
-  /** Orders whose end was told. */
+  /** Orders that were sent and have no known decision. */
+  readonly #open = new Map<string, PendingOrder>()
+  /** Orders with a known decision. */
   readonly #known = new Set<string>()
   #home = ''
-  /** Counts homes as they were met; the real epochs are not told with a cart. */
+  /** Counts the changes of home server, because cart responses do not include the real epoch. */
   #epoch = 0
   readonly #beganMs = new Map<number, number | null>()
   #lastMs = 0
@@ -65,10 +65,11 @@ class Replay {
     let lost = 0
     for (const operation of operations) {
       for (; (losses[lost]?.atMs ?? Number.POSITIVE_INFINITY) < operation.calledMs; lost += 1)
-        for (const model of this.#models.values()) model.loseWeak()
+        for (const model of this.#models.values()) model.forgetUnderReplicated()
       this.#take(operation)
     }
-    for (; lost < losses.length; lost += 1) for (const model of this.#models.values()) model.loseWeak()
+    for (; lost < losses.length; lost += 1)
+      for (const model of this.#models.values()) model.forgetUnderReplicated()
   }
 
   #model(user: string | undefined): CartModel {
@@ -91,7 +92,7 @@ class Replay {
       case 'register':
       case 'log-on':
         if (outcome === 'ok' && asked.guest !== undefined)
-          this.#model(answered.user).absorb(this.#model(asked.guest))
+          this.#model(answered.user).mergeGuest(this.#model(asked.guest))
         return
       case 'order.read':
       case 'order.list':
@@ -108,47 +109,52 @@ class Replay {
     const { kind, outcome, asked, answered, number } = operation
     const model = this.#model(asked.user)
     const skus = kind === 'cart.clear' ? 'all' : ((asked.sku ?? '') as Sku)
-    const removal: Removal | null = kind === 'cart.add' ? null : model.ending(skus)
+    const removal: Removal | null = kind === 'cart.add' ? null : model.beginRemoval(skus)
     const adds = (kind === 'cart.add' || kind === 'cart.set') && (asked.quantity ?? 0) > 0
     const entry =
-      adds && skus !== 'all' ? model.adding(skus, asked.quantity ?? 0, asked.key ?? String(number)) : null
+      adds && skus !== 'all'
+        ? model.beginAddition(skus, asked.quantity ?? 0, asked.key ?? String(number))
+        : null
     if (outcome === 'fail') {
       if (entry !== null) entry.refused = true
       if (removal !== null) removal.ending.undone = true
       return
     }
     if (outcome === 'unknown') {
-      // It may run as soon as a node that stood still goes on, so it is never over.
-      if (removal !== null) model.linger(skus, removal.ending, () => false)
+      // A paused node can execute the request whenever it resumes, so it stays in flight forever.
+      if (removal !== null) model.trackInFlight(skus, removal.ending, () => false)
       return
     }
     const stamp = this.#stamp(operation)
-    if (removal !== null) model.ended(this.#surelyEnded(operation, removal), stamp, true)
+    if (removal !== null) model.confirmRemoval(this.#narrowRemoval(operation, removal), stamp, true)
     if (entry !== null) entry.stamp = stamp
     this.#see(operation, answered.cart)
   }
 
   /**
-   * Which entries the removal has ended for sure. A home that did not have all of the cart may have done it first, and
-   * not have answered. The client, or the node that it asked, then went to the next home, which saw only that it was
-   * done. Where that is possible, only what the answer does not show any more is gone.
+   * Narrows a removal to the entries that it certainly removed. A home server with an incomplete cart may have executed it,
+   * and the retry at the next one was deduplicated. If that is possible, only entries missing from the response count.
    */
-  #surelyEnded(operation: Operation, { ending, entries }: Removal): Removal {
+  #narrowRemoval(operation: Operation, { ending, entries }: Removal): Removal {
     const { answered, calledMs, returnedMs } = operation
     if (answered.cart?.complete !== true) return { ending, entries: [] }
-    if (this.#hadOneWholeHome(calledMs, returnedMs)) return { ending, entries }
+    if (this.#hadSingleCompleteHome(calledMs, returnedMs)) return { ending, entries }
     return {
       ending,
-      entries: entries.filter((entry) => isAsAsked(operation, entry.sku) && !mayBeHeld(entry)),
+      entries: entries.filter(
+        (entry) => showsRequestedQuantity(operation, entry.sku) && !mayBeReserved(entry),
+      ),
     }
   }
 
-  /** Lately no node was silent, and no two were away at once: there was one home, and it had all of the cart. */
-  #hadOneWholeHome(calledMs: number, returnedMs: number): boolean {
+  /**
+   * Whether there was a single home server with the complete cart: recently no node was unresponsive, and no two were down.
+   */
+  #hadSingleCompleteHome(calledMs: number, returnedMs: number): boolean {
     const sinceMs = calledMs - twoHomesMs
     return (
       !this.#timeline.wasDisturbed(sinceMs, returnedMs) &&
-      this.#timeline.hasAtMostBroken(1, sinceMs, returnedMs)
+      this.#timeline.hasAtMostUnavailable(1, sinceMs, returnedMs)
     )
   }
 
@@ -164,8 +170,8 @@ class Replay {
       this.#home = home
     }
     this.#lastMs = returnedMs
-    // A home that hears of another one before it answers a change names that one, and calls the cart incomplete. So nobody
-    // knows which of the two has the change.
+    // A home server that learns of a takeover before it responds names its successor and marks the cart incomplete. Either
+    // of them may have the change.
     if (operation.kind !== 'cart.view' && answered.cart?.complete !== true)
       return { epoch: before, node: '' as NodeName, atMs: returnedMs, strong }
     return { epoch: this.#epoch, node: home as NodeName, atMs: returnedMs, strong }
@@ -176,8 +182,8 @@ class Replay {
     const { asked, calledMs, returnedMs, number } = operation
     const { epoch, node } = this.#stamp(operation)
     const isChange = operation.kind !== 'cart.view'
-    // A change is answered with what it made; a view with what was there when it was asked for.
-    const view = { epoch, node, complete: cart.complete, askedAtMs: isChange ? returnedMs : calledMs }
+    // A change's response reflects the state at its return, a read only the state at its call.
+    const view = { epoch, node, complete: cart.complete, requestedAtMs: isChange ? returnedMs : calledMs }
     const what = `operation ${number} of ${this.#name}`
     this.#compare(asked.user, cart, returnedMs, what, (model, sku) => model.bounds(sku, view))
   }
@@ -202,14 +208,12 @@ class Replay {
     }
   }
 
-  // ---------------------------------------------------------------- orders
-
   #order(operation: Operation): void {
     const { asked, answered, outcome, returnedMs } = operation
     const id = orderOf(operation)
     if (!this.#known.has(id)) {
-      // Each time: a request that comes to nothing leaves it to the next one to take what is in the cart by then.
-      this.#model(asked.user).ending('all', id as OrderId)
+      // On every attempt: if one has no effect, the next orders whatever is in the cart by then.
+      this.#model(asked.user).beginRemoval('all', id as OrderId)
       this.#open.set(id, { id, operation })
     }
     if (outcome === 'ok' && answered.order !== undefined)
@@ -224,7 +228,7 @@ class Replay {
     this.#open.delete(order.id)
     this.#known.add(order.id)
     const lines = order.lines.map(({ sku, quantity }) => ({ sku: sku as Sku, quantity }))
-    // The home of the answer is not told with an order: what left the cart is known for sure in the end only.
+    // An order's response does not name the home server, so the removal is checked only after convergence.
     const stamp = { epoch: Number.POSITIVE_INFINITY, node: '' as NodeName, atMs, strong: false }
     this.#model(user).orderPlaced(order.id as OrderId, lines, stamp)
   }
@@ -238,7 +242,7 @@ class Replay {
     this.#model(asking.operation.asked.user).orderUndone(id as OrderId, held)
   }
 
-  /** Everything has settled: nothing is in doubt any more but what was never answered. */
+  /** Checks the final cart after convergence, when only unacknowledged operations remain uncertain. */
   end(user: string, cart: CartSeen, atMs: number): void {
     for (const { id, operation } of this.#open.values()) {
       const kept = this.#kept.get(id)
@@ -251,7 +255,7 @@ class Replay {
     this.#conserve(user, cart, atMs)
   }
 
-  /** P4: what was ordered and what is left is at most what was ever put in. */
+  /** Checks that the quantity ordered plus the quantity left never exceeds the quantity added (P4). */
   #conserve(user: string, cart: CartSeen, atMs: number): void {
     const sums = new Map<string, number>()
     const add = (sku: string, quantity: number): void => void sums.set(sku, (sums.get(sku) ?? 0) + quantity)
@@ -260,7 +264,7 @@ class Replay {
     for (const order of this.#kept.values())
       if (users.has(order.user) && wasPlaced(order))
         for (const { sku, quantity } of order.lines) add(sku, quantity)
-    // An absorbed guest's entries are in both models.
+    // A merged guest's entries are in both models.
     const entries = new Set([...this.#models.values()].flatMap((model) => model.entries))
     for (const [sku, quantity] of sums) {
       const mine = [...entries].filter((entry) => entry.sku === sku && !entry.refused)
@@ -275,7 +279,7 @@ class Replay {
 
 function check(history: History, timeline: Timeline): Violation[] {
   const kept = finalOrders(history)
-  // Data on only one disk may be lost with it.
+  // A change with a single replica may be lost with its disk.
   const losses = history.nodes.filter(({ condition }) => condition === 'wiped' || condition === 'removed')
   const ends = new Map(history.final('cart').map((line) => [line.process, line]))
   const found: Violation[] = []
@@ -289,7 +293,7 @@ function check(history: History, timeline: Timeline): Violation[] {
   return [...found, ...unequalReplicas(history)]
 }
 
-/** P6: every member of a set that holds a cart holds the same. */
+/** Checks that all replicas of a cart in its server set are equal (P6). */
 function unequalReplicas(history: History): Violation[] {
   return history.final('replicas').flatMap(({ user, copies, atMs }) => {
     if (new Set(Object.values(copies)).size <= 1) return []

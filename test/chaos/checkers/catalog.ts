@@ -1,21 +1,20 @@
 /**
- * The catalog (P1, P7 and the outcome rule): one content for each version, versions never back, reads as new as the
- * version that the client saw, conditional changes applied to what they name, and each change at most once. The workload
- * gives each change a price of its own, so a price that is read names the change that made it.
+ * Checks the catalog (P1, P7): one content per version, monotonic versions, monotonic reads, compare-and-set, and
+ * at-most-once writes. Each write sets a unique price, which identifies it in reads.
  */
 import type { Attempt, History, Operation, ProductSeen } from '../history.ts'
 import type { Checker, Violation } from './violation.ts'
 
 const writeKinds = new Set(['product.put', 'product.patch'])
 
-type Sight = { readonly product: ProductSeen; readonly attempt: Attempt }
-/** A change whose version is known, because its price was seen. */
+type Observation = { readonly product: ProductSeen; readonly attempt: Attempt }
+/** A write whose version is known, because a read returned its price. */
 type Applied = { readonly write: Operation; readonly version: number }
 
 class CatalogCheck {
   readonly #history: History
   readonly #writes: readonly Operation[]
-  readonly #sights: readonly Sight[]
+  readonly #sights: readonly Observation[]
   readonly #found: Violation[] = []
 
   constructor(history: History) {
@@ -43,7 +42,7 @@ class CatalogCheck {
     this.#found.push({ promise, text, atMs })
   }
 
-  /** A version of a product has one price, and a price one version: no change was applied twice. */
+  /** Checks that product versions and prices map one to one, so that no write was applied twice. */
   #checkContents(): void {
     const prices = new Map<string, number>()
     const versions = new Map<number, number>()
@@ -85,7 +84,10 @@ class CatalogCheck {
     return [...applied.values()].sort((a, b) => a.version - b.version)
   }
 
-  /** Changes of one product, by version: in real time, and each conditional one right after what it names. */
+  /**
+   * Checks that a product's versions respect real-time order, and that each conditional write directly follows its
+   * precondition.
+   */
   #checkChanges(changes: readonly Applied[]): void {
     for (const { write, version } of changes) {
       const { ifMatch, handle } = write.asked
@@ -107,7 +109,7 @@ class CatalogCheck {
     }
   }
 
-  /** A client that says which version it saw gets that one or a later one. */
+  /** Checks that a client that sends the version it has seen gets that version or a later one. */
   #checkReads(applied: readonly Applied[]): void {
     for (const { asked, answered, outcome, node, returnedMs } of this.#history.attempts) {
       const { seenVersion } = asked
@@ -128,7 +130,7 @@ class CatalogCheck {
     }
   }
 
-  /** A node's version never goes back, until it loses its disk; and every version has one digest. */
+  /** Checks that a node's version never decreases unless it is wiped, and that each version has one digest. */
   #checkNodes(): void {
     const wiped = this.#history.nodes.filter(({ condition }) => condition === 'wiped')
     const samples = [
@@ -147,8 +149,11 @@ class CatalogCheck {
     ].filter(({ version }) => version !== undefined)
     for (const [node, own] of Map.groupBy(samples, (sample) => sample.node)) {
       const losses = wiped.filter((line) => line.node === node).map(({ atMs }) => atMs)
-      const lives = Map.groupBy(own, ({ returnedMs }) => losses.filter((atMs) => atMs < returnedMs).length)
-      for (const life of lives.values()) this.#checkNeverBack(node, life)
+      const incarnations = Map.groupBy(
+        own,
+        ({ returnedMs }) => losses.filter((atMs) => atMs < returnedMs).length,
+      )
+      for (const life of incarnations.values()) this.#checkNeverBack(node, life)
     }
     const digests = new Map<number, string>()
     for (const { node, catalog, atMs } of this.#history.views) {
@@ -174,7 +179,7 @@ class CatalogCheck {
     }
   }
 
-  /** No acknowledged change is lost: in the end each product is as its newest change made it. */
+  /** Checks that no acknowledged write is lost: each final product reflects its latest write. */
   #checkEnd(applied: readonly Applied[]): void {
     const views = this.#history.final('views').flatMap((line) => line.views)
     const highest = Math.max(0, ...views.map(({ catalog }) => catalog.version))

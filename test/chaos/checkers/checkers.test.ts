@@ -1,4 +1,4 @@
-/** The checkers of chaos runs: no false alarm on histories of a shop that keeps its promises, and every spoilt one is found. */
+/** Tests the chaos checkers: no false positives on correct histories, and every corrupted history is caught. */
 import { describe, expect, test } from 'vitest'
 import { checkHistory } from './all.ts'
 import { lateOrders } from './availability.ts'
@@ -9,24 +9,30 @@ import { findShortfalls } from '../shortfalls.ts'
 import { Timeline } from '../timeline.ts'
 import { seededRandom } from '../../sim/machines/random.ts'
 import { PerfectShop } from './good-history.ts'
-import { catalogFaults, doorFaults, nodeFaults, programFaults, progressFaults } from './spoilt-nodes.ts'
-import { cartFaults, orderFaults } from './spoilt-orders.ts'
+import {
+  catalogCorruptions,
+  accessCorruptions,
+  nodeCorruptions,
+  eventCorruptions,
+  progressCorruptions,
+} from './node-corruptions.ts'
+import { cartCorruptions, orderCorruptions } from './order-corruptions.ts'
 
 const goodSeeds = 60
 const badSeeds = 15
 
 const everything = [
-  ...orderFaults,
-  ...cartFaults,
-  ...catalogFaults,
-  ...nodeFaults,
-  ...doorFaults,
-  ...progressFaults,
-  ...programFaults,
+  ...orderCorruptions,
+  ...cartCorruptions,
+  ...catalogCorruptions,
+  ...nodeCorruptions,
+  ...accessCorruptions,
+  ...progressCorruptions,
+  ...eventCorruptions,
 ]
 
 describe('the checkers of chaos runs', () => {
-  test('find nothing in histories of a shop that keeps its promises', () => {
+  test('report nothing for correct histories', () => {
     for (let seed = 1; seed <= goodSeeds; seed += 1) {
       const found = checkHistory(new History(new PerfectShop(seed).run()))
       expect({ seed, found }).toEqual({ seed, found: [] })
@@ -47,7 +53,7 @@ describe('the checkers of chaos runs', () => {
     expect(spoilt).toBeGreaterThan(2)
   })
 
-  test('a history that was cut off in its last line is read up to there', () => {
+  test('a truncated last line is ignored', () => {
     const lines = new PerfectShop(1).run()
     const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('')
     expect(parseHistory(text).lines).toEqual(lines)
@@ -75,7 +81,7 @@ const began: HistoryLine[] = [
   },
 ]
 
-test('a run in which nothing happened has no violations, and still does not pass', () => {
+test('an empty run has no violations, but still does not pass', () => {
   const history = new History(began)
   expect(checkHistory(history)).toEqual([])
   expect(findShortfalls(history)).toEqual([
@@ -93,16 +99,16 @@ test('a run in which nothing happened has no violations, and still does not pass
 describe('the timeline of a run', () => {
   const timelineOf = (more: HistoryLine[]): Timeline => new Timeline(new History([...began, ...more]))
 
-  test('a majority must be alive and in touch, both ways', () => {
+  test('a quorum must be alive and connected in both directions', () => {
     const dead: HistoryLine = { type: 'node', node: 'n1', condition: 'dead', atMs: 10 }
     const back: HistoryLine = { type: 'node', node: 'n1', condition: 'live', atMs: 30 }
     const cut: HistoryLine = { type: 'cut', pairs: [['n2', 'n3']], atMs: 20 }
     const timeline = timelineOf([dead, cut, back])
     expect([5, 15, 25, 35].map((atMs) => timeline.hasMajorityAt(atMs))).toEqual([true, true, false, true])
-    expect([15, 25, 35].map((atMs) => timeline.calmMajoritySince(atMs))).toEqual([10, null, 30])
+    expect([15, 25, 35].map((atMs) => timeline.stableMajoritySince(atMs))).toEqual([10, null, 30])
   })
 
-  test('a node serves reads unless it is starting, paused or gone, at any moment of the time', () => {
+  test('a node counts as serving unless it is starting, paused or down at any point in the interval', () => {
     const paused: HistoryLine = { type: 'node', node: 'n1', condition: 'paused', atMs: 10 }
     const back: HistoryLine = { type: 'node', node: 'n1', condition: 'live', atMs: 20 }
     const timeline = timelineOf([paused, back])
@@ -110,14 +116,14 @@ describe('the timeline of a run', () => {
     expect(timeline.isServing('n1', 5, 25)).toBe(false)
     expect(timeline.isServing('n1', 20, 25)).toBe(true)
     expect(timeline.isServing('n9', 20, 25)).toBe(false)
-    expect(timeline.hasWhole(['n1', 'n2'], 2, 5, 25)).toBe(false)
-    expect(timeline.hasAtMostBroken(1, 5, 25)).toBe(true)
+    expect(timeline.hasAvailable(['n1', 'n2'], 2, 5, 25)).toBe(false)
+    expect(timeline.hasAtMostUnavailable(1, 5, 25)).toBe(true)
     expect(timeline.wasDisturbed(0, 9)).toBe(false)
     expect(timeline.wasDisturbed(0, 11)).toBe(true)
   })
 })
 
-describe('orders in time', () => {
+describe('order latency', () => {
   const attempt = (atMs: number, more: Partial<Attempt>): Attempt => ({
     type: 'attempt',
     process: 's1',
@@ -142,20 +148,20 @@ describe('orders in time', () => {
   }
   const refused = { status: 409, problem: 'empty-cart' }
 
-  test('a refusal waits until all of the cart is known, if the shopper was told so in time', () => {
+  test('a refusal may wait for the complete cart, if the shopper got a timely response saying so', () => {
     expect(lateIn([attempt(100, lacking), attempt(5_000, refused)])).toBe(0)
     expect(lateIn([attempt(100, {}), attempt(5_000, refused)])).toBe(1)
     expect(lateIn([attempt(100, {}), attempt(4_000, lacking), attempt(5_000, refused)])).toBe(1)
     const placed = { outcome: 'ok', status: 201, problem: null } as const
     const refusedFull = [attempt(100, {}), attempt(4_000, { problem: 'disk-full' }), attempt(5_000, placed)]
-    // A home whose disk is full gives its users away.
+    // A home server with a full disk hands off its users.
     const full: HistoryLine = { type: 'node', node: 'n1', condition: 'full', atMs: 50 }
     expect(lateIn(refusedFull, [full])).toBe(1)
     expect(lateIn([attempt(100, lacking), attempt(5_000, placed)])).toBe(1)
   })
 })
 
-describe('carts behind any node', () => {
+describe('carts accessed through any node', () => {
   const cartOf = (home: string, quantity: number, complete = true): CartSeen => ({
     user: 'u',
     home,
@@ -193,18 +199,18 @@ describe('carts behind any node', () => {
     atMs: 9_000,
   })
 
-  test('a removal may leave what a silent home did not see, if a node was silent lately', () => {
+  test('a removal may miss entries that its home server had not seen, if a node was recently unresponsive', () => {
     const left = [added, done('cart.remove', 200, cartOf('n2', 1)), done('cart.view', 300, cartOf('n2', 1))]
     expect(found(...left)).toEqual(['P6', 'P6'])
     expect(found(paused, ...left)).toEqual([])
   })
 
-  test('what the answer to a removal does not show any more is gone, whoever was silent', () => {
+  test('entries missing from the response to a removal must stay removed, even after a node was unresponsive', () => {
     const back = [added, done('cart.remove', 200, cartOf('n2', 0)), done('cart.view', 300, cartOf('n2', 1))]
     expect(found(paused, ...back)).toEqual(['P6'])
   })
 
-  test('what an order may have held can come back all the same', () => {
+  test('entries that an order may have reserved can return', () => {
     const order = { ...done('order.place', 150, cartOf('n2', 0)), outcome: 'unknown', answered: {} } as const
     const back = [
       added,
@@ -216,7 +222,7 @@ describe('carts behind any node', () => {
     expect(found(...back)).toEqual(['P6'])
   })
 
-  test('a change whose answer names another home and an incomplete cart is demanded in the end only', () => {
+  test('a change whose response names another home server and an incomplete cart is required only after convergence', () => {
     const moved = [
       added,
       done('cart.add', 200, cartOf('n3', 2, false)),

@@ -1,13 +1,13 @@
 /**
- * Histories of chaos runs without a cluster: a shop that keeps every promise, driven by a seed, with answers that are
- * lost now and then and nodes that die. Any violation that the checkers find here is a false alarm.
+ * Generates correct histories from a seed, with lost responses and crashes but without a cluster. Any violation found in
+ * them is a false positive.
  */
-import { cartHash } from '../../../node/carts/rules.ts'
-import type { UserId } from '../../../node/kit/ids.ts'
-import { orderIdOf } from '../../../node/orders/freezing.ts'
+import { cartHash } from '../../../node/shop/carts/pricing.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type {
-  Answered,
-  Asked,
+  RecordedResponse,
+  RecordedRequest,
   Attempt,
   CartSeen,
   HistoryLine,
@@ -26,8 +26,13 @@ const operationsCount = 150
 const clients = 3
 
 type Shopper = { process: string; user: string; cart: Map<string, number>; orders: OrderSeen[]; keys: number }
-type Doing = { kind: Kind; process: string; asked: Asked; perform: () => Done }
-type Done = { status: number; problem?: string; answered: Answered }
+type PlannedOperation = {
+  kind: Kind
+  process: string
+  asked: RecordedRequest
+  perform: () => OperationResult
+}
+type OperationResult = { status: number; problem?: string; answered: RecordedResponse }
 
 export class PerfectShop {
   readonly lines: HistoryLine[] = []
@@ -81,10 +86,8 @@ export class PerfectShop {
     else this.#do(this.#change(shopper), 'maybe')
   }
 
-  // ---------------------------------------------------------------- requests
-
-  /** An answer that got lost may have been done or not; then the same thing is asked for again, or not. */
-  #do(doing: Doing, how: 'always' | 'maybe'): void {
+  /** Records an operation. If its response is lost, it may or may not have taken effect, and may be retried. */
+  #do(doing: PlannedOperation, how: 'always' | 'maybe'): void {
     this.#operations += 1
     this.#nowMs += this.#random.between(1, 40)
     const draw = how === 'always' ? 9 : this.#random.below(12)
@@ -102,8 +105,8 @@ export class PerfectShop {
   }
 
   #attempt(
-    { kind, process, asked }: Doing,
-    { status, problem, answered }: Done,
+    { kind, process, asked }: PlannedOperation,
+    { status, problem, answered }: OperationResult,
     outcome: Attempt['outcome'] = status < 400 ? 'ok' : 'fail',
   ): void {
     const calledMs = this.#nowMs
@@ -125,29 +128,29 @@ export class PerfectShop {
     })
   }
 
-  #put(sku: string): Doing {
+  #put(sku: string): PlannedOperation {
     const handle = sku.toLowerCase()
     this.#amounts += 1
     const amount = this.#amounts
-    const perform = (): Done => this.#write(handle, amount)
+    const perform = (): OperationResult => this.#write(handle, amount)
     return { kind: 'product.put', process: 'admin', asked: { handle, amount }, perform }
   }
 
-  /** Sometimes of a version that is not the newest any more. */
-  #patch(sku: string): Doing {
+  /** Builds a conditional write, sometimes against a stale version. */
+  #patch(sku: string): PlannedOperation {
     const handle = sku.toLowerCase()
     this.#amounts += 1
     const amount = this.#amounts
     const current = this.#products.get(handle)?.version ?? 0
     const ifMatch = this.#random.chance(0.3) ? current - 1 : current
-    const perform = (): Done => {
+    const perform = (): OperationResult => {
       if (this.#products.get(handle)?.version === ifMatch) return this.#write(handle, amount)
       return { status: 412, problem: 'precondition-failed', answered: {} }
     }
     return { kind: 'product.patch', process: 'admin', asked: { handle, amount, ifMatch }, perform }
   }
 
-  #write(handle: string, amount: number): Done {
+  #write(handle: string, amount: number): OperationResult {
     const known = this.#products.get(handle)
     if (known?.amount === amount) return { status: 200, answered: { products: [known] } }
     this.#version += 1
@@ -156,10 +159,13 @@ export class PerfectShop {
     return { status: 200, answered: { products: [product] } }
   }
 
-  #browse(): Doing {
+  #browse(): PlannedOperation {
     const asked = this.#random.chance(0.5) ? { seenVersion: this.#seenVersion } : {}
     this.#seenVersion = this.#version
-    const perform = (): Done => ({ status: 200, answered: { products: [...this.#products.values()] } })
+    const perform = (): OperationResult => ({
+      status: 200,
+      answered: { products: [...this.#products.values()] },
+    })
     return { kind: 'catalog.list', process: 'reader', asked, perform }
   }
 
@@ -174,13 +180,13 @@ export class PerfectShop {
     return { user, home: 'n1', complete: true, hash: cartHash(items, 'USD'), items }
   }
 
-  #look(shopper: Shopper): Doing {
+  #look(shopper: Shopper): PlannedOperation {
     const { process, user } = shopper
-    const perform = (): Done => ({ status: 200, answered: { cart: this.#cartOf(shopper) } })
+    const perform = (): OperationResult => ({ status: 200, answered: { cart: this.#cartOf(shopper) } })
     return { kind: 'cart.view', process, asked: { user }, perform }
   }
 
-  #change(shopper: Shopper): Doing {
+  #change(shopper: Shopper): PlannedOperation {
     const { process, user, cart } = shopper
     shopper.keys += 1
     const sku = this.#random.pick(skus)
@@ -194,7 +200,7 @@ export class PerfectShop {
       'cart.clear',
     ] as const)
     let isDone = false
-    const perform = (): Done => {
+    const perform = (): OperationResult => {
       if (!isDone && kind === 'cart.add') cart.set(sku, (cart.get(sku) ?? 0) + quantity)
       if (!isDone && kind === 'cart.set') cart.set(sku, quantity)
       if (!isDone && kind === 'cart.remove') cart.delete(sku)
@@ -206,13 +212,13 @@ export class PerfectShop {
     return { kind, process, asked, perform }
   }
 
-  #order(shopper: Shopper): Doing {
+  #order(shopper: Shopper): PlannedOperation {
     const { process, user, cart } = shopper
     shopper.keys += 1
     const key = `${process}-order-${shopper.keys}`
     const seen = this.#cartOf(shopper)
-    const id = orderIdOf(user as UserId, key)
-    const perform = (): Done => {
+    const id = computeOrderId(user as UserId, key)
+    const perform = (): OperationResult => {
       const isEmpty = seen.items.length === 0
       const order: OrderSeen = {
         id,
@@ -239,11 +245,9 @@ export class PerfectShop {
     const placed = orders.filter(({ number }) => number !== null)
     if (placed.length === 0) return
     const order = this.#random.pick(placed)
-    const perform = (): Done => ({ status: 200, answered: { order } })
+    const perform = (): OperationResult => ({ status: 200, answered: { order } })
     this.#do({ kind: 'order.read', process, asked: { user, order: order.id }, perform }, 'maybe')
   }
-
-  // ---------------------------------------------------------------- nodes
 
   #kill(): void {
     const node = this.#random.pick(['n4', 'n5'])

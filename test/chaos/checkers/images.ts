@@ -8,5 +8,5 @@ function check(history: History): Violation[] {
   })
 }
 
-/** Checks that in the end every node serves every image whose upload was acknowledged (P12). */
+/** Checks that every node finally serves every image whose upload was acknowledged (P12). */
 export const images: Checker = { name: 'images', check }

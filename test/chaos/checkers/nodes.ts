@@ -1,4 +1,4 @@
-/** The nodes themselves: one primary a term (P1), none ends by itself (P9), and all agree in the end (P2, P7). */
+/** Checks the nodes: one primary per term (P1), no unexpected exit (P9), and final agreement (P2, P7). */
 import type { History } from '../history.ts'
 import type { Checker, Violation } from './violation.ts'
 

@@ -1,52 +1,52 @@
 /**
- * Orders (P2, P3, P4, P7): what was answered 201 or 202 is there in the end, at every voter, exactly once and unchanged;
- * what was refused is not; nothing is there that nobody asked for; prices are those that the shopper saw.
+ * Checks orders (P2, P3, P4, P7): each one acknowledged with 201 or 202 is finally on every voter, once and unchanged. No
+ * rejected or unrequested order exists, and prices are those that the shopper saw.
  */
-import type { UserId } from '../../../node/kit/ids.ts'
-import { orderIdOf } from '../../../node/orders/freezing.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { Attempt, History, Line, Operation, OrderSeen } from '../history.ts'
 import type { Checker, Violation } from './violation.ts'
 
-/** Placed at some time: it has a number, whatever became of it later. */
+/** Returns whether the order was ever placed, whatever its current status. */
 export function wasPlaced(order: OrderSeen): boolean {
   return order.number !== null
 }
 
-/** One key of one user is one order. */
+/** Returns the order id, which follows from the user and the idempotency key. */
 export function orderOf({ asked }: Pick<Operation, 'asked'>): string {
-  return orderIdOf((asked.user ?? '') as UserId, asked.key ?? '')
+  return computeOrderId((asked.user ?? '') as UserId, asked.key ?? '')
 }
 
-/** The final orders of the first voter, since all voters must have the same. */
+/** Returns the first voter's final orders. Another check compares the voters. */
 export function finalOrders(history: History): Map<string, OrderSeen> {
   const [first] = history.final('orders')
   return new Map(first?.orders.map((order) => [order.id, order]))
 }
 
-function linesOf(lines: readonly Line[]): string {
+function formatLines(lines: readonly Line[]): string {
   const texts = lines.map(({ sku, quantity, unitPrice }) => `${quantity} ${sku} at ${unitPrice}`)
   return texts.sort().join(', ')
 }
 
-/** The facts that a decision fixed for ever. Shipping or cancelling later does not change them. */
-function factsOf(order: OrderSeen): string {
+/** Formats the immutable fields of a decision, which shipping or canceling must not change. */
+function formatDecision(order: OrderSeen): string {
   const { number, reason, total, lines } = order
-  return JSON.stringify([number, reason, total, linesOf(lines)])
+  return JSON.stringify([number, reason, total, formatLines(lines)])
 }
 
-type Told = { readonly order: OrderSeen; readonly atMs: number; readonly where: string }
+type ReportedOrder = { readonly order: OrderSeen; readonly atMs: number; readonly where: string }
 
 class OrderCheck {
   readonly #history: History
   readonly #kept: Map<string, OrderSeen>
   readonly #endMs: number
   readonly #found: Violation[] = []
-  /** Guests who logged on: their accounts see the orders as their own. */
-  readonly #adopted: ReadonlySet<string | undefined>
+  /** Guests who logged in, and whose orders now belong to their accounts. */
+  readonly #linkedGuests: ReadonlySet<string | undefined>
 
   constructor(history: History) {
     this.#history = history
-    this.#adopted = new Set(history.operations.map(({ asked }) => asked.guest))
+    this.#linkedGuests = new Set(history.operations.map(({ asked }) => asked.guest))
     this.#kept = finalOrders(history)
     this.#endMs = history.final('orders')[0]?.atMs ?? 0
   }
@@ -55,7 +55,7 @@ class OrderCheck {
     if (this.#history.final('orders').length === 0) return []
     const placing = this.#history.operations.filter(({ kind }) => kind === 'order.place')
     this.#checkVoters()
-    for (const operations of Map.groupBy(placing, orderOf).values()) this.#checkAnswers(operations)
+    for (const operations of Map.groupBy(placing, orderOf).values()) this.#checkResponses(operations)
     this.#checkStrangers(placing)
     this.#checkUnchanged()
     this.#checkShipped()
@@ -90,8 +90,8 @@ class OrderCheck {
     }
   }
 
-  /** All requests with one key. */
-  #checkAnswers(operations: readonly Operation[]): void {
+  /** Checks all requests with one idempotency key against the final order. */
+  #checkResponses(operations: readonly Operation[]): void {
     const id = orderOf(operations[0] as Operation)
     const attempts = operations.flatMap((operation) => operation.attempts)
     const kept = this.#kept.get(id)
@@ -119,11 +119,12 @@ class OrderCheck {
       this.#violation('P4', `the same request with the key of ${id} was answered key-reused`, returnedMs)
   }
 
-  /** P7: what is charged is what was seen. */
-  #checkPrices({ asked }: Operation, kept: OrderSeen | undefined): void {
-    if (kept === undefined || !wasPlaced(kept) || asked.hash === '*' || asked.seen === undefined) return
-    const [charged, seen] = [linesOf(kept.lines), linesOf(asked.seen)]
-    if (charged !== seen) this.#violation('P7', `order ${kept.id} is of ${charged}; the shopper saw ${seen}`)
+  /** Checks that the order charges the prices that the shopper saw (P7). */
+  #checkPrices({ asked }: Operation, stored: OrderSeen | undefined): void {
+    if (stored === undefined || !wasPlaced(stored) || asked.hash === '*' || asked.seen === undefined) return
+    const [charged, seen] = [formatLines(stored.lines), formatLines(asked.seen)]
+    if (charged !== seen)
+      this.#violation('P7', `order ${stored.id} is of ${charged}; the shopper saw ${seen}`)
   }
 
   #checkStrangers(placing: readonly Operation[]): void {
@@ -132,16 +133,16 @@ class OrderCheck {
       if (!asked.has(id)) this.#violation('P4', `nobody asked for order ${id} (${number})`)
   }
 
-  /** P2: what was ever read of a decided order is what it is in the end. */
+  /** Checks that every read of a decided order matches its final state (P2). */
   #checkUnchanged(): void {
-    for (const { order, atMs, where } of toldOrders(this.#history)) {
+    for (const { order, atMs, where } of listReportedOrders(this.#history)) {
       if (order.status === 'pending') continue
       const kept = this.#kept.get(order.id)
       if (kept === undefined) this.#violation('P2', `order ${order.id}, read at ${where}, is lost`, atMs)
-      else if (factsOf(kept) !== factsOf(order)) {
-        const text = `order ${order.id} was ${factsOf(order)} at ${where}, and is ${factsOf(kept)} in the end`
+      else if (formatDecision(kept) !== formatDecision(order)) {
+        const text = `order ${order.id} was ${formatDecision(order)} at ${where}, and is ${formatDecision(kept)} in the end`
         this.#violation('P2', text, atMs)
-      } else if (kept.user !== order.user && !this.#adopted.has(kept.user))
+      } else if (kept.user !== order.user && !this.#linkedGuests.has(kept.user))
         this.#violation('P2', `order ${order.id} of ${kept.user} belonged to ${order.user} at ${where}`, atMs)
     }
   }
@@ -160,7 +161,7 @@ class OrderCheck {
   }
 }
 
-function toldOrders({ attempts }: History): Told[] {
+function listReportedOrders({ attempts }: History): ReportedOrder[] {
   return attempts.flatMap(({ outcome, answered, returnedMs, node }) => {
     if (outcome !== 'ok') return []
     const orders = [...(answered.orders ?? []), ...(answered.order === undefined ? [] : [answered.order])]

@@ -1,4 +1,4 @@
-/** The second restore (P13), judged by the simulator's checker. */
+/** Checks the second restore (P13) with the simulator's checker. */
 import { checkTimelines } from '../../sim/checkers/timelines.ts'
 import type { Checker } from './violation.ts'
 

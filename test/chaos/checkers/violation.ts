@@ -1,9 +1,8 @@
-/** The types of a checker and of its findings. */
 import type { History } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 
 export type Violation = {
-  /** P1 to P12 of ARCHITECTURE.md, or `progress`. */
+  /** The id of a guarantee in ARCHITECTURE.md, or `progress` for liveness. */
   readonly promise: string
   readonly text: string
   readonly atMs: number

@@ -1,4 +1,4 @@
-/** The faults beyond signals that this machine allows. A run tries each once at the start, and the summary lists them. */
+/** Probes which faults this machine supports beyond signals. The summary of a run lists them. */
 import { execFile, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { once } from 'node:events'
@@ -9,7 +9,7 @@ import { findMissing, linux, program, type Requirement } from '../../harness/req
 import { bridgeName, runPrefix } from './leftovers.ts'
 
 const run = promisify(execFile)
-/** Each of these takes milliseconds; a machine that is swapping may take longer. */
+/** These commands take milliseconds, unless the machine is swapping. */
 const commandTimeoutMs = 20_000
 
 export const abilityNames = ['partitions', 'small disks', 'failing fsync', 'clock jumps'] as const
@@ -17,19 +17,19 @@ export type AbilityName = (typeof abilityNames)[number]
 type Ability = { readonly available: boolean; readonly why: string }
 export type Abilities = { readonly [Name in AbilityName]: Ability }
 
-/** Where distributions put it. */
+/** The paths of libfaketime in common distributions. */
 const clockLibraries = ['x86_64-linux-gnu', 'aarch64-linux-gnu', '']
   .flatMap((triplet) => [join('/usr/lib', triplet, 'faketime'), join('/usr/local/lib', triplet, 'faketime')])
   .map((directory) => join(directory, 'libfaketimeMT.so.1'))
 
-/** Runs a command to its end. Throws with what it printed when it fails. */
+/** Runs a command and returns its stdout. Throws with its output if it fails. */
 export async function command(name: string, ...args: string[]): Promise<string> {
   const { stdout } = await run(name, args, { timeout: commandTimeoutMs })
   return stdout
 }
 
-/** Runs a command that reads this text from its standard input. */
-export async function feed(text: string, name: string, ...args: string[]): Promise<void> {
+/** Runs a command with `text` on its stdin. */
+export async function commandWithInput(text: string, name: string, ...args: string[]): Promise<void> {
   const child = spawn(name, args, { stdio: ['pipe', 'ignore', 'pipe'], timeout: commandTimeoutMs })
   const words: string[] = []
   child.stderr.setEncoding('utf8').on('data', (chunk: string) => words.push(chunk))
@@ -38,7 +38,7 @@ export async function feed(text: string, name: string, ...args: string[]): Promi
   if (code !== 0) throw new Error(`${name} ${args.join(' ')} ended with ${code}: ${words.join('')}`)
 }
 
-async function tried(attempt: () => Promise<string>): Promise<Ability> {
+async function probe(attempt: () => Promise<string>): Promise<Ability> {
   try {
     return { available: true, why: await attempt() }
   } catch (error) {
@@ -64,7 +64,7 @@ async function tryNamespaces(): Promise<string> {
       'netns',
       name,
     )
-    await feed('add table inet souk\n', 'ip', 'netns', 'exec', name, 'nft', '-f', '-')
+    await commandWithInput('add table inet souk\n', 'ip', 'netns', 'exec', name, 'nft', '-f', '-')
     await command('ip', 'link', 'add', bridgeName, 'type', 'bridge')
     await command('ip', 'link', 'del', bridgeName)
   } finally {
@@ -85,7 +85,7 @@ async function trySmallDisk(): Promise<string> {
   return 'tmpfs'
 }
 
-/** Attaches to a process of our own, as it will to a node. */
+/** Tests whether strace can attach to a child process. */
 async function tryFsync(): Promise<string> {
   const child = spawn('sleep', ['20'], { stdio: 'ignore' })
   await once(child, 'spawn')
@@ -111,14 +111,17 @@ export function fsyncArguments(pid: number): string[] {
   return ['-f', '-p', String(pid), '-e', `trace=${calls}`, '-e', `inject=${calls}:error=EIO`]
 }
 
-/** Environment of a process whose wall clock is off by what the file says; the monotonic clock is left alone. */
+/**
+ * Returns the libfaketime environment that offsets a process's wall clock by the contents of `file`. The monotonic clock is
+ * unaffected.
+ */
 export function clockEnvironment(file: string): NodeJS.ProcessEnv {
   const library = clockLibraries.find((path) => existsSync(path))
   if (library === undefined) return {}
   return {
     LD_PRELOAD: library,
     FAKETIME_TIMESTAMP_FILE: file,
-    // Read again often enough that a jump is seen at once, and not at every look at the clock.
+    // Rereads the file every second instead of on every clock call.
     FAKETIME_CACHE_DURATION: '1',
     FAKETIME_DONT_FAKE_MONOTONIC: '1',
     DONT_FAKE_MONOTONIC: '1',
@@ -145,7 +148,7 @@ async function tryClock(): Promise<string> {
   return 'libfaketime'
 }
 
-/** Tries everything that needs more than signals. */
+/** Probes each wanted kind of fault once. */
 export async function probeAbilities(wanted: (name: AbilityName) => boolean): Promise<Abilities> {
   const attempts: { [Name in AbilityName]: () => Promise<string> } = {
     partitions: tryNamespaces,
@@ -156,7 +159,7 @@ export async function probeAbilities(wanted: (name: AbilityName) => boolean): Pr
   const one = async (name: AbilityName): Promise<Ability> => {
     if (!wanted(name)) return { available: false, why: 'not asked for' }
     if (process.platform !== 'linux') return { available: false, why: 'only on Linux' }
-    return await tried(attempts[name])
+    return await probe(attempts[name])
   }
   return {
     partitions: await one('partitions'),
@@ -175,9 +178,9 @@ const requirements: { readonly [Name in AbilityName]: readonly Requirement[] } =
 }
 
 /**
- * Returns what this machine lacks for the wanted abilities that it does not have.
+ * Returns the unmet requirements of the wanted abilities that are unavailable.
  *
- * @throws In CI, if that is a program.
+ * @throws In CI, if a required program is missing.
  */
 export function explainUnavailable(
   abilities: Abilities,

@@ -1,23 +1,23 @@
-/** A cluster of hosts for one run: made, looked at, and taken down. */
+/** Starts, inspects and tears down the cluster of a chaos run. */
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { targetVoterCount } from '../../../node/cluster/voters.ts'
+import { targetVoterCount } from '../../../node/core/cluster/voters.ts'
 import type { Recorder, View } from '../history.ts'
-import { ask } from '../workload/http.ts'
-import type { Answer, Request } from '../workload/http.ts'
+import { sendRequest } from '../workload/http.ts'
+import type { HttpResponse, Request } from '../workload/http.ts'
 import type { Abilities } from './abilities.ts'
 import { Host } from './host.ts'
 import type { HostOptions } from './host.ts'
 import { Namespaces, loopback } from './network.ts'
 import type { CutMode, Network, Pair } from './network.ts'
 
-/** Everything that is waited for here comes within seconds, on a machine that is not too busy. */
+/** Generous: these waits normally take seconds. */
 const waitTimeoutMs = 90_000
 const waitPollMs = 250
 const secretBytes = 32
-/** Members of a cluster that were never told of more would never meet. */
+/** The most hosts that one run can create. */
 const namesMax = 200
 
 type MemberRow = {
@@ -37,7 +37,7 @@ type ClusterBody = {
   members: MemberRow[]
 }
 
-/** Waits until the check holds. Throws with what was awaited, and what it said last. */
+/** Polls until the check passes. Throws on timeout, with `what` and the check's last result. */
 export async function until(
   what: string,
   check: () => Promise<string | null>,
@@ -59,9 +59,9 @@ export class ChaosCluster {
   readonly abilities: Abilities
   readonly adminToken = randomBytes(secretBytes).toString('base64url')
   readonly network: Network
-  /** Members, and those that are down for a while; a removed one is gone. */
+  /** The members, including those that are temporarily down. */
   hosts: Host[] = []
-  /** Machines that run other shops. */
+  /** Hosts that run other shops. */
   readonly outsiders: Host[] = []
   #nextIndex = 1
   #cuts: readonly Pair[] = []
@@ -89,8 +89,6 @@ export class ChaosCluster {
     return join(this.directory, 'admin-token')
   }
 
-  // ---------------------------------------------------------------- nodes
-
   async #newHost(recorder: HostOptions['recorder'] = this.recorder, list = this.hosts): Promise<Host> {
     const index = this.#nextIndex
     this.#nextIndex += 1
@@ -102,7 +100,7 @@ export class ChaosCluster {
       secretFile: this.#secretFile,
       adminTokenFile: this.#adminTokenFile,
       recorder,
-      // Every third disk is small, and every other clock can be set: the others are as fast as they can be.
+      // Only some hosts get a small disk or an adjustable clock, so that the others run at full speed.
       hasSmallDisk: this.abilities['small disks'].available && index % 3 === 2,
       hasOwnClock: this.abilities['clock jumps'].available && index % 2 === 1,
     })
@@ -111,12 +109,14 @@ export class ChaosCluster {
     return host
   }
 
-  /** A machine on the same network that is no member, and is not started yet. It stays out of the history, whose checkers know only members. */
+  /**
+   * Adds a stopped non-member on the same network. It is left out of the history, because the checkers expect only members.
+   */
   async addOutsider(): Promise<Host> {
     return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders)
   }
 
-  /** A whole cluster: all are members, as many vote as should, and there is a primary. */
+  /** Starts `count` nodes, and waits until all have joined and the voters and the primary are in place. */
   async begin(count: number): Promise<void> {
     while (this.hosts.length < count) await this.#newHost()
     await Promise.all(this.hosts.map((host) => this.start(host)))
@@ -128,14 +128,14 @@ export class ChaosCluster {
     await host.ready()
   }
 
-  /** One more member. */
+  /** Adds a member. */
   async add(): Promise<Host> {
     const host = await this.#newHost()
     await this.start(host)
     return host
   }
 
-  /** Out of the cluster for good, by the word of another node; then off the disk. */
+  /** Removes a member through another node, and deletes its data. */
   async remove(host: Host): Promise<void> {
     const path = `/api/admin/cluster/members/${host.name}`
     await this.administer(path, { method: 'DELETE' }, (other) => other !== host)
@@ -154,25 +154,23 @@ export class ChaosCluster {
     return this.hosts.filter(({ condition }) => condition === 'live')
   }
 
-  // ---------------------------------------------------------------- looking
-
   async view(host: Host, timeoutMs?: number): Promise<View | null> {
-    const answer = await ask(`${host.url}/api/cluster`, timeoutMs === undefined ? {} : { timeoutMs })
-    return answer.status === 200 ? viewOf(answer.json as ClusterBody) : null
+    const answer = await sendRequest(`${host.url}/api/cluster`, timeoutMs === undefined ? {} : { timeoutMs })
+    return answer.status === 200 ? toView(answer.json as ClusterBody) : null
   }
 
   async views(): Promise<(View | null)[]> {
     return await Promise.all(this.hosts.map((host) => this.view(host)))
   }
 
-  /** Whom most nodes know as primary. */
+  /** Returns the primary that most nodes report. */
   async primary(): Promise<string | null> {
     const views = (await this.views()).filter((view) => view !== null)
     return views.toSorted((one, other) => other.term - one.term).find((view) => view.primary)?.primary ?? null
   }
 
-  /** Why it is not whole; null when it is. */
-  async #brokenBy(): Promise<string | null> {
+  /** Describes why the cluster is unhealthy, or returns null. */
+  async #findProblem(): Promise<string | null> {
     const names = this.hosts
       .map(({ name }) => name)
       .sort()
@@ -192,12 +190,12 @@ export class ChaosCluster {
   }
 
   async whole(): Promise<void> {
-    await until('the cluster is whole', () => this.#brokenBy())
+    await until('the cluster is whole', () => this.#findProblem())
   }
 
   /**
-   * Everything that was there when this was asked for is on all disks where it belongs. While shoppers are busy there is
-   * always something younger on its way, so ages are looked at where a node does not say that it is settled.
+   * Waits until all data that existed at the call is fully replicated. Under load a node may never report `settled`, so the
+   * age of its oldest unreplicated change counts too.
    */
   async settled(timeoutMs = waitTimeoutMs): Promise<void> {
     const beganMs = performance.now()
@@ -216,24 +214,24 @@ export class ChaosCluster {
     )
   }
 
-  /** A request of the administrator, at one live node after the other until it succeeds. */
+  /** Sends an admin request to the live nodes in turn until it succeeds. */
   async administer(
     path: string,
     request: Omit<Request, 'token'>,
     through: (host: Host) => boolean = () => true,
-  ): Promise<Answer> {
-    let answer: Answer | null = null
+  ): Promise<HttpResponse> {
+    let answer: HttpResponse | null = null
     let turn = 0
     await until(`${request.method} ${path} succeeds`, async () => {
       const candidates = this.live.filter(through)
       const host = candidates[turn % Math.max(1, candidates.length)]
       turn += 1
       if (host === undefined) return 'no node is live'
-      // Another voter has to catch up before one can be removed, so this may take a while.
+      // Removing a voter waits for another one to catch up.
       const patient = { ...request, token: this.adminToken, timeoutMs: 20_000 }
-      answer = await ask(`${host.url}${path}`, patient)
+      answer = await sendRequest(`${host.url}${path}`, patient)
       const { status, problem, detail } = answer
-      // An earlier attempt of which nothing was heard has removed it.
+      // An earlier attempt with an unknown outcome already deleted it.
       if (request.method === 'DELETE' && status === 404) return null
       return status !== null && status < 300 ? null : `${status} ${problem ?? ''} ${detail ?? ''}`
     })
@@ -241,11 +239,9 @@ export class ChaosCluster {
     return answer
   }
 
-  // ---------------------------------------------------------------- network
-
   async cut(pairs: readonly Pair[], mode: CutMode = 'drop'): Promise<void> {
     this.#cuts = pairs
-    // Before the first packet is dropped, and after the last one was.
+    // The recorded interval must enclose the actual cut.
     const { recorder } = this
     if (pairs.length > 0) recorder.add({ type: 'cut', pairs, atMs: recorder.nowMs() })
     await this.network.cut(pairs, mode)
@@ -262,7 +258,7 @@ export class ChaosCluster {
   }
 }
 
-function viewOf(body: ClusterBody): View {
+function toView(body: ClusterBody): View {
   const own = body.members.find(({ node }) => node === body.node)
   return {
     node: body.node,

@@ -1,4 +1,4 @@
-/** One node: its process, its place on the network, its disk and its clock. Says everything that happens to it. */
+/** One node of a chaos run: its process, network address, disk and clock. Records every state change in the history. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,31 +16,31 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { NodeCondition, Recorder } from '../history.ts'
-import { ask } from '../workload/http.ts'
+import { sendRequest } from '../workload/http.ts'
 import { clockEnvironment, command, fsyncArguments } from './abilities.ts'
-import type { Spot } from './network.ts'
+import type { NodeAddress } from './network.ts'
 
-/** The program `souk`. */
-export const entry = fileURLToPath(new URL('../../../command/main.ts', import.meta.url))
-/** On a machine where everything else runs too; a node is ready within two seconds as a rule. */
+/** The entry point of `souk`. */
+export const entry = fileURLToPath(new URL('../../../cli/main.ts', import.meta.url))
+/** Generous for a busy machine. A node is usually ready within two seconds. */
 const readyTimeoutMs = 60_000
 const readyPollMs = 100
-/** A clean stop takes this long at most (node/main.ts cuts it off after 25 s). */
+/** Longer than the 25 s after which a node aborts its graceful stop. */
 const stopTimeoutMs = 30_000
-/** Every node writes at least once a second while shoppers are busy, so a disk that fails is met soon. */
+/** Under load every node writes at least once a second, so it soon hits a failing disk. */
 const failTimeoutMs = 20_000
-/** A small disk; a full one has this much less than is on it. */
+/** The size of a small disk (tmpfs). */
 const diskSizeBytes = 256 * 1024 * 1024
 const pageBytes = 4_096
-/** A busy node writes every few milliseconds, two commands take about as long: one of a few attempts comes between. */
+/** Shrinking the tmpfs races with the node's writes, so it takes several attempts. */
 const fillAttemptsMax = 20
-/** 202 should be met often, so nodes do not wait long for a decision. */
+/** Short, so that orders often get a 202. */
 const orderWaitMs = 1_000
 const logTailLines = 30
 
 export type HostOptions = {
   readonly name: string
-  readonly spot: Spot
+  readonly spot: NodeAddress
   readonly directory: string
   readonly secretFile: string
   readonly adminTokenFile: string
@@ -95,23 +95,21 @@ export class Host {
     recorder.add({ type: 'node', node: this.name, condition, atMs: recorder.nowMs() })
   }
 
-  // ---------------------------------------------------------------- starting
-
-  /** Makes the disk: a directory, or a small file system of its own. */
+  /** Creates the data directory, on its own tmpfs if the host has a small disk. */
   async format(): Promise<void> {
     mkdirSync(this.dataDirectory, { mode: 0o700, recursive: true })
     if (!this.hasSmallDisk) return
     await command('mount', '-t', 'tmpfs', '-o', `size=${diskSizeBytes},mode=700`, 'tmpfs', this.dataDirectory)
   }
 
-  /** `join`: p2p addresses of all nodes. */
+  /** Spawns the node. `join` has the p2p addresses of all nodes. */
   async launch(join: readonly string[]): Promise<void> {
     const { spot, secretFile, adminTokenFile, hasOwnClock } = this.#options
     const http = `${spot.host}:${spot.httpPort}`
     const flags = ['--name', this.name, '--data', this.dataDirectory, '--http', http, '--p2p', this.p2p]
     flags.push('--secret-file', secretFile, '--admin-token-file', adminTokenFile)
     flags.push('--order-wait', `${orderWaitMs}ms`, '--stop-delay', '500ms', '--webhooks-to-private-addresses')
-    // All clients of a run have one address, and each does more than a person could.
+    // All clients share one IP address, and exceed the rate limits.
     flags.push('--shoppers-per-address', '1000000', '--disable-budgets')
     flags.push('--join', join.join(','), '--expect', String(join.length))
     const [program = '', ...args] = [...spot.prefix, process.execPath, entry, 'start', ...flags]
@@ -138,7 +136,7 @@ export class Host {
     if (!expected) this.set('dead')
   }
 
-  /** Waits until it says that it is ready, and then counts as live. Throws when it ends, or is late. */
+  /** Waits until the node is ready, and marks it live. Throws if it exits or times out. */
   async ready(): Promise<void> {
     const deadlineMs = performance.now() + readyTimeoutMs
     while (!(await this.isReady())) {
@@ -151,11 +149,9 @@ export class Host {
   }
 
   async isReady(): Promise<boolean> {
-    const answer = await ask(`${this.url}/readyz`, {})
+    const answer = await sendRequest(`${this.url}/readyz`, {})
     return answer.status === 200
   }
-
-  // ---------------------------------------------------------------- ending
 
   async kill(): Promise<void> {
     this.#isEnding = true
@@ -164,7 +160,7 @@ export class Host {
     await this.#exited
   }
 
-  /** SIGTERM. Throws when it does not end in time, or not with success. */
+  /** Sends SIGTERM. Throws unless the node exits with 0 in time. */
   async stop(): Promise<void> {
     const child = this.#child
     if (child === null) return
@@ -181,27 +177,25 @@ export class Host {
       throw new Error(`${this.name} stopped with ${child.exitCode}:\n${this.logTail()}`)
   }
 
-  /** Its disk is gone, and what it was with it. */
+  /** Deletes the data directory, and with it the node's identity. */
   async wipe(condition: 'wiped' | 'removed'): Promise<void> {
     this.set(condition)
     if (this.hasSmallDisk && existsSync(this.dataDirectory)) await command('umount', this.dataDirectory)
     rmSync(this.dataDirectory, { recursive: true, force: true })
   }
 
-  // ---------------------------------------------------------------- hurting
-
   pause(): void {
     this.set('paused')
     this.#child?.kill('SIGSTOP')
   }
 
-  /** Counts as live once it answers again. */
+  /** Sends SIGCONT, and marks the node live once it responds. */
   async resume(): Promise<void> {
     this.#child?.kill('SIGCONT')
     await this.ready()
   }
 
-  /** From now on nothing more fits on its disk. */
+  /** Shrinks the disk so that further writes fail. */
   async fillDisk(): Promise<void> {
     this.set('full')
     for (let attempt = 1; ; attempt += 1) {
@@ -213,7 +207,7 @@ export class Host {
         await command('mount', '-o', `remount,size=${pages * pageBytes}`, this.dataDirectory)
         return
       } catch (error) {
-        // The node writes meanwhile, and a tmpfs does not become smaller than what is on it.
+        // The node wrote in the meantime, and a tmpfs cannot shrink below its contents.
         if (attempt === fillAttemptsMax) throw error
       }
     }
@@ -223,7 +217,7 @@ export class Host {
     await command('mount', '-o', `remount,size=${diskSizeBytes}`, this.dataDirectory)
   }
 
-  /** Every fsync fails from now on; a node whose disk can't be trusted must end. */
+  /** Makes every further fsync fail. The node must then exit. */
   async failFsync(): Promise<void> {
     const pid = this.#child?.pid
     if (pid === undefined) return
@@ -247,7 +241,7 @@ export class Host {
     for (const name of readdirSync(this.dataDirectory))
       if (/\.db(-wal|-shm)?$/.test(name)) rmSync(join(this.dataDirectory, name), { force: true })
     const deadlineMs = performance.now() + failTimeoutMs
-    while ((await ask(`${this.url}/healthz`, {})).status !== 503) {
+    while ((await sendRequest(`${this.url}/healthz`, {})).status !== 503) {
       if (performance.now() > deadlineMs)
         throw new Error(`${this.name} goes on although its files are deleted`)
       await sleep(readyPollMs)
@@ -258,7 +252,7 @@ export class Host {
     return join(this.#options.directory, `${this.name}.clock`)
   }
 
-  /** Its wall clock is off by so much from now on. */
+  /** Sets the offset of the node's wall clock. */
   setClock(offsetMs: number): void {
     const { recorder } = this.#options
     const seconds = Math.round(offsetMs / 1_000)
@@ -266,7 +260,7 @@ export class Host {
     recorder.add({ type: 'clock', node: this.name, offsetMs, atMs: recorder.nowMs() })
   }
 
-  /** Ends everything at once, without a word; for the end of a run that failed. */
+  /** Kills everything without recording it, to clean up after a failed run. */
   abandon(): void {
     this.#isEnding = true
     this.#strace?.kill('SIGKILL')

@@ -64,7 +64,7 @@ function list(directory: string): string[] {
   }
 }
 
-/** Returns an empty text for a process that has ended meanwhile. */
+/** Returns an empty string if the process has exited. */
 function read(path: string): string {
   try {
     return readFileSync(path, 'utf8')
@@ -77,11 +77,11 @@ function kill(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // It has ended meanwhile, or belongs to another user.
+    // The process has exited, or belongs to another user.
   }
 }
 
-/** A zombie has ended, although its parent has not noticed yet. */
+/** A zombie counts as exited. */
 function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0)

@@ -1,17 +1,16 @@
 /**
- * Where nodes are on the network. On one address with ports of their own, as everywhere; or, where the machine allows it,
- * each in a network namespace with an address of its own on a bridge, so that packets between two of them can be dropped
- * in one direction or both, while clients reach every node.
+ * The network of a chaos run: loopback with a port per node, or, where permitted, a namespace per node on a bridge.
+ * Namespaces allow dropping packets between nodes while clients still reach every node.
  */
-import { claimBasePort } from '../../worlds/ports.ts'
-import { command, feed } from './abilities.ts'
+import { claimBasePort } from '../../fixtures/ports.ts'
+import { command, commandWithInput } from './abilities.ts'
 import { bridgeName, removeOwnResources, runPrefix } from './leftovers.ts'
 
-export type Spot = {
+export type NodeAddress = {
   readonly host: string
   readonly httpPort: number
   readonly p2pPort: number
-  /** The prefix for a command line that must run there. */
+  /** The command prefix that runs a program in the node's namespace. */
   readonly prefix: readonly string[]
 }
 /** What a firewall does with the packets of a cut: it drops them, or responds with a reset. */
@@ -19,11 +18,11 @@ export type CutMode = 'drop' | 'reject'
 export type Pair = readonly [from: string, to: string]
 
 export interface Network {
-  /** Where nodes reach programs that run beside the clients. */
+  /** The IP address at which nodes reach the test process. */
   readonly clients: string
-  /** Makes a place for node number `index`. */
-  place(index: number): Promise<Spot>
-  /** From now on exactly these packets are dropped; names are those of nodes. */
+  /** Allocates the address of node number `index`. */
+  place(index: number): Promise<NodeAddress>
+  /** Replaces all cuts with `pairs`, which name nodes. */
   cut(pairs: readonly Pair[], mode: CutMode): Promise<void>
   close(): Promise<void>
 }
@@ -48,16 +47,16 @@ export async function loopback(): Promise<Network> {
 
 const httpPort = 8_080
 const p2pPort = 9_080
-/** Addresses of nodes begin here; the bridge, where the clients are, is .1. */
+/** The last octet of the first node. The bridge, which the clients use, is .1. */
 const firstHost = 10
 
-/** Each run has a network of its own: 10.64.0.0 to 10.127.255.0, by process id. */
-function subnetOf(pid: number): string {
+/** Derives a /24 in 10.64.0.0/10 from the process id, so that concurrent runs do not collide. */
+function computeSubnet(pid: number): string {
   return `10.${64 + ((pid >> 8) & 63)}.${pid & 255}`
 }
 
 export class Namespaces implements Network {
-  readonly #subnet = subnetOf(process.pid)
+  readonly #subnet = computeSubnet(process.pid)
   readonly #indexes: number[] = []
 
   get clients(): string {
@@ -80,7 +79,7 @@ export class Namespaces implements Network {
     return `${this.#subnet}.${firstHost + index}`
   }
 
-  async place(index: number): Promise<Spot> {
+  async place(index: number): Promise<NodeAddress> {
     const name = this.#nameOf(index)
     const link = `${bridgeName}n${index}`
     this.#indexes.push(index)
@@ -92,7 +91,7 @@ export class Namespaces implements Network {
     await command('ip', ...inside, 'link', 'set', 'eth0', 'up')
     await command('ip', ...inside, 'link', 'set', 'lo', 'up')
     const table = 'add table inet souk\nadd chain inet souk in { type filter hook input priority 0; }\n'
-    await feed(table, 'ip', 'netns', 'exec', name, 'nft', '-f', '-')
+    await commandWithInput(table, 'ip', 'netns', 'exec', name, 'nft', '-f', '-')
     return {
       host: this.#addressOf(index),
       httpPort,
@@ -112,7 +111,7 @@ export class Namespaces implements Network {
               `add rule inet souk in ip saddr ${this.#addressOf(Number(from.slice(1)))} ${verdict}\n`,
           )
         const text = `flush chain inet souk in\n${rules.join('')}`
-        await feed(text, 'ip', 'netns', 'exec', this.#nameOf(index), 'nft', '-f', '-')
+        await commandWithInput(text, 'ip', 'netns', 'exec', this.#nameOf(index), 'nft', '-f', '-')
       }),
     )
   }

@@ -1,7 +1,6 @@
 /**
- * The seed chooses the faults. One node at a time is hurt, so that a majority of the voters and two members of each
- * server set stay; home and primary together, a minority of two and all nodes at once are the
- * exceptions. Beside it leases are handed over and clocks jump, which hurts nobody.
+ * Injects seeded faults, normally on one node at a time so that a quorum and two members of each server set survive. The
+ * exceptions hit home server and primary together, two nodes, or all. Primary transfers and clock jumps run concurrently.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { networkFaults } from './network-faults.ts'
@@ -9,13 +8,13 @@ import { lightOperatorFaults, operatorFaults } from './operator-faults.ts'
 import { lightProcessFaults, processFaults } from './process-faults.ts'
 import type { Fault, Scene } from './scene.ts'
 
-/** Between two faults: mostly before everything has calmed down. */
+/** The pause between faults, usually too short for the cluster to settle. */
 const quietMs = [
   [0, 200],
   [200, 900],
 ] as const
 const lightQuietMs = [[1_500, 5_000]] as const
-/** Where a kind is rare by chance, a run of some length has each of them nevertheless. */
+/** How many times each kind of fault is scheduled regardless of its weight. */
 const roundsOfAll = 1
 
 const heavyFaults = [...processFaults, ...networkFaults, ...operatorFaults]
@@ -36,8 +35,8 @@ export class Nemesis {
     this.#light = lightFaults.filter(isPossible)
   }
 
-  /** Until the run is over; then everything has healed. */
-  async haunt(): Promise<void> {
+  /** Injects faults until the run is over. Everything has healed when it resolves. */
+  async run(): Promise<void> {
     await Promise.all([this.#hauntHeavily(), this.#hauntLightly()])
   }
 
@@ -45,9 +44,9 @@ export class Nemesis {
     const { isOver, random } = this.#scene
     let due: Fault[] = Array.from({ length: roundsOfAll }, () => random.shuffle(this.#heavy)).flat()
     while (!isOver() && this.#heavy.length > 0) {
-      await this.#scene.aWhile(quietMs)
+      await this.#scene.sleepInAnyRange(quietMs)
       if (isOver()) return
-      // All kinds come up, spread over the run, and the others by their weights.
+      // Alternates at random between kinds that have not occurred yet and a weighted draw.
       const isDue = due.length > 0 && random.chance(0.5)
       const fault = isDue ? (due[0] as Fault) : this.#pick(this.#heavy)
       if (isDue) due = due.slice(1)

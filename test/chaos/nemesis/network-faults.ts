@@ -1,10 +1,10 @@
-/** Which packets are dropped, between whom and in which direction. Clients reach every node all the time. */
-import type { ClusterView } from '../../../node/cluster/view.ts'
+/** Network faults between nodes. Clients can always reach every node. */
+import type { ClusterView } from '../../../node/core/cluster/status.ts'
 import { until } from '../harness/cluster.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
 import type { Pair } from '../harness/network.ts'
-import { ask } from '../workload/http.ts'
+import { sendRequest } from '../workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 
 const cutMs = [
@@ -12,7 +12,7 @@ const cutMs = [
   [1_500, 3_500],
   [3_500, 6_000],
 ] as const
-/** Partitions say little about a majority when there are fewer. */
+/** Smaller clusters have no interesting minority partitions. */
 const hostsMin = 4
 
 function oneWay(from: readonly Host[], to: readonly Host[]): Pair[] {
@@ -37,7 +37,7 @@ async function cut(
     struck,
     async () => {
       await cluster.cut(pairs)
-      await scene.aWhile(cutMs)
+      await scene.sleepInAnyRange(cutMs)
       await cluster.cut([])
     },
     detail,
@@ -45,30 +45,30 @@ async function cut(
 }
 
 async function isolate(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   return host !== null && (await cut(scene, 'full partition', [host], bothWays([host], scene.others([host]))))
 }
 
-/** A minority of two, and a majority. */
+/** Partitions two nodes from the rest. */
 async function split(scene: Scene): Promise<boolean> {
-  const pair = [...new Set([await scene.somebody(), scene.anybody()])].filter((host) => host !== null)
+  const pair = [...new Set([await scene.pickTarget(), scene.anybody()])].filter((host) => host !== null)
   const others = scene.others(pair)
   if (others.length <= pair.length) return false
   return await cut(scene, 'full partition', pair, bothWays(pair, others))
 }
 
-/** It hears nobody, or nobody hears it. */
-async function deafen(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+/** Drops all packets to a node, or all packets from it. */
+async function isolateOneWay(scene: Scene): Promise<boolean> {
+  const host = await scene.pickTarget()
   if (host === null) return false
   const others = scene.others([host])
   const pairs = scene.random.chance(0.5) ? oneWay([host], others) : oneWay(others, [host])
   return await cut(scene, 'one-way partition', [host], pairs)
 }
 
-/** Two that can't talk to each other, while all others talk to both. */
+/** Cuts the link between two nodes, which both still reach all others. */
 async function unlink(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   const other = scene.anybody((one) => one !== host)
   if (host === null || other === null) return false
   const pairs = scene.random.chance(0.6) ? bothWays([host], [other]) : oneWay([host], [other])
@@ -78,7 +78,7 @@ async function unlink(scene: Scene): Promise<boolean> {
 /** One link stays cut until the cluster has routed around it. The run fails if that does not happen. */
 async function cutOneLink(scene: Scene): Promise<boolean> {
   const { cluster, random } = scene
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   const other = scene.anybody((one) => one !== host)
   if (host === null || other === null || cluster.live.length < 3) return false
   const pairs = random.chance(0.7) ? bothWays([host], [other]) : oneWay([host], [other])
@@ -96,10 +96,14 @@ async function cutOneLink(scene: Scene): Promise<boolean> {
   )
 }
 
-/** Waits until the status names the link, both ends write to the log, and a key that one end revokes is refused by the other. */
+/**
+ * Waits until the status reports the cut link, both ends can commit, and an API key revoked at one end is rejected at the
+ * other.
+ */
 async function expectDetour(cluster: ChaosCluster, host: Host, other: Host): Promise<void> {
   await until(`${host.name} names the cut link`, async () => {
-    const { condition } = ((await ask(`${host.url}/api/cluster`, {})).json ?? {}) as Partial<ClusterView>
+    const { condition } = ((await sendRequest(`${host.url}/api/cluster`, {})).json ??
+      {}) as Partial<ClusterView>
     const isNamed = condition?.troubles.some(
       ({ kind, nodes }) => kind === 'cut-link' && nodes.includes(other.name),
     )
@@ -115,14 +119,14 @@ async function expectDetour(cluster: ChaosCluster, host: Host, other: Host): Pro
   // Absent if the first response was lost.
   const { key: token = 'unknown' } = made.json as { key?: string }
   await until(`${other.name} refuses the revoked key`, async () => {
-    const { status } = await ask(`${other.url}/api/admin/products`, { token })
+    const { status } = await sendRequest(`${other.url}/api/admin/products`, { token })
     return status === 401 ? null : String(status)
   })
 }
 
-/** One is the only bridge between two halves. */
+/** Partitions the cluster into two halves that share only one node. */
 async function bridge(scene: Scene): Promise<boolean> {
-  const middle = await scene.somebody()
+  const middle = await scene.pickTarget()
   if (middle === null) return false
   const rest = scene.random.shuffle(scene.others([middle]))
   const half = Math.floor(rest.length / 2)
@@ -133,7 +137,7 @@ async function bridge(scene: Scene): Promise<boolean> {
 export const networkFaults: readonly Fault[] = [
   { kind: 'full partition', weight: 1.2, needs: 'partitions', perform: isolate },
   { kind: 'full partition', weight: 0.6, needs: 'partitions', perform: split },
-  { kind: 'one-way partition', weight: 1.5, needs: 'partitions', perform: deafen },
+  { kind: 'one-way partition', weight: 1.5, needs: 'partitions', perform: isolateOneWay },
   { kind: 'partial partition', weight: 1.2, needs: 'partitions', perform: unlink },
   { kind: 'partial partition', weight: 0.6, needs: 'partitions', perform: bridge },
   { kind: 'one cut link', weight: 1, needs: 'partitions', perform: cutOneLink },

@@ -1,18 +1,18 @@
-/** An operator's actions on a busy cluster: replacing disks and nodes, draining, handing the lease over. */
-import { ask } from '../workload/http.ts'
+/** Operator actions under load: replacing disks and nodes, draining, and primary transfers. */
+import { sendRequest } from '../workload/http.ts'
 import { until } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
 import type { Fault, Scene } from './scene.ts'
 
-/** Users of a drained node leave at once; on a busy machine within seconds. */
+/** Generous: a drained node hands off its users within seconds. */
 const drainTimeoutMs = 30_000
 const handOverTimeoutMs = 6_000
 const moveSteps = 2
 
-/** Its disk is lost; it counts as down until it is a member again and everything is on enough disks. */
+/** Wipes a node's disk. The node counts as down until it has rejoined and all data is replicated again. */
 async function wipe(scene: Scene): Promise<boolean> {
   const { cluster } = scene
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   return await scene.fault('wipe', [host], async () => {
     await host.kill()
@@ -25,7 +25,7 @@ async function wipe(scene: Scene): Promise<boolean> {
       { method: 'PATCH', json: { replaceable: true } },
       (other) => other !== host,
     )
-    await scene.aWhile([[0, 800]])
+    await scene.sleepInAnyRange([[0, 800]])
     await cluster.start(host)
     await cluster.whole()
     await cluster.settled()
@@ -39,7 +39,7 @@ async function joinAndRemove(scene: Scene): Promise<boolean> {
     await cluster.whole()
     await cluster.settled()
   })
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   return await scene.fault('removal', [host], async () => {
     await cluster.remove(host)
@@ -48,7 +48,7 @@ async function joinAndRemove(scene: Scene): Promise<boolean> {
   })
 }
 
-/** A move to other machines: add a node, and remove the oldest one at once. The removal itself must wait for the images. */
+/** Adds a node and immediately removes the oldest. The removal itself must wait until the images are copied. */
 async function move(scene: Scene): Promise<boolean> {
   const { cluster } = scene
   for (let step = 0; step < moveSteps && !scene.isOver(); step += 1) {
@@ -66,16 +66,16 @@ async function move(scene: Scene): Promise<boolean> {
   return true
 }
 
-async function usersOf(scene: Scene, name: string): Promise<number> {
-  const answer = await ask(`${scene.cluster.host(name).url}/api/cluster`, {})
+async function countUsers(scene: Scene, name: string): Promise<number> {
+  const answer = await sendRequest(`${scene.cluster.host(name).url}/api/cluster`, {})
   const { members } = (answer.json ?? { members: [] }) as { members: { node: string; users: number }[] }
   return members.find(({ node }) => node === name)?.users ?? Number.POSITIVE_INFINITY
 }
 
-/** Drained, stopped, started, and taken back. */
+/** Drains a node, restarts it, and returns it to service. */
 async function drain(scene: Scene): Promise<boolean> {
   const { cluster } = scene
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   const path = `/api/admin/cluster/members/${host.name}`
   const patch = (draining: boolean): Promise<unknown> =>
@@ -84,7 +84,7 @@ async function drain(scene: Scene): Promise<boolean> {
     await patch(true)
     host.set('draining')
     const look = async (): Promise<string | null> => {
-      const users = await usersOf(scene, host.name)
+      const users = await countUsers(scene, host.name)
       return users === 0 ? null : `${users} users are there`
     }
     await until(`${host.name} is drained`, look, drainTimeoutMs)
@@ -94,7 +94,7 @@ async function drain(scene: Scene): Promise<boolean> {
   })
 }
 
-async function handOver(scene: Scene): Promise<boolean> {
+async function transferPrimary(scene: Scene): Promise<boolean> {
   const { cluster, random } = scene
   const through = scene.anybody()
   const to = scene.anybody()
@@ -103,7 +103,7 @@ async function handOver(scene: Scene): Promise<boolean> {
   const path = '/api/admin/cluster/primary'
   return await scene.fault('hand-over', [], async () => {
     const request = { method: 'POST', json, token: cluster.adminToken, timeoutMs: handOverTimeoutMs }
-    await ask(`${through.url}${path}`, request)
+    await sendRequest(`${through.url}${path}`, request)
   })
 }
 
@@ -114,4 +114,6 @@ export const operatorFaults: readonly Fault[] = [
   { kind: 'drain', weight: 1, perform: drain },
 ]
 
-export const lightOperatorFaults: readonly Fault[] = [{ kind: 'hand-over', weight: 1, perform: handOver }]
+export const lightOperatorFaults: readonly Fault[] = [
+  { kind: 'hand-over', weight: 1, perform: transferPrimary },
+]

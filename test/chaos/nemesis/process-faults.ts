@@ -16,7 +16,7 @@ const fullMs = [
   [300, 1_500],
   [1_500, 4_000],
 ] as const
-/** Hours, because what is wrong with clocks is rarely seconds, and longer than a guest's cart lives. */
+/** The largest clock offsets: an hour, and more than the lifetime of a guest's cart. */
 const clockOffMaxMs = [3_600_000, 40 * 86_400_000]
 
 async function crash(scene: Scene, kind: string, hosts: readonly (Host | null)[]): Promise<boolean> {
@@ -24,40 +24,40 @@ async function crash(scene: Scene, kind: string, hosts: readonly (Host | null)[]
   if (struck.length === 0) return false
   return await scene.fault(kind, struck, async () => {
     await Promise.all(struck.map((host) => host.kill()))
-    await scene.aWhile(downMs)
+    await scene.sleepInAnyRange(downMs)
     await Promise.all(struck.map((host) => scene.cluster.start(host)))
   })
 }
 
-/** Killed again while it starts: what mends a crash must survive one. */
+/** Kills a node again during startup, because crash recovery must itself survive a crash. */
 async function crashTwice(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   return await scene.fault('kill while starting', [host], async () => {
     await host.kill()
     await host.launch(scene.others([host]).map(({ p2p }) => p2p))
-    await scene.aWhile([[50, 900]])
+    await scene.sleepInAnyRange([[50, 900]])
     await host.kill()
     await scene.cluster.start(host)
   })
 }
 
 async function pause(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   return await scene.fault('pause', [host], async () => {
     host.pause()
-    await scene.aWhile(pausedMs)
+    await scene.sleepInAnyRange(pausedMs)
     await host.resume()
   })
 }
 
 async function restart(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   return await scene.fault('clean stop', [host], async () => {
     await host.stop()
-    await scene.aWhile(downMs)
+    await scene.sleepInAnyRange(downMs)
     await scene.cluster.start(host)
   })
 }
@@ -66,36 +66,36 @@ async function crashAll(scene: Scene): Promise<boolean> {
   const hosts = [...scene.cluster.hosts]
   return await scene.fault('kill all', hosts, async () => {
     await Promise.all(hosts.map((host) => host.kill()))
-    await scene.aWhile([[0, 500]])
+    await scene.sleepInAnyRange([[0, 500]])
     await Promise.all(scene.random.shuffle(hosts).map((host) => scene.cluster.start(host)))
     await scene.cluster.whole()
   })
 }
 
 async function fullDisk(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody(({ hasSmallDisk }) => hasSmallDisk)
+  const host = await scene.pickTarget(({ hasSmallDisk }) => hasSmallDisk)
   if (host === null) return false
   return await scene.fault('full disk', [host], async () => {
     await host.fillDisk()
-    await scene.aWhile(fullMs)
+    await scene.sleepInAnyRange(fullMs)
     await host.emptyDisk()
     await host.ready()
   })
 }
 
 async function failingDisk(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   return await scene.fault('failing fsync', [host], async () => {
     await host.failFsync()
-    await scene.aWhile(downMs)
+    await scene.sleepInAnyRange(downMs)
     await scene.cluster.start(host)
   })
 }
 
-/** Nothing that was acknowledged may be missing after the restart. */
+/** Deletes a running node's databases. No acknowledged write may be missing after the restart. */
 async function deleteFiles(scene: Scene): Promise<boolean> {
-  const host = await scene.somebody()
+  const host = await scene.pickTarget()
   if (host === null) return false
   return await scene.fault('deleted files', [host], async () => {
     await host.deleteFiles()
@@ -140,7 +140,7 @@ export const processFaults: readonly Fault[] = [
   { kind: 'deleted files', weight: 0.8, perform: deleteFiles },
 ]
 
-/** Hurts nobody for long, so it may happen beside anything else. */
+/** Faults that cost no availability, and so can overlap with any other. */
 export const lightProcessFaults: readonly Fault[] = [
   { kind: 'clock jump', weight: 1, needs: 'clock jumps', perform: jumpClock },
 ]

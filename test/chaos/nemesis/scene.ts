@@ -1,11 +1,11 @@
-/** Where the nemesis acts: the cluster, its own chance, whom it may strike, and the record of what it does. */
+/** The context of fault injection: the cluster, a random stream, and helpers that pick targets and record faults. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
 import type { AbilityName } from '../harness/abilities.ts'
 
-/** One thing that may go wrong. It has healed again when `perform` is over; false: it was not possible now. */
+/** A kind of fault. `perform` resolves once it has healed, with false if it was not possible. */
 export type Fault = {
   readonly kind: string
   readonly weight: number
@@ -16,7 +16,7 @@ export type Fault = {
 export class Scene {
   readonly cluster: ChaosCluster
   readonly random: SeededRandom
-  /** Homes of shoppers, as they were met last. */
+  /** Returns the shoppers' last known home servers. */
   readonly #homes: () => readonly string[]
   readonly isOver: () => boolean
   #faults = 0
@@ -34,7 +34,7 @@ export class Scene {
     this.isOver = options.isOver
   }
 
-  /** Runs `work` as one fault on these nodes, and records when it began and when it had healed. */
+  /** Runs `work` as one fault on the given nodes, and records its start and end. */
   async fault(
     kind: string,
     nodes: readonly Host[],
@@ -61,8 +61,11 @@ export class Scene {
     return this.#faults
   }
 
-  /** A short, a middling or a long time, since each finds other bugs; shorter once the run is over. */
-  async aWhile(times: readonly (readonly [minMs: number, maxMs: number])[]): Promise<void> {
+  /**
+   * Sleeps for a time from one of several ranges, because short and long outages find different bugs. Shorter once the run
+   * is over.
+   */
+  async sleepInAnyRange(times: readonly (readonly [minMs: number, maxMs: number])[]): Promise<void> {
     const [minMs, maxMs] = this.random.pick(times)
     await sleep(this.random.between(minMs, maxMs))
   }
@@ -84,8 +87,8 @@ export class Scene {
     return this.cluster.live.find((host) => host.name === name) ?? null
   }
 
-  /** Anybody, but more often one that matters. */
-  async somebody(is: (host: Host) => boolean = () => true): Promise<Host | null> {
+  /** Picks a host, biased toward the primary and home servers. */
+  async pickTarget(is: (host: Host) => boolean = () => true): Promise<Host | null> {
     const draw = this.random.below(3)
     const host = draw === 0 ? this.anybody(is) : draw === 1 ? await this.primary() : this.home()
     return host !== null && is(host) ? host : this.anybody(is)

@@ -1,4 +1,4 @@
-/** The last fault of a run: an operator restores one backup twice beside the running shop, and all three shops sell. */
+/** The last fault of a run: restores one backup twice next to the running shop, and places orders in all three. */
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
@@ -10,7 +10,7 @@ import { until } from '../harness/cluster.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import { entry } from '../harness/host.ts'
 import type { Host } from '../harness/host.ts'
-import { ask } from '../workload/http.ts'
+import { sendRequest } from '../workload/http.ts'
 
 type EventDocument = {
   readonly id: string
@@ -27,9 +27,12 @@ function probeHost({ name, url }: Host, token: string): TimelineProbe {
     const events: FeedEntry[] = []
     let after = cursor ?? 'oldest'
     for (;;) {
-      const { status, problem, json } = await ask(`${url}/api/admin/events?limit=1000&after=${after}`, {
-        token,
-      })
+      const { status, problem, json } = await sendRequest(
+        `${url}/api/admin/events?limit=1000&after=${after}`,
+        {
+          token,
+        },
+      )
       if (problem === 'other-timeline') return { fork: (json as { fork: string | null }).fork }
       if (status !== 200) throw new Error(`the feed of ${name} after ${after} came to ${status} ${problem}`)
       const page = json as { items: EventDocument[]; next: string; more: boolean }
@@ -45,11 +48,11 @@ async function sell({ name, url }: Host, adminToken: string): Promise<void> {
   const variants = [{ sku: 'RESTORED', price: { amount: 100, currency: 'USD' } }]
   await until(`${name} sells`, async () => {
     const product = { method: 'PUT', token: adminToken, json: { title: 'Restored', variants } }
-    await ask(`${url}/api/admin/products/restored`, product)
-    const guest = await ask(`${url}/api/guests`, { method: 'POST' })
+    await sendRequest(`${url}/api/admin/products/restored`, product)
+    const guest = await sendRequest(`${url}/api/guests`, { method: 'POST' })
     const post = { method: 'POST', token: (guest.json as { token?: string } | null)?.token ?? '' }
-    await ask(`${url}/api/cart/items`, { ...post, json: { sku: 'RESTORED', quantity: 1 } })
-    const order = await ask(`${url}/api/orders`, { ...post, key: randomUUID(), json: { hash: '*' } })
+    await sendRequest(`${url}/api/cart/items`, { ...post, json: { sku: 'RESTORED', quantity: 1 } })
+    const order = await sendRequest(`${url}/api/orders`, { ...post, key: randomUUID(), json: { hash: '*' } })
     return order.status === 201 ? null : `${order.status} ${order.problem}`
   })
 }

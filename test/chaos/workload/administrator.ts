@@ -1,11 +1,11 @@
-/** An administrator: changes prices with and without conditions, deletes products and makes them again, ships orders. */
+/** An admin client that changes prices with and without preconditions, deletes and recreates products, and ships orders. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { Asked, Kind } from '../history.ts'
-import type { OrderDocument, Reading } from './answers.ts'
-import type { Client, Done } from './client.ts'
+import type { RecordedRequest, Kind } from '../history.ts'
+import type { OrderDocument, BodyKind } from './responses.ts'
+import type { Client, OperationResult } from './client.ts'
 import type { Request } from './http.ts'
-import type { Wares } from './wares.ts'
+import type { ChaosCatalog } from './catalog.ts'
 
 const thinkMinMs = 150
 const thinkMaxMs = 900
@@ -17,7 +17,7 @@ type AdministratorOptions = {
   readonly token: string
   readonly client: Client
   readonly random: SeededRandom
-  readonly wares: Wares
+  readonly wares: ChaosCatalog
   readonly patience: number
   readonly isOver: () => boolean
 }
@@ -51,10 +51,10 @@ export class Administrator {
     kind: Kind,
     method: string,
     path: string,
-    asked: Asked,
-    reading: Reading,
+    asked: RecordedRequest,
+    reading: BodyKind,
     more: { json?: unknown; ifMatch?: number } = {},
-  ): Promise<Done> {
+  ): Promise<OperationResult> {
     const { name, token, client, patience, wares } = this.#options
     const { json, ifMatch } = more
     this.#keys += 1
@@ -73,7 +73,7 @@ export class Administrator {
   }
 
   /** Creates or replaces a product. */
-  async put(handle: string): Promise<Done> {
+  async put(handle: string): Promise<OperationResult> {
     const amount = this.#options.wares.nextAmount()
     const sku = this.#options.wares.skuOf(handle)
     const json = { title: handle, variants: [{ sku, price: { amount, currency: 'USD' } }] }
@@ -91,7 +91,7 @@ export class Administrator {
     await this.#ask('product.patch', 'PATCH', path, asked, 'product', { json, ...condition })
   }
 
-  /** Reads a product and changes what it read, if nobody else has meanwhile. */
+  /** Changes a price by compare-and-set. */
   async #reprice(): Promise<void> {
     const handle = this.#anyHandle()
     const path = `/api/admin/products/${handle}`

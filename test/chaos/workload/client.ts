@@ -1,43 +1,43 @@
 /**
- * A client that takes the interface at its word: it asks any node, and repeats what was not answered, with the same
- * Idempotency-Key at another node. Each attempt is recorded with its outcome by the outcome rule.
+ * A client that follows the API's contract: it sends to any node, and retries on another one with the same Idempotency-Key.
+ * It records every attempt in the history.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
-import { outcomeOf } from '../history.ts'
-import type { Asked, Attempt, Kind, Outcome, Recorder } from '../history.ts'
-import { answeredOf } from './answers.ts'
-import type { Reading } from './answers.ts'
-import { ask } from './http.ts'
-import type { Answer, Request } from './http.ts'
+import { combineOutcomes } from '../history.ts'
+import type { RecordedRequest, Attempt, Kind, Outcome, Recorder } from '../history.ts'
+import { toRecordedResponse } from './responses.ts'
+import type { BodyKind } from './responses.ts'
+import { sendRequest } from './http.ts'
+import type { HttpResponse, Request } from './http.ts'
 
-/** Somebody who waits longer has gone to another shop. */
+/** The deadline of an operation, including its retries. */
 const giveUpMs = 20_000
-/** Between two attempts: soon, but not so that clients keep the nodes busy. */
+/** The delay between attempts. */
 const pauseMs = 80
-/** A node that did not answer is left alone for so long, as a browser with several addresses does. */
+/** How long to avoid a node that did not respond, as a browser with several IP addresses does. */
 const avoidMs = 2_000
 
-export type Doing = {
+export type OperationSpec = {
   readonly process: string
   readonly kind: Kind
   readonly path: string
   readonly request: Request
-  readonly asked: Asked
-  readonly reading: Reading
-  /** Repeated until it is answered for good; else one attempt is all. */
+  readonly asked: RecordedRequest
+  readonly reading: BodyKind
+  /** Whether to retry until there is a definite response. */
   readonly insists: boolean
-  /** An order that is answered 202 is asked for again until it is decided. */
+  /** Whether to resend an order that got a 202 until it is decided. */
   readonly chases?: boolean
   readonly at?: Host
 }
 
-export type Done = {
+export type OperationResult = {
   readonly outcome: Outcome
-  /** Of the last attempt. */
-  readonly answer: Answer
+  /** The response to the last attempt. */
+  readonly answer: HttpResponse
   readonly attempt: Attempt
 }
 
@@ -48,8 +48,8 @@ export type ClientOptions = {
   readonly isOver: () => boolean
 }
 
-/** A request that never reached a node had no effect. */
-function outcomeBy({ status, isUnsent }: Answer): Outcome {
+/** Classifies a response. A request that never reached a node had no effect. */
+function classifyOutcome({ status, isUnsent }: HttpResponse): Outcome {
   if (status === null) return isUnsent ? 'fail' : 'unknown'
   if (status < 300) return 'ok'
   return status === 500 || status === 504 ? 'unknown' : 'fail'
@@ -63,33 +63,37 @@ export class Client {
     this.#options = options
   }
 
-  /** One operation: attempts until one is answered for good, or the client gives up. */
-  async operate(doing: Doing): Promise<Done> {
+  /** Runs an operation, with retries until a definite response or the deadline. */
+  async operate(spec: OperationSpec): Promise<OperationResult> {
     const { recorder } = this.#options
     const operation = recorder.nextOperation()
     const beganMs = recorder.nowMs()
     const attempts: Attempt[] = []
     for (;;) {
-      const { attempt, answer } = await this.#attempt(doing, operation)
+      const { attempt, answer } = await this.#attempt(spec, operation)
       attempts.push(attempt)
-      const isFinal = !this.#mayRepeat(doing, answer)
+      const isFinal = !this.#mayRepeat(spec, answer)
       const isOutOfTime = recorder.nowMs() - beganMs > giveUpMs
-      if (isFinal || isOutOfTime || !doing.insists) return { outcome: outcomeOf(attempts), answer, attempt }
+      if (isFinal || isOutOfTime || !spec.insists)
+        return { outcome: combineOutcomes(attempts), answer, attempt }
       await sleep(pauseMs)
     }
   }
 
-  #mayRepeat(doing: Doing, { status }: Answer): boolean {
+  #mayRepeat(doing: OperationSpec, { status }: HttpResponse): boolean {
     if (status === null || status >= 500 || status === 429) return true
     return status === 202 && doing.chases === true
   }
 
-  async #attempt(doing: Doing, operation: number): Promise<{ attempt: Attempt; answer: Answer }> {
+  async #attempt(
+    doing: OperationSpec,
+    operation: number,
+  ): Promise<{ attempt: Attempt; answer: HttpResponse }> {
     const { recorder } = this.#options
     const { process, kind, path, request, asked, reading } = doing
     const host = doing.at ?? this.#pick()
     const calledMs = recorder.nowMs()
-    const answer = await ask(`${host.url}${path}`, request)
+    const answer = await sendRequest(`${host.url}${path}`, request)
     const attempt: Attempt = {
       type: 'attempt',
       process,
@@ -98,18 +102,18 @@ export class Client {
       node: host.name,
       calledMs,
       returnedMs: recorder.nowMs(),
-      outcome: outcomeBy(answer),
+      outcome: classifyOutcome(answer),
       status: answer.status,
       problem: answer.problem,
       asked,
-      answered: answeredOf(answer, reading),
+      answered: toRecordedResponse(answer, reading),
     }
     recorder.add(attempt)
     if (answer.status === null) this.#avoidedUntilMs.set(host.name, recorder.nowMs() + avoidMs)
     return { attempt, answer }
   }
 
-  /** Any node; mostly one that answered lately. */
+  /** Picks a node, preferring those that responded recently. */
   #pick(): Host {
     const { cluster, recorder, random } = this.#options
     const nowMs = recorder.nowMs()

@@ -1,4 +1,4 @@
-/** One HTTP request on a connection of its own: nodes die and come back, and a kept connection would be one to a former life. */
+/** Sends each HTTP request on a new connection, because a pooled one could lead to a process that has since been killed. */
 import { request as open } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
@@ -8,29 +8,29 @@ export type Request = {
   readonly token?: string
   readonly key?: string
   readonly json?: unknown
-  /** Sent as it is, for what is no JSON. */
+  /** A body that is sent as is, instead of JSON. */
   readonly raw?: string | Uint8Array
   readonly headers?: { readonly [name: string]: string }
   readonly timeoutMs?: number
 }
 
-export type Answer = {
-  /** Null: no whole answer came. */
+export type HttpResponse = {
+  /** Null if no complete response arrived. */
   readonly status: number | null
   readonly headers: { readonly [name: string]: string | string[] | undefined }
-  /** Null when there is no JSON in the body. */
+  /** Null if the body is not JSON. */
   readonly json: unknown
-  /** Of a problem: its name, and its words. Without an answer: what happened to the connection. */
+  /** The problem's code. `detail` has its message, or the connection error if there was no response. */
   readonly problem: string | null
   readonly detail: string | null
-  /** Nobody was there to take the connection: nothing can have happened. */
+  /** Whether the connection was never established, so that the request had no effect. */
   readonly isUnsent: boolean
 }
 
 const timeoutDefaultMs = 5_000
 const neverSent: ReadonlySet<string> = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'])
 
-function parsed(body: string): unknown {
+function parseJson(body: string): unknown {
   try {
     return JSON.parse(body)
   } catch (error) {
@@ -39,7 +39,7 @@ function parsed(body: string): unknown {
   }
 }
 
-function headersOf(
+function buildHeaders(
   { token, key, json, headers }: Request,
   body: string | Uint8Array | undefined,
 ): Record<string, string> {
@@ -53,10 +53,10 @@ function headersOf(
   }
 }
 
-async function read(response: IncomingMessage): Promise<Answer> {
+async function read(response: IncomingMessage): Promise<HttpResponse> {
   const body = await text(response)
   const isJson = /^application\/(problem\+)?json/.test(response.headers['content-type'] ?? '')
-  const json = isJson ? parsed(body) : null
+  const json = isJson ? parseJson(body) : null
   const { type, detail } = (json ?? {}) as { type?: unknown; detail?: unknown }
   return {
     status: response.statusCode ?? null,
@@ -68,14 +68,18 @@ async function read(response: IncomingMessage): Promise<Answer> {
   }
 }
 
-/** Never throws because of the other side. */
-export async function ask(url: string, request: Request): Promise<Answer> {
+/** Sends a request. Network errors are returned in the response, never thrown. */
+export async function sendRequest(url: string, request: Request): Promise<HttpResponse> {
   const { method = 'GET', json, raw, timeoutMs = timeoutDefaultMs } = request
   const body = json === undefined ? raw : JSON.stringify(json)
   const signal = AbortSignal.timeout(timeoutMs)
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const outgoing = open(url, { method, headers: headersOf(request, body), signal, agent: false }, resolve)
+      const outgoing = open(
+        url,
+        { method, headers: buildHeaders(request, body), signal, agent: false },
+        resolve,
+      )
       outgoing.once('error', reject)
       outgoing.end(body)
     })

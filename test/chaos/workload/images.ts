@@ -1,10 +1,10 @@
-/** A merchant who uploads images at any node. No product refers to them, so only the members' own lists keep them. */
+/** Uploads images through any node. No product refers to them, so only image replication preserves them. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import sharp from 'sharp'
-import type { Uploaded } from '../../../http/pictures/uploads.ts'
+import type { UploadedImage } from '../../../http/images/uploads.ts'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
-import { ask } from './http.ts'
+import { sendRequest } from './http.ts'
 
 const [pauseMinMs, pauseMaxMs] = [300, 1_500]
 const raw = { width: 16, height: 16, channels: 3 } as const
@@ -13,7 +13,7 @@ const raw = { width: 16, height: 16, channels: 3 } as const
 export class ImageUploader {
   readonly #cluster: ChaosCluster
   readonly #random: SeededRandom
-  /** The paths of the images that were acknowledged on as many disks as wanted. */
+  /** The paths of the images that were acknowledged by the required number of replicas. */
   readonly #acknowledged: string[] = []
 
   constructor(cluster: ChaosCluster, random: SeededRandom) {
@@ -25,13 +25,16 @@ export class ImageUploader {
     while (!isOver()) {
       const pixels = this.#random.bytes(raw.width * raw.height * raw.channels)
       const png = await sharp(pixels, { raw }).png().toBuffer()
-      const { status, json } = await ask(`${this.#random.pick(this.#cluster.hosts).url}/api/admin/pictures`, {
-        method: 'POST',
-        token: this.#cluster.adminToken,
-        headers: { 'content-type': 'image/png' },
-        raw: png,
-      })
-      const uploaded = json as Uploaded
+      const { status, json } = await sendRequest(
+        `${this.#random.pick(this.#cluster.hosts).url}/api/admin/pictures`,
+        {
+          method: 'POST',
+          token: this.#cluster.adminToken,
+          headers: { 'content-type': 'image/png' },
+          raw: png,
+        },
+      )
+      const uploaded = json as UploadedImage
       if (status === 201 && uploaded.acks >= uploaded.wanted) this.#acknowledged.push(uploaded.src)
       await sleep(this.#random.between(pauseMinMs, pauseMaxMs))
     }
@@ -44,7 +47,7 @@ export class ImageUploader {
     for (const { name: node, url } of hosts) {
       const unreadable: string[] = []
       for (const src of this.#acknowledged)
-        if ((await ask(`${url}${src}`, {})).status !== 200) unreadable.push(src)
+        if ((await sendRequest(`${url}${src}`, {})).status !== 200) unreadable.push(src)
       recorder.add({ type: 'final', of: 'images', node, count, unreadable, atMs: recorder.nowMs() })
     }
   }

@@ -1,4 +1,4 @@
-/** Somebody who sends nonsense, and somebody who tries to get at what is not his (P9, P10). */
+/** Sends malformed and unauthorized requests, which must be rejected (P9, P10). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { Client } from './client.ts'
@@ -8,13 +8,13 @@ const thinkMinMs = 300
 const thinkMaxMs = 1_200
 const timeoutMs = 4_000
 
-type Try = { readonly what: string; readonly path: string; readonly request: Request }
+type Attack = { readonly what: string; readonly path: string; readonly request: Request }
 
-/** A stranger's user id of the right form. */
-const nobody = `a${'9'.repeat(32)}`
+/** A well-formed id of a user that does not exist. */
+const unknownUser = `a${'9'.repeat(32)}`
 const product = { title: 'x', variants: [{ sku: 'LAMP-1', price: { amount: 1, currency: 'USD' } }] }
 
-function intrusions(token: string, order: string): Try[] {
+function intrusions(token: string, order: string): Attack[] {
   const json = product
   return [
     {
@@ -33,7 +33,7 @@ function intrusions(token: string, order: string): Try[] {
       request: { method: 'DELETE', token: 'x'.repeat(43) },
     },
     { what: 'the orders of all by a shopper', path: '/api/admin/orders', request: { token } },
-    { what: 'the cart of another', path: `/api/admin/carts/${nobody}`, request: { token } },
+    { what: 'the cart of another', path: `/api/admin/carts/${unknownUser}`, request: { token } },
     { what: 'an order of another', path: `/api/orders/${order}`, request: { token } },
     { what: 'a cart without a session', path: '/api/cart', request: {} },
     {
@@ -55,7 +55,7 @@ function intrusions(token: string, order: string): Try[] {
   ]
 }
 
-function nonsense(token: string, adminToken: string): Try[] {
+function malformedRequests(token: string, adminToken: string): Attack[] {
   const headers = { 'content-type': 'application/json' }
   const cart = { method: 'POST', token }
   return [
@@ -120,7 +120,7 @@ type IntruderOptions = {
   readonly adminToken: string
   readonly patience: number
   readonly isOver: () => boolean
-  /** A session that is good, of somebody else's. */
+  /** Returns a valid session token of another user. */
   readonly token: () => string | null
 }
 
@@ -138,7 +138,7 @@ export async function intrude({
     if (session === null) continue
     const isIntrusion = random.chance(0.5)
     const strangersOrder = `o${'0'.repeat(32)}`
-    const tries = isIntrusion ? intrusions(session, strangersOrder) : nonsense(session, adminToken)
+    const tries = isIntrusion ? intrusions(session, strangersOrder) : malformedRequests(session, adminToken)
     const { what, path, request } = random.pick(tries)
     await client.operate({
       process: 'intruder',

@@ -1,27 +1,26 @@
 /**
- * A shopper: looks around, changes the cart, orders, logs on and off, one thing after the other. Does not judge what it is
- * answered; that is for the checkers.
+ * A shopper who browses, changes the cart, orders, and logs in and out, sequentially. Only the checkers judge the
+ * responses.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { Asked, CartSeen, Kind } from '../history.ts'
-import type { SessionDocument, Reading } from './answers.ts'
-import type { Client, Doing, Done } from './client.ts'
+import type { RecordedRequest, CartSeen, Kind } from '../history.ts'
+import type { SessionDocument, BodyKind } from './responses.ts'
+import type { Client, OperationSpec, OperationResult } from './client.ts'
 import type { Request } from './http.ts'
-import type { Wares } from './wares.ts'
+import type { ChaosCatalog } from './catalog.ts'
 
-/** Between two things that a shopper does. */
+/** The think time between operations. */
 const thinkMinMs = 60
 const thinkMaxMs = 420
 /**
- * An attempt that takes longer is left for another node. Orders wait a second for their decision at the node; of the two
- * seconds in which one must be accepted there must be some left for that other node.
+ * Per-attempt timeouts. An order waits one second for its decision, and a retry must still fit into its two-second limit.
  */
 const cartTimeoutMs = 900
 const orderTimeoutMs = 1_300
 const userTimeoutMs = 4_000
-/** A log-off is heard of everywhere within a second. */
-const logOffHeardMs = 1_100
+/** A revocation reaches every node within a second. */
+const revocationDelayMs = 1_100
 const quantityMax = 3
 const ordersRemembered = 20
 
@@ -29,7 +28,7 @@ export type ChaosShopperOptions = {
   readonly name: string
   readonly client: Client
   readonly random: SeededRandom
-  readonly wares: Wares
+  readonly wares: ChaosCatalog
   readonly hasAccount: boolean
   readonly patience: number
   readonly isOver: () => boolean
@@ -40,11 +39,11 @@ type Ordered = { readonly key: string; readonly hash: string; readonly seen: Car
 
 /** Repeated names are more frequent. */
 // prettier-ignore
-const habits = [
+const actions = [
   'add', 'add', 'add', 'add', 'add', 'add', 'add', 'view', 'view', 'view', 'set', 'set', 'remove', 'remove', 'clear',
   'order', 'order', 'order', 'orderAgain', 'readOrder', 'listOrders', 'cancel', 'browse', 'browse', 'session', 'identity',
 ] as const
-type Habit = (typeof habits)[number]
+type Action = (typeof actions)[number]
 
 export class ChaosShopper {
   readonly #options: ChaosShopperOptions
@@ -53,20 +52,20 @@ export class ChaosShopper {
   #token: string | null = null
   #email: string | null = null
   user = ''
-  /** Node that served the cart last. */
+  /** The last known home server. */
   home: string | null = null
   #orders: Ordered[] = []
   #lastCart: CartSeen | null = null
-  /** Clients that it was, each with the session that it had last. */
+  /** Earlier identities, each with its last session. */
   readonly #past: Identity[] = []
-  /** Something was never answered: who knows what this client did? Another one takes its place. */
+  /** Set when an operation's outcome stays unknown. The shopper then continues under a new identity. */
   #isLost = false
 
   constructor(options: ChaosShopperOptions) {
     this.#options = options
   }
 
-  /** Each identity is a client of its own. */
+  /** The client's name in the history, which changes with each identity. */
   get process(): string {
     return `${this.#options.name}/${this.#identities}`
   }
@@ -75,7 +74,7 @@ export class ChaosShopper {
     return this.#token
   }
 
-  /** Everybody that it was; without those who logged off and did not come back. */
+  /** Returns all identities that still have a session. */
   identities(): Identity[] {
     const { process, user } = this
     return [...this.#past, ...(this.#token === null ? [] : [{ process, user, token: this.#token }])]
@@ -87,11 +86,11 @@ export class ChaosShopper {
       await sleep(random.between(thinkMinMs, thinkMaxMs))
       if (this.#isLost) this.#forget()
       if (this.#token === null) await this.#arrive()
-      else await this.#act(random.pick(habits) as Habit)
+      else await this.#act(random.pick(actions) as Action)
     }
   }
 
-  async #act(habit: Habit): Promise<unknown> {
+  async #act(habit: Action): Promise<unknown> {
     const { random, wares } = this.#options
     switch (habit) {
       case 'add': {
@@ -133,8 +132,6 @@ export class ChaosShopper {
     }
   }
 
-  // ---------------------------------------------------------------- requests
-
   #key(): string {
     this.#keys += 1
     return `${this.process}-${this.#keys}`
@@ -144,11 +141,11 @@ export class ChaosShopper {
     kind: Kind,
     method: string,
     path: string,
-    asked: Asked,
-    reading: Reading,
+    asked: RecordedRequest,
+    reading: BodyKind,
     timeoutMs: number,
-    more: Partial<Doing> & { json?: unknown; key?: string; headers?: Request['headers'] } = {},
-  ): Promise<Done> {
+    more: Partial<OperationSpec> & { json?: unknown; key?: string; headers?: Request['headers'] } = {},
+  ): Promise<OperationResult> {
     const { client, patience } = this.#options
     const { json, key, headers, ...doing } = more
     const request: Request = {
@@ -173,7 +170,7 @@ export class ChaosShopper {
     })
   }
 
-  async #change(kind: Kind, method: string, path: string, asked: Asked): Promise<void> {
+  async #change(kind: Kind, method: string, path: string, asked: RecordedRequest): Promise<void> {
     const { sku, quantity } = asked
     const json = method === 'POST' ? { sku, quantity } : method === 'PUT' ? { quantity } : undefined
     const more = { key: this.#key(), ...(json === undefined ? {} : { json }) }
@@ -182,7 +179,7 @@ export class ChaosShopper {
     if (done.outcome === 'unknown') this.#isLost = true
   }
 
-  #noteCart({ attempt }: Done): CartSeen | null {
+  #noteCart({ attempt }: OperationResult): CartSeen | null {
     const { cart } = attempt.answered
     if (cart === undefined) return null
     this.home = cart.home
@@ -194,7 +191,7 @@ export class ChaosShopper {
     return this.#noteCart(await this.#ask('cart.view', 'GET', '/api/cart', {}, 'cart', cartTimeoutMs))
   }
 
-  /** Now and then of a cart seen a while ago, or of whatever is in it. */
+  /** Places an order, sometimes with a stale cart hash or with the wildcard. */
   async #order(): Promise<void> {
     const { random } = this.#options
     const seen = random.chance(0.8) ? await this.#view() : this.#lastCart
@@ -213,7 +210,7 @@ export class ChaosShopper {
     ordered.id = done.attempt.answered.order?.id ?? ordered.id
   }
 
-  /** The same request with the same key: nothing may change by it. */
+  /** Resends an earlier order with the same idempotency key, which must not change it. */
   async #orderAgain(): Promise<void> {
     if (this.#orders.length > 0) await this.#place(this.#options.random.pick(this.#orders), true)
   }
@@ -229,8 +226,6 @@ export class ChaosShopper {
     const { client, random, wares } = this.#options
     await wares.browse(client, random, this.process)
   }
-
-  // ---------------------------------------------------------------- who
 
   #forget(): void {
     const { process, user } = this
@@ -254,7 +249,7 @@ export class ChaosShopper {
     if (random.chance(0.3)) await this.#register()
   }
 
-  #take({ outcome, answer }: Done): void {
+  #take({ outcome, answer }: OperationResult): void {
     if (outcome !== 'ok') return
     const { token, user, home } = answer.json as SessionDocument
     this.#token = token
@@ -267,7 +262,7 @@ export class ChaosShopper {
     if (!hasAccount) return random.chance(0.1) ? this.#forget() : undefined
     if (this.#email === null) return await this.#register()
     if (this.user.startsWith('g')) return await this.#logOn(this.user)
-    await this.#logOff()
+    await this.#logOut()
   }
 
   async #register(): Promise<void> {
@@ -277,31 +272,34 @@ export class ChaosShopper {
     const asked = { guest: this.user }
     const done = await this.#ask('register', 'POST', '/api/accounts', asked, 'session', userTimeoutMs, more)
     if (done.outcome === 'ok') this.#email = email
-    this.#becomes(done)
+    this.#adoptSession(done)
   }
 
   async #logOn(guest: string | null): Promise<void> {
     const json = { email: this.#email, password: 'correct horse' }
     const asked = guest === null ? {} : { guest }
     const done = await this.#ask('log-on', 'POST', '/api/session', asked, 'session', userTimeoutMs, { json })
-    this.#becomes(done)
+    this.#adoptSession(done)
   }
 
-  /** The cart of a guest may have gone to the account without a word: nobody knows where it is to be found. */
-  #becomes(done: Done): void {
+  /**
+   * Adopts the session from a login. If the outcome is unknown, the guest's cart may have been merged, so the guest is
+   * abandoned.
+   */
+  #adoptSession(done: OperationResult): void {
     if (done.outcome === 'unknown') this.#token = null
     if (done.outcome !== 'ok') this.#isLost = true
     this.#take(done)
   }
 
-  /** A second later the token is good nowhere any more. */
-  async #logOff(): Promise<void> {
+  /** Logs out, and tries the revoked token again a second later. */
+  async #logOut(): Promise<void> {
     const mark = this.#key()
     const asked = { key: mark }
     const done = await this.#ask('log-off', 'DELETE', '/api/session', asked, 'nothing', userTimeoutMs)
     const { outcome } = done
     if (outcome === 'ok') {
-      await sleep(logOffHeardMs * this.#options.patience)
+      await sleep(revocationDelayMs * this.#options.patience)
       await this.#ask('session', 'GET', '/api/session', asked, 'session', userTimeoutMs, { insists: false })
     }
     this.#token = null

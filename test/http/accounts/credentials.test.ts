@@ -1,36 +1,36 @@
-/** Every credential of a shopper against every way to end it. The table is that of node/accounts/README.md. */
+/** Tests every shopper credential against every kind of revocation, as tabulated in the accounts README. */
 import { expect, test } from 'vitest'
-import type { UserId } from '../../../node/kit/ids.ts'
-import { adminToken, ask, guest, stockedShop } from '../../worlds/shop.ts'
-import type { Door } from '../../worlds/shop.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import { adminToken, fetchFrom, guest, stockedShop } from '../../fixtures/shop.ts'
+import type { TestNode } from '../../fixtures/shop.ts'
 
 const password = 'correct horse'
-const patience = { timeout: 30_000, interval: 20 }
+const pollOptions = { timeout: 30_000, interval: 20 }
 
-async function isAccepted(door: Door, token: string): Promise<boolean> {
-  return (await ask(door, '/api/cart', { token })).status !== 401
+async function isAccepted(app: TestNode, token: string): Promise<boolean> {
+  return (await fetchFrom(app, '/api/cart', { token })).status !== 401
 }
 
-async function logIn(door: Door, email: string, more = {}): Promise<string> {
-  const { status, json } = await ask(door, '/api/session', { json: { email, password }, ...more })
+async function logIn(app: TestNode, email: string, more = {}): Promise<string> {
+  const { status, json } = await fetchFrom(app, '/api/session', { json: { email, password }, ...more })
   expect(status).toBe(200)
   return String(json['token'])
 }
 
-/** Returns the token of a mailed link for a new password. */
-async function requestReset(door: Door, email: string): Promise<string> {
-  await ask(door, '/api/password-resets', { json: { email } })
-  const { json } = await ask(door, '/api/admin/events?types=account.password-forgotten', {
+/** Requests a password reset and returns the token from its link. */
+async function requestReset(app: TestNode, email: string): Promise<string> {
+  await fetchFrom(app, '/api/password-resets', { json: { email } })
+  const { json } = await fetchFrom(app, '/api/admin/events?types=account.password-forgotten', {
     token: adminToken,
   })
   const event = json['items']?.findLast((one) => JSON.stringify(one).includes(email))
   return new URL(String(event?.['data']?.['reset']?.['url'])).searchParams.get('token') ?? ''
 }
 
-/** Opens an event stream, and returns whether it is still open. */
-async function openStream({ door, url }: Door, token: string): Promise<() => boolean> {
+/** Opens an event stream and returns a function that reports whether it is still open. */
+async function openStream({ app, url }: TestNode, token: string): Promise<() => boolean> {
   const headers = { authorization: `Bearer ${token}` }
-  const response = await door.fetch(new Request(`${url}/api/events`, { headers }), {})
+  const response = await app.fetch(new Request(`${url}/api/events`, { headers }), {})
   expect(response.status).toBe(200)
   let isOpen = true
   void response.text().finally(() => (isOpen = false))
@@ -39,7 +39,7 @@ async function openStream({ door, url }: Door, token: string): Promise<() => boo
 
 type Owner = { readonly email: string; readonly token: string; readonly reset: string }
 const all = ['session', 'other session', 'other stream', 'earlier guest', 'guest stream', 'reset link']
-const endings: [string, string[], (owner: Owner) => [path: string, request: object]][] = [
+const revocations: [string, string[], (owner: Owner) => [path: string, request: object]][] = [
   ['logout', ['session'], ({ token }) => ['/api/session', { method: 'DELETE', token }]],
   ['everywhere', all, ({ token }) => ['/api/session?everywhere=true', { method: 'DELETE', token }]],
   [
@@ -59,13 +59,13 @@ const endings: [string, string[], (owner: Owner) => [path: string, request: obje
   ['erasure', all, ({ email }) => ['/api/admin/erasures', { token: adminToken, json: { email } }]],
 ]
 
-test('each way to end credentials ends those of its column at another node, and no others', async () => {
-  const [n1, n2] = (await stockedShop({ nodes: 2 })).doors as [Door, Door]
-  for (const [name, expected, toRequest] of endings) {
+test('each kind of revocation invalidates exactly its credentials on another node', async () => {
+  const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
+  for (const [name, expected, toRequest] of revocations) {
     const email = `${name}@example.org`
     const earlier = await guest(n1)
-    // As a node of release 0.5 does it, which leaves the guest's token valid.
-    await n1.replica.users.register({ email, password, guest: earlier.user as UserId })
+    // Register like a 0.5 node, which does not revoke the guest's token.
+    await n1.node.users.register({ email, password, guest: earlier.user as UserId })
     const [token, other, stranger] = [await logIn(n1, email), await logIn(n1, email), await guest(n1)]
     const reset = await requestReset(n1, email)
     const checks = {
@@ -74,7 +74,7 @@ test('each way to end credentials ends those of its column at another node, and 
       'other stream': await openStream(n2, other),
       'earlier guest': () => isAccepted(n2, earlier.token),
       'guest stream': await openStream(n2, earlier.token),
-      'reset link': async () => (await ask(n2, `/new-password?token=${reset}`)).status === 200,
+      'reset link': async () => (await fetchFrom(n2, `/new-password?token=${reset}`)).status === 200,
       stranger: () => isAccepted(n2, stranger.token),
     }
     const ended = async (): Promise<string[]> => {
@@ -84,13 +84,13 @@ test('each way to end credentials ends those of its column at another node, and 
       return names
     }
     expect(await ended()).toEqual([name])
-    expect((await ask(n1, ...toRequest({ email, token, reset }))).status).toBeLessThan(300)
-    await expect.poll(ended, patience).toEqual([name, ...expected])
+    expect((await fetchFrom(n1, ...toRequest({ email, token, reset }))).status).toBeLessThan(300)
+    await expect.poll(ended, pollOptions).toEqual([name, ...expected])
   }
 })
 
-test('a guest’s token ends with every way into an account; a retry with it still gets the cart', async () => {
-  const [n1, n2] = (await stockedShop({ nodes: 2 })).doors as [Door, Door]
+test('login, registration and reset all revoke the guest’s token; a retry with it still gets the cart', async () => {
+  const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
   const email = 'ada@example.org'
   const json = { email, password }
   const form = (token: string, fields: { [name: string]: string }): object => ({
@@ -111,18 +111,21 @@ test('a guest’s token ends with every way into an account; a retry with it sti
   ]
   for (const toRequest of entries) {
     const { token } = await guest(n1)
-    await ask(n1, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+    await fetchFrom(n1, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
     const request = await toRequest(token)
-    const { status } = await ask(n1, ...request)
+    const { status } = await fetchFrom(n1, ...request)
     expect([request[0], status < 400, await isAccepted(n1, token)]).toEqual([request[0], true, false])
-    await expect.poll(() => isAccepted(n2, token), patience).toBe(false)
-    expect((await ask(n2, ...request)).status).toBe(status)
+    await expect.poll(() => isAccepted(n2, token), pollOptions).toBe(false)
+    expect((await fetchFrom(n2, ...request)).status).toBe(status)
   }
   const token = await logIn(n2, email)
-  const items = async (): Promise<unknown> => (await ask(n2, '/api/cart', { token })).json['items']
-  await expect.poll(items, patience).toMatchObject([{ quantity: entries.length - 1 }])
+  const items = async (): Promise<unknown> => (await fetchFrom(n2, '/api/cart', { token })).json['items']
+  await expect.poll(items, pollOptions).toMatchObject([{ quantity: entries.length - 1 }])
 
   const visitor = await guest(n1)
-  const failed = await ask(n1, '/api/session', { token: visitor.token, json: { email, password: 'wrong' } })
+  const failed = await fetchFrom(n1, '/api/session', {
+    token: visitor.token,
+    json: { email, password: 'wrong' },
+  })
   expect([failed.status, await isAccepted(n1, visitor.token)]).toEqual([401, true])
 })

@@ -1,43 +1,43 @@
-/** A shopper who forgot the password gets a link by mail, which is good for an hour and for one new password. */
+/** Password reset: the emailed link is single-use and valid for one hour. */
 import { describe, expect, test } from 'vitest'
-import { asAdmin, ask, startShop, stockedShop } from '../../worlds/shop.ts'
-import type { Answered, Door, Json, Shop, ShopOptions } from '../../worlds/shop.ts'
-import { Shopper } from '../../worlds/shopper.ts'
+import { asAdmin, fetchFrom, startShop, stockedShop } from '../../fixtures/shop.ts'
+import type { TestResponse, TestNode, Json, TestShop, ShopOptions } from '../../fixtures/shop.ts'
+import { Shopper } from '../../fixtures/shopper.ts'
 
 const account = { email: 'ada@example.org', password: 'correct horse' }
-const asksPerHour = 3
+const requestsPerHour = 3
 const hourMs = 3_600_000
 const eventsPath = '/api/admin/events?types=account.password-forgotten'
 
-async function begin(options?: ShopOptions): Promise<Shop> {
+async function begin(options?: ShopOptions): Promise<TestShop> {
   const shop = await startShop(options)
-  await ask(shop.door, '/api/accounts', { json: account })
+  await fetchFrom(shop.app, '/api/accounts', { json: account })
   return shop
 }
 
-async function forget(door: Door, email = account.email, from?: string): Promise<number> {
+async function requestReset(app: TestNode, email = account.email, from?: string): Promise<number> {
   const origin = from === undefined ? {} : { from }
-  return (await ask(door, '/api/password-resets', { json: { email }, ...origin })).status
+  return (await fetchFrom(app, '/api/password-resets', { json: { email }, ...origin })).status
 }
 
-/** The events that a mailer gets. */
-async function told(door: Door): Promise<readonly Json[]> {
-  return (await ask(door, eventsPath, { headers: asAdmin })).json['items']!
+/** Returns the events that a mail integration would receive. */
+async function resetEvents(app: TestNode): Promise<readonly Json[]> {
+  return (await fetchFrom(app, eventsPath, { headers: asAdmin })).json['items']!
 }
 
-const linkOf = (event: Json | undefined): string => String(event?.['data']?.['reset']?.['url'])
-const tokenOf = (link: string): string => new URL(link).searchParams.get('token')!
-const finish = (door: Door, token: string, password: string): Promise<Answered> =>
-  ask(door, '/api/password-resets/finish', { json: { token, password } })
-const logOn = async (door: Door, password: string): Promise<number> =>
-  (await ask(door, '/api/session', { json: { ...account, password } })).status
+const getLink = (event: Json | undefined): string => String(event?.['data']?.['reset']?.['url'])
+const getToken = (link: string): string => new URL(link).searchParams.get('token')!
+const finish = (app: TestNode, token: string, password: string): Promise<TestResponse> =>
+  fetchFrom(app, '/api/password-resets/finish', { json: { token, password } })
+const logIn = async (app: TestNode, password: string): Promise<number> =>
+  (await fetchFrom(app, '/api/session', { json: { ...account, password } })).status
 
-test('a shopper asks for a mail, follows its link without scripts, and is logged on with a new password', async () => {
-  const { door, logged } = await stockedShop({ nodes: 2 })
-  const atHome = new Shopper(door)
+test('a shopper requests a reset, follows the link without JavaScript, and is logged in with the new password', async () => {
+  const { app, logged } = await stockedShop({ nodes: 2 })
+  const atHome = new Shopper(app)
   await atHome.open('/register')
   await atHome.send('/register', account)
-  const shopper = new Shopper(door)
+  const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/log-on')
   expect(shopper.text).toContain('href="/forgot"')
@@ -45,12 +45,12 @@ test('a shopper asks for a mail, follows its link without scripts, and is logged
   expect((await shopper.send('/forgot', { email: 'ada' })).status).toBe(400)
   const sent = await shopper.send('/forgot', { email: ' ADA@example.org ' })
   expect([sent.status, sent.text]).toEqual([200, expect.stringContaining('Check your inbox')])
-  const [event] = await told(door)
+  const [event] = await resetEvents(app)
   expect(event).toMatchObject({
     type: 'account.password-forgotten',
     data: { account: { email: account.email } },
   })
-  const { pathname, search } = new URL(linkOf(event))
+  const { pathname, search } = new URL(getLink(event))
   expect((await shopper.open(pathname + search)).text).toContain(account.email)
   expect((await shopper.send('/new-password', { password: 'short' })).status).toBe(400)
   await shopper.send('/new-password', { password: 'battery staple' })
@@ -60,79 +60,80 @@ test('a shopper asks for a mail, follows its link without scripts, and is logged
   ])
   expect((await shopper.open('/cart')).text).toContain('Brass Lamp')
   expect((await atHome.open('/account')).text).toContain('action="/log-on"')
-  expect([await logOn(door, account.password), await logOn(door, 'battery staple')]).toEqual([401, 200])
+  expect([await logIn(app, account.password), await logIn(app, 'battery staple')]).toEqual([401, 200])
   expect((await shopper.open(pathname + search)).status).toBe(410)
-  expect((await told(door))[0]?.['data']).not.toHaveProperty('reset')
-  expect(JSON.stringify(logged)).not.toContain(tokenOf(linkOf(event)))
+  expect((await resetEvents(app))[0]?.['data']).not.toHaveProperty('reset')
+  expect(JSON.stringify(logged)).not.toContain(getToken(getLink(event)))
 })
 
-describe('a link', () => {
-  test('is good for one password, also when its answer was lost and the form comes again', async () => {
-    const { door } = await begin()
-    await forget(door)
-    await forget(door)
-    const tokens = (await told(door)).map((event) => tokenOf(linkOf(event)))
+describe('a reset link', () => {
+  test('sets only one password, and tolerates a resubmission after a lost response', async () => {
+    const { app } = await begin()
+    await requestReset(app)
+    await requestReset(app)
+    const tokens = (await resetEvents(app)).map((event) => getToken(getLink(event)))
     expect(tokens.length).toBe(2)
     const statuses = []
     for (const token of [...tokens, 'x', ''])
       for (const password of ['battery staple', 'battery staple', 'another one'])
-        statuses.push((await finish(door, token, password)).status)
+        statuses.push((await finish(app, token, password)).status)
     expect(statuses).toEqual([200, 200, 403, 200, 200, 403, 403, 403, 403, 400, 400, 400])
   })
 
-  test('ends after an hour, for the shopper and for whoever reads the feed later', async () => {
-    const { door } = await begin()
-    await forget(door)
-    const token = tokenOf(linkOf((await told(door))[0]))
-    const laterMs = door.replica.logTime.nowMs() + hourMs
-    Object.assign(door.replica, { logTime: { nowMs: () => laterMs } })
-    expect((await finish(door, token, 'battery staple')).status).toBe(403)
-    expect((await told(door))[0]?.['data']).not.toHaveProperty('reset')
+  test('expires after an hour and is then omitted from the event feed', async () => {
+    const { app } = await begin()
+    await requestReset(app)
+    const token = getToken(getLink((await resetEvents(app))[0]))
+    const laterMs = app.node.clusterTime.nowMs() + hourMs
+    Object.assign(app.node, { clusterTime: { nowMs: () => laterMs } })
+    expect((await finish(app, token, 'battery staple')).status).toBe(403)
+    expect((await resetEvents(app))[0]?.['data']).not.toHaveProperty('reset')
   })
 
-  test('leads to the address of the shop, whatever the shopper’s request calls it', async () => {
-    const { door } = await begin({ http: { publicUrl: 'https://shop.example' } })
+  test('uses the configured public URL, not the Host header', async () => {
+    const { app } = await begin({ http: { publicUrl: 'https://shop.example' } })
     const headers = { host: 'evil.test', 'x-forwarded-host': 'evil.test' }
-    await ask(door, '/api/password-resets', { json: { email: account.email }, headers })
-    expect(linkOf((await told(door))[0])).toMatch(/^https:\/\/shop\.example\/new-password\?token=/)
+    await fetchFrom(app, '/api/password-resets', { json: { email: account.email }, headers })
+    expect(getLink((await resetEvents(app))[0])).toMatch(/^https:\/\/shop\.example\/new-password\?token=/)
   })
 
-  test.each(['orders', 'reader'])('is not for keys with the role %s', async (role) => {
-    const { door } = await begin()
-    await forget(door)
+  test.each(['orders', 'reader'])('is hidden from API keys with the role %s', async (role) => {
+    const { app } = await begin()
+    await requestReset(app)
     const made = { method: 'PUT', headers: asAdmin, json: { role } }
-    const token = String((await ask(door, '/api/admin/keys/mailer', made)).json['key'])
-    const [event] = (await ask(door, eventsPath, { token })).json['items']!
+    const token = String((await fetchFrom(app, '/api/admin/keys/mailer', made)).json['key'])
+    const [event] = (await fetchFrom(app, eventsPath, { token })).json['items']!
     expect(event?.['data']).toEqual({
       account: { id: event?.['data']?.['account']?.['id'], email: account.email },
     })
-    expect(linkOf((await told(door))[0])).toContain('/new-password?token=')
+    expect(getLink((await resetEvents(app))[0])).toContain('/new-password?token=')
   })
 })
 
-test('nobody learns whether there is an account: the answer and the work are the same', async () => {
-  const { door } = await begin()
-  const { log } = door.host.running.stores
+test('prevents account enumeration: unknown emails get the same response and cause the same work', async () => {
+  const { app } = await begin()
+  const { log } = app.host.running.stores
   const work = async (email: string): Promise<unknown> => {
     const before = log.lastIndex()
-    const answer = await ask(door, '/api/password-resets', { json: { email } })
+    const answer = await fetchFrom(app, '/api/password-resets', { json: { email } })
     return [answer.status, answer.text, log.lastIndex() - before]
   }
   expect(await work('nobody@example.org')).toEqual(await work(account.email))
-  expect((await told(door)).length).toBe(1)
+  expect((await resetEvents(app)).length).toBe(1)
 })
 
-test('an account gets a few mails an hour, and an address may ask for some', async () => {
-  const { door } = await begin({ http: { shoppersPerAddress: 250 } })
+test('reset requests are rate limited per account and per IP address', async () => {
+  const { app } = await begin({ http: { shoppersPerAddress: 250 } })
   const statuses = []
-  for (let asked = 0; asked < 11; asked += 1) statuses.push(await forget(door, account.email, '203.0.113.7'))
+  for (let asked = 0; asked < 11; asked += 1)
+    statuses.push(await requestReset(app, account.email, '203.0.113.7'))
   expect(statuses).toEqual([...Array<number>(10).fill(204), 429])
-  expect((await told(door)).length).toBe(asksPerHour)
-  const shopper = new Shopper(door)
+  expect((await resetEvents(app)).length).toBe(requestsPerHour)
+  const shopper = new Shopper(app)
   await shopper.open('/forgot')
   const typed = new URLSearchParams({ ...shopper.form('/forgot'), email: account.email }).toString()
   const type = 'application/x-www-form-urlencoded'
-  const refused = await ask(door, '/forgot', { body: typed, type, from: '203.0.113.7' })
+  const refused = await fetchFrom(app, '/forgot', { body: typed, type, from: '203.0.113.7' })
   expect([refused.status, refused.text]).toEqual([429, expect.stringContaining('There were many attempts.')])
-  expect(await forget(door, account.email, '203.0.113.8')).toBe(204)
+  expect(await requestReset(app, account.email, '203.0.113.8')).toBe(204)
 })

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../../node/kit/faults.ts'
-import { dayMs } from '../../../node/kit/ids.ts'
-import { asAdmin, ask, guest, signer, stockedShop } from '../../worlds/shop.ts'
-import type { Door } from '../../worlds/shop.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { dayMs } from '../../../node/util/ids.ts'
+import { asAdmin, fetchFrom, guest, signer, stockedShop } from '../../fixtures/shop.ts'
+import type { TestNode } from '../../fixtures/shop.ts'
 
 const account = { email: 'Ada@Example.org', password: 'correct horse', name: 'Ada' }
 
 describe('sessions', () => {
-  test('a guest, an account, logging on and off', async () => {
-    const { door: n1 } = await stockedShop()
-    const visitor = await ask(n1, '/api/guests', { method: 'POST' })
+  test('guest creation, registration, login and logout', async () => {
+    const { app: n1 } = await stockedShop()
+    const visitor = await fetchFrom(n1, '/api/guests', { method: 'POST' })
     expect(visitor.status).toBe(201)
     expect(visitor.json).toMatchObject({
       user: { kind: 'guest' },
@@ -19,42 +19,47 @@ describe('sessions', () => {
     expect(visitor.headers.get('set-cookie')).toMatch(
       /^souk_session=.*Max-Age=\d+; Path=\/; HttpOnly; SameSite=Lax$/,
     )
-    const made = await ask(n1, '/api/accounts', { json: account })
+    const made = await fetchFrom(n1, '/api/accounts', { json: account })
     expect([made.status, made.json['user']]).toMatchObject([
       201,
       { kind: 'account', email: 'ada@example.org', name: 'Ada' },
     ])
-    expect((await ask(n1, '/api/accounts', { json: account })).json['type']).toBe('/problems/email-taken')
+    expect((await fetchFrom(n1, '/api/accounts', { json: account })).json['type']).toBe(
+      '/problems/email-taken',
+    )
     const { email, password } = account
-    const on = await ask(n1, '/api/session', { json: { email, password } })
+    const on = await fetchFrom(n1, '/api/session', { json: { email, password } })
     expect([on.status, on.json['token'] === made.json['token']]).toEqual([200, false])
     const token = String(on.json['token'])
-    expect((await ask(n1, '/api/session', { token })).json).toMatchObject({ token, user: { name: 'Ada' } })
-    expect((await ask(n1, '/api/session', { method: 'DELETE', token })).status).toBe(204)
-    expect((await ask(n1, '/api/session', { token })).status).toBe(401)
-    expect((await ask(n1, '/api/cart', { token })).status).toBe(401)
-    expect((await ask(n1, '/api/session', { json: { email, password: 'wrong' } })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/session', { token })).json).toMatchObject({
+      token,
+      user: { name: 'Ada' },
+    })
+    expect((await fetchFrom(n1, '/api/session', { method: 'DELETE', token })).status).toBe(204)
+    expect((await fetchFrom(n1, '/api/session', { token })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/cart', { token })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/session', { json: { email, password: 'wrong' } })).status).toBe(401)
   })
 
-  test('a password that was changed is not refused, though there is no home to go on at', async () => {
-    const { door: n1 } = await stockedShop()
+  test('a committed password change is not reported as rejected when no home server is available', async () => {
+    const { app: n1 } = await stockedShop()
     const { email, password } = account
-    const token = String((await ask(n1, '/api/accounts', { json: account })).json['token'])
-    n1.replica.users.describe = () => Promise.reject(new Fault('no-home', 'nobody'))
+    const token = String((await fetchFrom(n1, '/api/accounts', { json: account })).json['token'])
+    n1.node.users.describe = () => Promise.reject(new SoukError('no-home', 'nobody'))
     const json = { current: password, password: 'battery staple' }
-    expect((await ask(n1, '/api/account/password', { method: 'PUT', token, json })).status).toBe(504)
+    expect((await fetchFrom(n1, '/api/account/password', { method: 'PUT', token, json })).status).toBe(504)
     const again = { email, password: 'battery staple' }
-    expect((await ask(n1, '/api/session', { json: again })).status).toBe(200)
+    expect((await fetchFrom(n1, '/api/session', { json: again })).status).toBe(200)
   })
 
-  test('a new password ends all other sessions; log-off everywhere ends all; erasing ends the account', async () => {
-    const { door: n1 } = await stockedShop()
+  test('a password change revokes other sessions, logout everywhere revokes all, and erasure deletes the account', async () => {
+    const { app: n1 } = await stockedShop()
     const { email, password } = account
-    const made = await ask(n1, '/api/accounts', { json: account })
-    const other = String((await ask(n1, '/api/session', { json: { email, password } })).json['token'])
+    const made = await fetchFrom(n1, '/api/accounts', { json: account })
+    const other = String((await fetchFrom(n1, '/api/session', { json: { email, password } })).json['token'])
     const token = String(made.json['token'])
     const put = async (json: object, as = token) =>
-      await ask(n1, '/api/account/password', { method: 'PUT', token: as, json })
+      await fetchFrom(n1, '/api/account/password', { method: 'PUT', token: as, json })
     expect((await put({ current: 'wrong horse', password: 'battery staple' })).json['type']).toBe(
       '/problems/forbidden',
     )
@@ -63,15 +68,17 @@ describe('sessions', () => {
     expect([changed.status, changed.json['user']]).toMatchObject([200, { kind: 'account' }])
     const fresh = String(changed.json['token'])
     const statuses = async (...tokens: string[]): Promise<number[]> =>
-      await Promise.all(tokens.map(async (one) => (await ask(n1, '/api/session', { token: one })).status))
+      await Promise.all(
+        tokens.map(async (one) => (await fetchFrom(n1, '/api/session', { token: one })).status),
+      )
     expect(await statuses(token, other, fresh)).toEqual([401, 401, 200])
     const again = { email, password: 'battery staple' }
-    const second = String((await ask(n1, '/api/session', { json: again })).json['token'])
-    const off = await ask(n1, '/api/session?everywhere=true', { method: 'DELETE', token: second })
+    const second = String((await fetchFrom(n1, '/api/session', { json: again })).json['token'])
+    const off = await fetchFrom(n1, '/api/session?everywhere=true', { method: 'DELETE', token: second })
     expect([off.status, await statuses(fresh, second)]).toEqual([204, [401, 401]])
-    const last = String((await ask(n1, '/api/session', { json: again })).json['token'])
+    const last = String((await fetchFrom(n1, '/api/session', { json: again })).json['token'])
     const erase = async (given: string) =>
-      await ask(n1, '/api/account', { method: 'DELETE', token: last, json: { password: given } })
+      await fetchFrom(n1, '/api/account', { method: 'DELETE', token: last, json: { password: given } })
     expect((await erase('wrong')).status).toBe(403)
     const erased = await erase('battery staple')
     expect([erased.status, erased.headers.get('set-cookie')]).toEqual([
@@ -79,33 +86,33 @@ describe('sessions', () => {
       expect.stringMatching(/Max-Age=0/),
     ])
     expect(await statuses(last)).toEqual([401])
-    expect((await ask(n1, '/api/session', { json: again })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/session', { json: again })).status).toBe(401)
   })
 
-  test('an address that was erased is free again at every node, also for the same form sent once more', async () => {
-    const { doors } = await stockedShop({ nodes: 3 })
+  test('an erased email can register again on every node, even by resubmitting the same form', async () => {
+    const { apps } = await stockedShop({ nodes: 3 })
     const { email, password } = account
-    const register = async (door: Door): Promise<string> => {
+    const register = async (app: TestNode): Promise<string> => {
       const headers = { 'idempotency-key': 'ada-1' }
-      const made = await ask(door, '/api/accounts', { json: { email, password }, headers })
+      const made = await fetchFrom(app, '/api/accounts', { json: { email, password }, headers })
       expect(made.status).toBe(201)
       return String(made.json['token'])
     }
-    const [n1, n2] = doors as [Door, Door]
+    const [n1, n2] = apps as [TestNode, TestNode]
     const erase = { method: 'DELETE', token: await register(n1), json: { password } }
-    expect((await ask(n2, '/api/account', erase)).status).toBe(204)
-    for (const door of doors) {
-      const token = await register(door)
-      expect((await ask(door, '/api/session', { token })).status).toBe(200)
+    expect((await fetchFrom(n2, '/api/account', erase)).status).toBe(204)
+    for (const app of apps) {
+      const token = await register(app)
+      expect((await fetchFrom(app, '/api/session', { token })).status).toBe(200)
     }
   })
 
-  test('a wrong current password is counted like a failed log-on', async () => {
-    const { door: n1 } = await stockedShop()
-    const token = String((await ask(n1, '/api/accounts', { json: account })).json['token'])
+  test('a wrong current password counts as a failed login', async () => {
+    const { app: n1 } = await stockedShop()
+    const token = String((await fetchFrom(n1, '/api/accounts', { json: account })).json['token'])
     const json = { current: 'wrong horse', password: 'battery staple' }
     const attempt = async (): Promise<number> =>
-      (await ask(n1, '/api/account/password', { method: 'PUT', token, json })).status
+      (await fetchFrom(n1, '/api/account/password', { method: 'PUT', token, json })).status
     let status = await attempt()
     for (let count = 1; status === 403 && count < 100; count += 1) status = await attempt()
     expect(status).toBe(429)
@@ -118,25 +125,25 @@ describe('sessions', () => {
     { email: account.email },
     [],
     null,
-  ])('refuses the account %j', async (json) => {
-    const { door: n1 } = await stockedShop()
-    expect((await ask(n1, '/api/accounts', { json })).status).toBe(400)
+  ])('rejects the account %j', async (json) => {
+    const { app: n1 } = await stockedShop()
+    expect((await fetchFrom(n1, '/api/accounts', { json })).status).toBe(400)
   })
 
-  test('the cart of a guest comes along, by bearer or cookie', async () => {
-    const { door: n1 } = await stockedShop()
+  test('the guest’s cart is merged, with a bearer token or a cookie', async () => {
+    const { app: n1 } = await stockedShop()
     const { token } = await guest(n1)
-    await ask(n1, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 2 } })
-    const made = await ask(n1, '/api/accounts', {
+    await fetchFrom(n1, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 2 } })
+    const made = await fetchFrom(n1, '/api/accounts', {
       json: account,
       headers: { cookie: `souk_session=${token}` },
     })
-    const cart = await ask(n1, '/api/cart', { token: String(made.json['token']) })
+    const cart = await fetchFrom(n1, '/api/cart', { token: String(made.json['token']) })
     expect(cart.json['items']).toMatchObject([{ sku: 'LAMP', quantity: 2 }])
   })
 
-  test('tokens that are forged, expired or of an old guest are refused', async () => {
-    const { door: n1 } = await stockedShop()
+  test('forged, expired and old guest tokens are rejected', async () => {
+    const { app: n1 } = await stockedShop()
     const { token } = await guest(n1)
     const [version, payload, signature] = token.split('.')
     const old = Buffer.from(
@@ -152,33 +159,33 @@ describe('sessions', () => {
       `${version}.${old}.${signature}`,
       `${signed}.${good}`,
     ]
-    for (const bad of wrong) expect((await ask(n1, '/api/cart', { token: bad })).status).toBe(401)
-    expect((await ask(n1, '/api/cart', { headers: { cookie: 'souk_session=%' } })).status).toBe(401)
-    expect((await ask(n1, '/api/cart')).status).toBe(401)
-    expect((await ask(n1, '/api/cart', { headers: asAdmin })).status).toBe(403)
-    const laterMs = n1.replica.logTime.nowMs() + 31 * dayMs
-    Object.assign(n1.replica, { logTime: { nowMs: () => laterMs } })
-    expect((await ask(n1, '/api/cart', { token })).status).toBe(401)
+    for (const bad of wrong) expect((await fetchFrom(n1, '/api/cart', { token: bad })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/cart', { headers: { cookie: 'souk_session=%' } })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/cart')).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/cart', { headers: asAdmin })).status).toBe(403)
+    const laterMs = n1.node.clusterTime.nowMs() + 31 * dayMs
+    Object.assign(n1.node, { clusterTime: { nowMs: () => laterMs } })
+    expect((await fetchFrom(n1, '/api/cart', { token })).status).toBe(401)
   })
 
-  test('too many wrong passwords have to wait', async () => {
-    const { door: n1 } = await stockedShop()
+  test('repeated wrong passwords are rate limited', async () => {
+    const { app: n1 } = await stockedShop()
     const wrong = { email: 'ada@example.org', password: 'wrong-wrong' }
     const statuses = []
     for (let attempt = 0; attempt < 21; attempt += 1)
-      statuses.push((await ask(n1, '/api/session', { json: wrong })).status)
+      statuses.push((await fetchFrom(n1, '/api/session', { json: wrong })).status)
     expect(new Set(statuses.slice(0, 20))).toEqual(new Set([401]))
-    const last = await ask(n1, '/api/session', { json: wrong })
+    const last = await fetchFrom(n1, '/api/session', { json: wrong })
     expect([last.status, Number(last.headers.get('retry-after')) > 0]).toEqual([429, true])
   })
 
-  test('a cookie changes nothing from another site', async () => {
-    const { door: n1 } = await stockedShop()
+  test('cross-site writes with the cookie are rejected (CSRF)', async () => {
+    const { app: n1 } = await stockedShop()
     const { token } = await guest(n1)
     const cookie = `souk_session=${token}`
     const json = { sku: 'LAMP', quantity: 1 }
     const add = async (headers: { [name: string]: string }) =>
-      (await ask(n1, '/api/cart/items', { json, headers: { cookie, ...headers } })).status
+      (await fetchFrom(n1, '/api/cart/items', { json, headers: { cookie, ...headers } })).status
     expect(await add({ 'sec-fetch-site': 'cross-site' })).toBe(403)
     expect(await add({ 'sec-fetch-site': 'same-site' })).toBe(403)
     expect(await add({ origin: 'http://evil.test' })).toBe(403)
@@ -186,7 +193,7 @@ describe('sessions', () => {
     expect(await add({ 'sec-fetch-site': 'same-origin' })).toBe(200)
     expect(await add({ origin: 'http://n1.test' })).toBe(200)
     expect(await add({})).toBe(200)
-    const form = await ask(n1, '/api/cart/items', {
+    const form = await fetchFrom(n1, '/api/cart/items', {
       body: 'sku=LAMP&quantity=1',
       type: 'application/x-www-form-urlencoded',
       headers: { cookie },

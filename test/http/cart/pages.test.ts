@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest'
-import type { Sku } from '../../../node/kit/ids.ts'
-import { asAdmin, ask, stockedShop } from '../../worlds/shop.ts'
-import { Shopper } from '../../worlds/shopper.ts'
+import type { Sku } from '../../../node/util/ids.ts'
+import { asAdmin, fetchFrom, stockedShop } from '../../fixtures/shop.ts'
+import { Shopper } from '../../fixtures/shopper.ts'
 
-const asPart = { 'hx-request': 'true' }
+const htmxHeaders = { 'hx-request': 'true' }
 
 async function visit() {
-  const { door } = await stockedShop()
-  return { door, shopper: new Shopper(door) }
+  const { app } = await stockedShop()
+  return { app, shopper: new Shopper(app) }
 }
 
-test('the first addition makes a guest; then the number changes, by hand and by button', async () => {
+test('the first addition creates a guest; the quantity can then be typed or stepped', async () => {
   const { shopper } = await visit()
   await shopper.open('/products/lamp')
   await shopper.send('/cart/items', { quantity: '2' })
@@ -25,21 +25,21 @@ test('the first addition makes a guest; then the number changes, by hand and by 
   expect(shopper.cookie('souk_items')).toBe('0')
 })
 
-test('a part of a page says what was added, and what has changed, and puts back what was removed', async () => {
+test('fragments report additions and changes, and offer to undo a removal', async () => {
   const { shopper } = await visit()
-  const added = await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' }, asPart)
+  const added = await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' }, htmxHeaders)
   expect(added.text).toMatch(/^<div class="added">[^]*2 × Brass Lamp[^]*\$259\.98[^]*href="\/cart"/)
-  const changed = await shopper.post('/cart/change', { sku: 'LAMP', quantity: '3', key: 'b' }, asPart)
+  const changed = await shopper.post('/cart/change', { sku: 'LAMP', quantity: '3', key: 'b' }, htmxHeaders)
   expect(changed.text).toMatch(/role="status">\s*Brass Lamp: now 3\. Total: \$389\.97\./)
   const gone = { sku: 'LAMP', quantity: '3', remove: 'true', title: '<b>Lamp', was: '3', key: 'c' }
-  const removed = await shopper.post('/cart/change', gone, asPart)
+  const removed = await shopper.post('/cart/change', gone, htmxHeaders)
   expect(removed.text).toContain('&lt;b&gt;Lamp is no longer in your cart.')
   await shopper.send('/cart/change')
   expect(shopper.form('/cart/change')['quantity']).toBe('3')
 })
 
 test.each(['0', '', 'abc', '-1', '1.5', '1000'])(
-  'the quantity %j is refused in plain words, and changes nothing',
+  'the quantity %j is rejected with a readable message and changes nothing',
   async (quantity) => {
     const { shopper } = await visit()
     await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
@@ -50,45 +50,45 @@ test.each(['0', '', 'abc', '-1', '1.5', '1000'])(
   },
 )
 
-test('an item of which several additions made more than 999 can be removed, and put back', async () => {
+test('an item whose additions sum to more than 999 can be removed and restored', async () => {
   const { shopper } = await visit()
   for (const key of ['a', 'b']) await shopper.post('/cart/items', { sku: 'LAMP', quantity: '999', key })
   expect(shopper.form('/cart/change')['quantity']).toBe('1998')
   const removed = await shopper.post(
     '/cart/change',
     { ...shopper.form('/cart/change'), remove: 'true' },
-    asPart,
+    htmxHeaders,
   )
   expect(removed.text).toContain('Your cart is empty.')
   await shopper.send('/cart/change')
   expect(shopper.form('/cart/change')['quantity']).toBe('999')
 })
 
-test('what is not for sale is refused on the page, or in its part', async () => {
+test('an item that is not for sale is rejected, in the full page and in the fragment', async () => {
   const { shopper } = await visit()
   const draft = { sku: 'SECRET', quantity: '1', key: 'a' }
   const refused = await shopper.post('/cart/items', draft)
   expect([refused.status, refused.text]).toEqual([409, expect.stringContaining('not for sale right now')])
-  const part = await shopper.post('/cart/items', draft, asPart)
+  const part = await shopper.post('/cart/items', draft, htmxHeaders)
   expect([part.status, part.text]).toEqual([
     200,
     expect.stringMatching(/^<div class="added">[^]*not for sale/),
   ])
 })
 
-test('there is no way to the checkout before what is no longer for sale was removed', async () => {
-  const { door, shopper } = await visit()
+test('checkout is not offered until items that are no longer for sale are removed', async () => {
+  const { app, shopper } = await visit()
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
-  await ask(door, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
+  await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
   await shopper.open('/cart')
   expect(shopper.text).toContain('Please remove what is no longer for sale.')
   expect(shopper.text).not.toContain('href="/checkout"')
 })
 
-test('what a merge brought is named by its title', async () => {
-  const { door, shopper } = await visit()
+test('items added by a cart merge are listed by title', async () => {
+  const { app, shopper } = await visit()
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
-  const { carts } = door.replica
+  const { carts } = app.node
   const view = carts.view.bind(carts)
   const merged = [{ sku: 'LAMP' as Sku, quantity: 2 }]
   carts.view = async (user) => ({ ...(await view(user)), merged })

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import type { ProductChange } from '../../../node/catalog/product.ts'
-import type { Handle } from '../../../node/kit/ids.ts'
-import { asAdmin, ask, lamp, shirt, stockedShop } from '../../worlds/shop.ts'
+import type { ProductChange } from '../../../node/shop/catalog/product.ts'
+import type { Handle } from '../../../node/util/ids.ts'
+import { asAdmin, fetchFrom, lamp, shirt, stockedShop } from '../../fixtures/shop.ts'
 
 describe('the catalog', () => {
-  test('lists active products whole, with total, version and the two headers', async () => {
-    const { door } = await stockedShop()
-    const { status, json, headers } = await ask(door, '/api/products')
+  test('lists complete active products, with total, version and both Souk headers', async () => {
+    const { app } = await stockedShop()
+    const { status, json, headers } = await fetchFrom(app, '/api/products')
     expect(status).toBe(200)
     expect(json['items']?.map((product) => product['handle'])).toEqual(['lamp', 'shirt'])
     expect([json['total'], json['next'], json['catalogVersion']]).toEqual([2, null, 3])
@@ -18,10 +18,10 @@ describe('the catalog', () => {
     expect([headers.get('souk-node'), headers.get('souk-catalog-version')]).toEqual(['n1', '3'])
   })
 
-  test('filters, sorts and pages', async () => {
-    const { door } = await stockedShop()
+  test('filters, sorts and paginates', async () => {
+    const { app } = await stockedShop()
     const handles = async (query: string) => {
-      const { json } = await ask(door, `/api/products?${query}`)
+      const { json } = await fetchFrom(app, `/api/products?${query}`)
       return json['items']?.map((product) => product['handle'])
     }
     expect(await handles('q=linen')).toEqual(['shirt'])
@@ -34,24 +34,24 @@ describe('the catalog', () => {
     expect(await handles(`minPrice=${amount}`)).toEqual(['lamp'])
     expect(await handles(`maxPrice=${amount - 1}`)).toEqual(['shirt'])
     expect(await handles(`minPrice=${amount}&maxPrice=${amount}&q=lamp`)).toEqual(['lamp'])
-    const first = await ask(door, '/api/products?limit=1')
+    const first = await fetchFrom(app, '/api/products?limit=1')
     expect(first.json['items']).toHaveLength(1)
     expect(await handles(`limit=1&cursor=${String(first.json['next'])}`)).toEqual(['shirt'])
   })
 
-  test('tells what a list can be narrowed down by, when asked', async () => {
-    const { door } = await stockedShop()
-    const { json } = await ask(door, '/api/products?facets=true&vendor=Loom%20Street')
+  test('returns facets on request', async () => {
+    const { app } = await stockedShop()
+    const { json } = await fetchFrom(app, '/api/products?facets=true&vendor=Loom%20Street')
     expect(json['facets']).toMatchObject({
       category: [{ count: 1 }],
       vendor: expect.arrayContaining([{ name: 'Loom Street', count: 1 }]) as unknown,
       tag: expect.arrayContaining([{ name: 'summer', count: 1 }]) as unknown,
       price: { bands: [{ count: 1 }] },
     })
-    expect((await ask(door, '/api/products')).json).not.toHaveProperty('facets')
-    const without = await ask(door, '/api/products?facets=false')
+    expect((await fetchFrom(app, '/api/products')).json).not.toHaveProperty('facets')
+    const without = await fetchFrom(app, '/api/products?facets=false')
     expect([without.status, 'facets' in without.json]).toEqual([200, false])
-    const drafts = await ask(door, '/api/admin/products?facets=true&status=draft', { headers: asAdmin })
+    const drafts = await fetchFrom(app, '/api/admin/products?facets=true&status=draft', { headers: asAdmin })
     expect(drafts.json['facets']).toMatchObject({ price: { bands: [{ count: 1 }] } })
   })
 
@@ -68,56 +68,56 @@ describe('the catalog', () => {
     'sort=cheap',
     'cursor=nonsense',
     'q=%00',
-  ])('refuses %s', async (query) => {
-    const { door } = await stockedShop()
-    const { status, json, headers } = await ask(door, `/api/products?${query}`)
+  ])('rejects %s', async (query) => {
+    const { app } = await stockedShop()
+    const { status, json, headers } = await fetchFrom(app, `/api/products?${query}`)
     expect(status).toBe(400)
     expect(json).toMatchObject({ type: '/problems/invalid-request', status: 400 })
     expect(headers.get('content-type')).toBe('application/problem+json')
   })
 
-  test('shows one product with its ETag, and 304 for it', async () => {
-    const { door } = await stockedShop()
-    const { status, headers, json } = await ask(door, '/api/products/shirt')
+  test('returns a product with its ETag, and 304 if it is unchanged', async () => {
+    const { app } = await stockedShop()
+    const { status, headers, json } = await fetchFrom(app, '/api/products/shirt')
     expect([status, headers.get('etag')]).toEqual([200, '"1"'])
     expect(json).toMatchObject({
       handle: 'shirt',
       catalogVersion: 1,
       variants: [{ title: 'S' }, { title: 'M' }],
     })
-    const again = await ask(door, '/api/products/shirt', { headers: { 'if-none-match': '"1"' } })
+    const again = await fetchFrom(app, '/api/products/shirt', { headers: { 'if-none-match': '"1"' } })
     expect([again.status, again.text, again.headers.get('souk-node')]).toEqual([304, '', 'n1'])
   })
 
-  test('hides drafts, also one whose option is called status', async () => {
-    const { door } = await stockedShop()
+  test('hides drafts, and is not confused by an option named status', async () => {
+    const { app } = await stockedShop()
     const variants = [{ sku: 'X', options: { status: 'active' }, price: { amount: 1, currency: 'USD' } }]
     const json = { title: 'Trick', status: 'draft', variants }
-    await ask(door, '/api/admin/products/trick', { method: 'PUT', headers: asAdmin, json })
+    await fetchFrom(app, '/api/admin/products/trick', { method: 'PUT', headers: asAdmin, json })
     const open = { title: 'Open', variants: [{ ...variants[0], sku: 'Y', options: { status: 'draft' } }] }
-    await ask(door, '/api/admin/products/open', { method: 'PUT', headers: asAdmin, json: open })
+    await fetchFrom(app, '/api/admin/products/open', { method: 'PUT', headers: asAdmin, json: open })
     for (const handle of ['secret', 'trick', 'nothing', 'a%20b', '%00'])
-      expect((await ask(door, `/api/products/${handle}`)).status).toBe(404)
-    expect((await ask(door, '/api/products/open')).status).toBe(200)
+      expect((await fetchFrom(app, `/api/products/${handle}`)).status).toBe(404)
+    expect((await fetchFrom(app, '/api/products/open')).status).toBe(200)
   })
 
-  test('counts categories, and answers HEAD without a body', async () => {
-    const { door } = await stockedShop()
-    const { json } = await ask(door, '/api/categories')
+  test('counts categories, and responds to HEAD without a body', async () => {
+    const { app } = await stockedShop()
+    const { json } = await fetchFrom(app, '/api/categories')
     expect(json).toEqual({
       items: [
         { name: 'lamps', count: 1 },
         { name: 'textiles', count: 1 },
       ],
     })
-    const head = await ask(door, '/api/products', { method: 'HEAD' })
+    const head = await fetchFrom(app, '/api/products', { method: 'HEAD' })
     expect([head.status, head.text, head.headers.get('souk-catalog-version')]).toEqual([200, '', '3'])
   })
 
-  test('answers from the version asked for, or says that it is behind', async () => {
-    const { door } = await stockedShop()
+  test('serves at least the requested catalog version, or fails with `behind`', async () => {
+    const { app } = await stockedShop()
     const at = async (version: string) =>
-      await ask(door, '/api/products', { headers: { 'souk-catalog-version': version } })
+      await fetchFrom(app, '/api/products', { headers: { 'souk-catalog-version': version } })
     expect((await at('3')).status).toBe(200)
     const behind = await at('4')
     expect([behind.status, behind.json['type']]).toEqual([503, '/problems/behind'])
@@ -128,39 +128,39 @@ describe('the catalog', () => {
   })
 })
 
-describe('administration of products', () => {
-  test('needs the administrator: 401 without a token, 403 for a shopper', async () => {
-    const { door } = await stockedShop()
-    const none = await ask(door, '/api/admin/products')
+describe('product administration', () => {
+  test('requires staff: 401 without a token, 403 for a shopper', async () => {
+    const { app } = await stockedShop()
+    const none = await fetchFrom(app, '/api/admin/products')
     expect([none.status, none.headers.get('www-authenticate')]).toEqual([401, 'Bearer realm="souk"'])
-    expect((await ask(door, '/api/admin/products', { token: 'wrong' })).status).toBe(401)
+    expect((await fetchFrom(app, '/api/admin/products', { token: 'wrong' })).status).toBe(401)
     expect(
-      (await ask(door, '/api/admin/products', { headers: { authorization: 'Basic eA==' } })).status,
+      (await fetchFrom(app, '/api/admin/products', { headers: { authorization: 'Basic eA==' } })).status,
     ).toBe(401)
-    const session = await ask(door, '/api/guests', { method: 'POST' })
-    const shopper = await ask(door, '/api/admin/products', { token: String(session.json['token']) })
+    const session = await fetchFrom(app, '/api/guests', { method: 'POST' })
+    const shopper = await fetchFrom(app, '/api/admin/products', { token: String(session.json['token']) })
     expect([shopper.status, shopper.json['type']]).toEqual([403, '/problems/forbidden'])
     const cookie = (session.headers.get('set-cookie') ?? '').split(';')[0] ?? ''
-    expect((await ask(door, '/api/admin/products', { headers: { cookie } })).status).toBe(403)
+    expect((await fetchFrom(app, '/api/admin/products', { headers: { cookie } })).status).toBe(403)
   })
 
   test('lists drafts and filters by status', async () => {
-    const { door } = await stockedShop()
-    const all = await ask(door, '/api/admin/products', { headers: asAdmin })
+    const { app } = await stockedShop()
+    const all = await fetchFrom(app, '/api/admin/products', { headers: asAdmin })
     expect(all.json['total']).toBe(3)
-    const drafts = await ask(door, '/api/admin/products?status=draft', { headers: asAdmin })
+    const drafts = await fetchFrom(app, '/api/admin/products?status=draft', { headers: asAdmin })
     expect(drafts.json['items']?.map((product) => product['handle'])).toEqual(['secret'])
-    expect((await ask(door, '/api/admin/products?status=sold', { headers: asAdmin })).status).toBe(400)
-    expect((await ask(door, '/api/admin/products/secret', { headers: asAdmin })).status).toBe(200)
+    expect((await fetchFrom(app, '/api/admin/products?status=sold', { headers: asAdmin })).status).toBe(400)
+    expect((await fetchFrom(app, '/api/admin/products/secret', { headers: asAdmin })).status).toBe(200)
   })
 
-  test('a change is answered with what it made, whoever deleted the product or changed it again meanwhile', async () => {
-    const { door } = await stockedShop()
-    const { catalog } = door.replica
+  test('a change responds with its own result, despite a concurrent update or deletion', async () => {
+    const { app } = await stockedShop()
+    const { catalog } = app.node
     const change = catalog.change.bind(catalog)
     const put = async (title: string) => {
       const json = { ...lamp, title }
-      return await ask(door, '/api/admin/products/lamp', { method: 'PUT', headers: asAdmin, json })
+      return await fetchFrom(app, '/api/admin/products/lamp', { method: 'PUT', headers: asAdmin, json })
     }
     const thenBy = (next: ProductChange): void => {
       catalog.change = async (...given) => {
@@ -179,15 +179,15 @@ describe('administration of products', () => {
     expect((await put('Mine, long ago')).status).toBe(504)
   })
 
-  test('PUT creates with defaults and replaces; If-Match and If-None-Match are honoured', async () => {
-    const { door } = await stockedShop()
+  test('PUT creates with defaults and replaces, honoring If-Match and If-None-Match', async () => {
+    const { app } = await stockedShop()
     const put = async (headers: { [name: string]: string }, json: unknown = lamp) =>
-      await ask(door, '/api/admin/products/lamp', {
+      await fetchFrom(app, '/api/admin/products/lamp', {
         method: 'PUT',
         headers: { ...asAdmin, ...headers },
         json,
       })
-    const made = await ask(door, '/api/admin/products/lamp', { headers: asAdmin })
+    const made = await fetchFrom(app, '/api/admin/products/lamp', { headers: asAdmin })
     expect(made.json).toMatchObject({
       vendor: '',
       tags: [],
@@ -210,9 +210,9 @@ describe('administration of products', () => {
   })
 
   test('PATCH merges (RFC 7396)', async () => {
-    const { door } = await stockedShop()
+    const { app } = await stockedShop()
     const patch = async (json: unknown, handle = 'shirt', type = 'application/merge-patch+json') =>
-      await ask(door, `/api/admin/products/${handle}`, {
+      await fetchFrom(app, `/api/admin/products/${handle}`, {
         method: 'PATCH',
         headers: asAdmin,
         type,
@@ -238,18 +238,18 @@ describe('administration of products', () => {
     expect((await patch({ title: 'x' }, 'shirt', 'text/plain')).status).toBe(415)
   })
 
-  test('DELETE, once', async () => {
-    const { door } = await stockedShop()
+  test('DELETE succeeds only once', async () => {
+    const { app } = await stockedShop()
     const gone = async () =>
-      await ask(door, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
+      await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
     expect((await gone()).status).toBe(204)
     expect((await gone()).status).toBe(404)
   })
 
-  test('says what is wrong with a product', async () => {
-    const { door } = await stockedShop()
+  test('reports validation errors', async () => {
+    const { app } = await stockedShop()
     const put = async (json: unknown) =>
-      await ask(door, '/api/admin/products/x', { method: 'PUT', headers: asAdmin, json })
+      await fetchFrom(app, '/api/admin/products/x', { method: 'PUT', headers: asAdmin, json })
     const wrong = await put({ title: '', variants: [{ sku: 'A', price: { amount: -1, currency: 'USD' } }] })
     expect(wrong.json['errors']).toMatchObject([{ path: 'title' }, { path: 'variants.0.price.amount' }])
     expect(
@@ -262,11 +262,11 @@ describe('administration of products', () => {
     expect((await put({ ...lamp, tags: ['a,b'] })).status).toBe(400)
   })
 
-  test('the same key gives the first result', async () => {
-    const { door } = await stockedShop()
+  test('a repeated idempotency key returns the first result', async () => {
+    const { app } = await stockedShop()
     const options = { method: 'DELETE', headers: { ...asAdmin, 'idempotency-key': 'k1' } }
-    expect((await ask(door, '/api/admin/products/lamp', options)).status).toBe(204)
-    expect((await ask(door, '/api/admin/products/lamp', options)).status).toBe(204)
-    expect(door.replica.catalog.version()).toBe(4)
+    expect((await fetchFrom(app, '/api/admin/products/lamp', options)).status).toBe(204)
+    expect((await fetchFrom(app, '/api/admin/products/lamp', options)).status).toBe(204)
+    expect(app.node.catalog.version()).toBe(4)
   })
 })

@@ -1,12 +1,11 @@
-/** The shop as search engines find it. */
 import { expect, test } from 'vitest'
-import { ask, stockedShop } from '../../worlds/shop.ts'
+import { fetchFrom, stockedShop } from '../../fixtures/shop.ts'
 
 const browser = { accept: 'text/html' }
 
-test('the sitemap has every active product and category at the address of the shop', async () => {
-  const { door } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
-  const { text, headers } = await ask(door, '/sitemap.xml')
+test('the sitemap lists every active product and category under the public URL', async () => {
+  const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
+  const { text, headers } = await fetchFrom(app, '/sitemap.xml')
   expect(headers.get('content-type')).toContain('application/xml')
   const addresses = [...text.matchAll(/<loc>([^<]+)<\/loc>/g)].map(([, address]) => address)
   expect(new Set(addresses)).toEqual(
@@ -18,26 +17,26 @@ test('the sitemap has every active product and category at the address of the sh
       'https://shop.example/products/shirt',
     ]),
   )
-  expect((await ask(door, '/robots.txt')).text).toContain('Sitemap: https://shop.example/sitemap.xml')
-  expect((await ask(door, '/sitemap.xml?page=2')).status).toBe(404)
+  expect((await fetchFrom(app, '/robots.txt')).text).toContain('Sitemap: https://shop.example/sitemap.xml')
+  expect((await fetchFrom(app, '/sitemap.xml?page=2')).status).toBe(404)
 })
 
-test('a large catalog has a page for each ten thousand products', async () => {
-  const { door } = await stockedShop()
-  const { catalog } = door.replica
+test('a large catalog gets one sitemap page per 10,000 products', async () => {
+  const { app } = await stockedShop()
+  const { catalog } = app.node
   catalog.products = () => ({ items: [], next: null, nearest: null, total: 25_000 })
   catalog.activeHandles = (first, count) => Array.from({ length: count }, (_, index) => `p${first + index}`)
-  const { text } = await ask(door, '/sitemap.xml')
+  const { text } = await fetchFrom(app, '/sitemap.xml')
   const pages = [...text.matchAll(/<loc>([^<]+)<\/loc>/g)].map(([, address]) => address ?? '')
-  expect(pages.map((page) => page.replace(door.url, ''))).toEqual(
+  expect(pages.map((page) => page.replace(app.url, ''))).toEqual(
     [1, 2, 3].map((page) => `/sitemap.xml?page=${page}`),
   )
-  expect((await ask(door, pages[2] ?? '')).text).toContain('/products/p20000<')
+  expect((await fetchFrom(app, pages[2] ?? '')).text).toContain('/products/p20000<')
 })
 
-test('a product tells its price and availability, the way to it, and a picture', async () => {
-  const { door } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
-  const { text } = await ask(door, '/products/shirt', { headers: browser })
+test('a product page has structured data for price, availability, breadcrumbs and image', async () => {
+  const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
+  const { text } = await fetchFrom(app, '/products/shirt', { headers: browser })
   const blocks = [...text.matchAll(/<script type="application\/ld\+json">([\s\S]+?)<\/script>/g)]
   const [product, way] = blocks.map(([, json]) => JSON.parse(json ?? '') as Record<string, unknown>)
   expect(product).toMatchObject({
@@ -57,10 +56,10 @@ test('a product tells its price and availability, the way to it, and a picture',
   expect(text).toContain('<meta property="og:image" content="https://images.example/shirt.jpg" />')
 })
 
-test('search engines keep the home page and categories, but no search, no cart and no filter', async () => {
-  const { door } = await stockedShop()
+test('the home page and categories are indexable, but searches, filters and the cart are not', async () => {
+  const { app } = await stockedShop()
   const isKept = async (path: string): Promise<boolean> =>
-    !(await ask(door, path, { headers: browser })).text.includes('name="robots" content="noindex"')
+    !(await fetchFrom(app, path, { headers: browser })).text.includes('name="robots" content="noindex"')
   const kept = ['/', '/?category=lamps', '/products/lamp']
   const left = ['/?q=lamp', '/?category=lamps&sort=price', '/cart', '/log-on', '/nothing']
   for (const path of [...kept, ...left])

@@ -1,16 +1,16 @@
-/** A node handles incoming texts in time proportional to their length, even when it refuses them. */
+/** Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time. */
 import { html } from 'hono/html'
 import { describe, expect, test } from 'vitest'
-import type { Product } from '../../../node/catalog/product.ts'
-import { staffName } from '../../../http/guard/staff.ts'
-import { headerText, productText } from '../../../http/office/imports/csv/export.ts'
-import { parsePrice } from '../../../http/kit/price.ts'
-import type { Rows } from '../../../http/office/imports/csv/products.ts'
-import { productsOf } from '../../../http/office/imports/csv/products.ts'
-import { readCsv } from '../../../http/office/imports/csv/records.ts'
-import { check, checkQuery, parseJson } from '../../../http/kit/input.ts'
-import { safeDescription } from '../../../http/page/format.ts'
-import { imageUrl } from '../../../http/page/picture.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { parseStaffName } from '../../../http/security/roles.ts'
+import { formatCsvHeader, formatCsvProduct } from '../../../http/admin/imports/csv/export.ts'
+import { parsePrice } from '../../../http/common/price.ts'
+import type { RowSpool } from '../../../http/admin/imports/csv/products.ts'
+import { readCsvProducts } from '../../../http/admin/imports/csv/products.ts'
+import { readCsv } from '../../../http/admin/imports/csv/records.ts'
+import { check, checkQuery, parseJson } from '../../../http/common/input.ts'
+import { safeDescription } from '../../../http/ui/format.ts'
+import { imageUrl } from '../../../http/ui/image.ts'
 import {
   accountBody,
   adminOrdersQuery,
@@ -18,21 +18,21 @@ import {
   productLine,
   productPatchBody,
   productsQuery,
-} from '../../../http/kit/schemas.ts'
-import { linesOf } from '../../../http/office/imports/spool.ts'
-import { expectLinear } from '../../worlds/linear.ts'
-import { product } from '../../worlds/store-world.ts'
+} from '../../../http/common/request-schemas.ts'
+import { readLines } from '../../../http/admin/imports/spool.ts'
+import { expectLinear } from '../../fixtures/linear.ts'
+import { product } from '../../fixtures/stores.ts'
 
-/** A refusal is an answer like any other here. */
-function maybe(work: () => unknown): void {
+/** Runs `work` and ignores a rejection; only the time matters here. */
+function ignoreRejection(work: () => unknown): void {
   try {
     work()
   } catch {
-    // It said no, in its time.
+    // Rejecting the input is fine.
   }
 }
 
-function rowsInMemory(): Rows {
+function rowsInMemory(): RowSpool {
   const lines: string[] = []
   return {
     appendLine: (text) => Promise.resolve(void lines.push(text)),
@@ -43,15 +43,15 @@ function rowsInMemory(): Rows {
   }
 }
 
-async function* chunksOf(text: string, size = 4_096): AsyncGenerator<Buffer> {
+async function* toChunks(text: string, size = 4_096): AsyncGenerator<Buffer> {
   const bytes = Buffer.from(text)
   for (let at = 0; at < bytes.length; at += size) yield await Promise.resolve(bytes.subarray(at, at + size))
 }
 
 async function readProducts(csv: string): Promise<void> {
   const shop = { currency: 'USD', digits: 2, current: () => null }
-  const file = await readCsv(chunksOf(csv))
-  for await (const _ of productsOf(file, rowsInMemory(), shop, () => undefined));
+  const file = await readCsv(toChunks(csv))
+  for await (const _ of readCsvProducts(file, rowsInMemory(), shop, () => undefined));
 }
 
 describe('linear time', () => {
@@ -60,7 +60,7 @@ describe('linear time', () => {
     await expectLinear((text) => imageUrl(null, text))
   })
 
-  test('because what nests without end is shown as the text that it is', async () => {
+  test('for deeply nested markup, which is shown as plain text', async () => {
     const page = async (description: string): Promise<string> =>
       (await html`${safeDescription(description)}`).toString()
     const deep = '<b>'.repeat(5_000)
@@ -71,7 +71,7 @@ describe('linear time', () => {
   })
 
   test('for each column of an imported file', async () => {
-    const head = headerText(1).trim()
+    const head = formatCsvHeader(1).trim()
     const width = head.split(',').length
     for (let column = 0; column < width; column += 1)
       await expectLinear(
@@ -84,7 +84,7 @@ describe('linear time', () => {
       )
   })
 
-  test('for a file that is no table, and for one endless line', async () => {
+  test('for a file that is not CSV, and for one very long line', async () => {
     await expectLinear(
       async (text) => {
         await readProducts(`Handle,Title\n${text}`).catch(() => undefined)
@@ -93,7 +93,7 @@ describe('linear time', () => {
     )
     await expectLinear(
       async (text) => {
-        for await (const _ of linesOf(chunksOf(text, 1_024), 'the file', 1e9));
+        for await (const _ of readLines(toChunks(text, 1_024), 'the file', 1e9));
       },
       ['a', '\n'],
     )
@@ -108,24 +108,26 @@ describe('linear time', () => {
         tags: [text],
         vendor: text,
       })
-      maybe(() => check(productLine, parseJson(body, 'the line'), 'line'))
-      maybe(() => check(productPatchBody, parseJson(body, 'the line'), 'line'))
+      ignoreRejection(() => check(productLine, parseJson(body, 'the line'), 'line'))
+      ignoreRejection(() => check(productPatchBody, parseJson(body, 'the line'), 'line'))
     })
-    await expectLinear((text) => productText(product('lamp', 1, { description: text } as Product), 1, 2))
+    await expectLinear((text) => formatCsvProduct(product('lamp', 1, { description: text } as Product), 1, 2))
   })
 
-  test('for what shoppers and administrators type', async () => {
+  test('for shopper and staff input', async () => {
     await expectLinear((text) => {
       const contact = { name: text, email: text, address: text }
-      maybe(() => check(orderBody, { hash: text }, 'body'))
-      maybe(() => check(orderBody, { hash: '*', note: text }, 'body'))
-      maybe(() => check(orderBody, { hash: '*', contact }, 'body'))
-      maybe(() => check(accountBody, { email: `a@${text}.org`, password: text, name: text }, 'body'))
-      maybe(() => check(accountBody, { email: `${text}@b.org`, password: text }, 'body'))
-      maybe(() => checkQuery({ q: text, category: text, cursor: text }, productsQuery))
-      maybe(() => checkQuery({ from: text, to: text, number: text }, adminOrdersQuery))
-      maybe(() => parsePrice(text, 2))
-      maybe(() => staffName(text))
+      ignoreRejection(() => check(orderBody, { hash: text }, 'body'))
+      ignoreRejection(() => check(orderBody, { hash: '*', note: text }, 'body'))
+      ignoreRejection(() => check(orderBody, { hash: '*', contact }, 'body'))
+      ignoreRejection(() =>
+        check(accountBody, { email: `a@${text}.org`, password: text, name: text }, 'body'),
+      )
+      ignoreRejection(() => check(accountBody, { email: `${text}@b.org`, password: text }, 'body'))
+      ignoreRejection(() => checkQuery({ q: text, category: text, cursor: text }, productsQuery))
+      ignoreRejection(() => checkQuery({ from: text, to: text, number: text }, adminOrdersQuery))
+      ignoreRejection(() => parsePrice(text, 2))
+      ignoreRejection(() => parseStaffName(text))
     })
   })
 })

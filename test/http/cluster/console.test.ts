@@ -1,13 +1,13 @@
 import { expect, test, vi } from 'vitest'
-import { adminToken, ask, startShop } from '../../worlds/shop.ts'
-import type { Answered, Door } from '../../worlds/shop.ts'
-import { patienceMs } from '../../worlds/simulated-cluster.ts'
+import { adminToken, fetchFrom, startShop } from '../../fixtures/shop.ts'
+import type { TestResponse, TestNode } from '../../fixtures/shop.ts'
+import { waitTimeoutMs } from '../../fixtures/simulated-cluster.ts'
 
 const browser = { accept: 'text/html' }
 const form = 'application/x-www-form-urlencoded'
 
-async function page(door: Door, path = '/cluster', cookie = ''): Promise<string> {
-  return (await ask(door, path, { headers: { ...browser, cookie } })).text
+async function page(app: TestNode, path = '/cluster', cookie = ''): Promise<string> {
+  return (await fetchFrom(app, path, { headers: { ...browser, cookie } })).text
 }
 
 /** The HTML of a member's card. */
@@ -20,42 +20,42 @@ function chart(text: string, title: string): string {
   return figures.find((figure) => figure.includes(`aria-label="${title}, the last hour"`)) ?? ''
 }
 
-async function operator(door: Door): Promise<{
+async function operator(app: TestNode): Promise<{
   cookie: string
-  post: (path: string, body?: string) => Promise<Answered>
+  post: (path: string, body?: string) => Promise<TestResponse>
 }> {
   const path = '/admin/log-on'
-  const entered = await ask(door, path, { headers: browser, type: form, body: `token=${adminToken}` })
+  const entered = await fetchFrom(app, path, { headers: browser, type: form, body: `token=${adminToken}` })
   const cookie = entered.headers.get('set-cookie')?.split(';')[0] ?? ''
   const headers = { ...browser, cookie }
-  return { cookie, post: async (at, body = '') => await ask(door, at, { headers, type: form, body }) }
+  return { cookie, post: async (at, body = '') => await fetchFrom(app, at, { headers, type: form, body }) }
 }
 
-test('says what is wrong first, then at the node itself, with the remedy, and in the events', async () => {
-  const { cluster, door } = await startShop({ nodes: 3 })
-  const well = await page(door)
+test("shows a health problem with its remedy in the headline, on the node's card and in the events", async () => {
+  const { cluster, app } = await startShop({ nodes: 3 })
+  const well = await page(app)
   expect(well).toMatch(/<h1>All is well\.<\/h1>/)
   expect(well).not.toContain('class="wrong"')
   cluster.host('n3').kill()
   await vi.waitFor(async () => {
-    const text = await page(door)
+    const text = await page(app)
     expect(text).toMatch(/<h1>n3 is dead\. Orders go on[^<]*<\/h1>/)
     expect(card(text, 'n3')).toMatch(/dead for [^]*class="wrong"[^]*Start n3\./)
     expect(card(text, 'n2')).not.toBe('')
     expect(card(text, 'n2')).not.toContain('class="wrong"')
     expect(text).toMatch(/<ol id="events"[^]*n3 was killed or crashed\./)
-  }, patienceMs)
+  }, waitTimeoutMs)
 })
 
-test('the charts draw the last hour of every member, and name the one that stands out', async () => {
-  const { cluster, door } = await startShop({ nodes: 2 })
+test('the charts show the last hour of every member, and label the outlier', async () => {
+  const { cluster, app } = await startShop({ nodes: 2 })
   const load = async (shown: RegExp): Promise<string> =>
     await vi.waitFor(async () => {
-      const figure = chart(await page(door), 'Load')
+      const figure = chart(await page(app), 'Load')
       expect(figure).toMatch(shown)
       return figure
-    }, patienceMs)
-  // The scale is 40 high, and counts from the top.
+    }, waitTimeoutMs)
+  // The chart is 40 units high, and y counts from the top.
   const peak = /<path class="worst" d="[^"]*[ML]\d+ 2(?![\d.])[^"]*">\s*<title>n2</
   cluster.host('n2').loadPercent = 95
   const busy = await load(/<strong>95<small> %[^]* at n2</)
@@ -69,47 +69,47 @@ test('the charts draw the last hour of every member, and name the one that stand
 })
 
 test('an operator makes another member the primary, after a confirmation', async () => {
-  const { cluster, door } = await startShop({ nodes: 3 })
-  const { cookie, post } = await operator(door)
+  const { cluster, app } = await startShop({ nodes: 3 })
+  const { cookie, post } = await operator(app)
   const before = cluster.primary?.name
   const next = before === 'n3' ? 'n2' : 'n3'
   const path = `/admin/cluster/${next}/primary`
-  expect(card(await page(door, '/cluster', cookie), next)).toContain(`href="${path}"`)
-  const question = await page(door, path, cookie)
+  expect(card(await page(app, '/cluster', cookie), next)).toContain(`href="${path}"`)
+  const question = await page(app, path, cookie)
   expect(question).toContain(`<h1>Make ${next} the primary?</h1>`)
   expect(question).toContain(`<form method="post" action="${path}">`)
   expect(cluster.primary?.name).toBe(before)
   expect((await post(path)).headers.get('location')).toBe('/cluster')
-  await vi.waitFor(() => expect(cluster.primary?.name).toBe(next), patienceMs)
+  await vi.waitFor(() => expect(cluster.primary?.name).toBe(next), waitTimeoutMs)
 })
 
-test('an operator acts on a member after a confirmation, and only with the token', async () => {
-  const { door } = await startShop({ nodes: 2 })
+test('an action on a member needs the admin token and a confirmation', async () => {
+  const { app } = await startShop({ nodes: 2 })
   const drain = '/admin/cluster/n2/drain'
-  const stranger = await ask(door, drain, { type: form, body: '', headers: browser })
+  const stranger = await fetchFrom(app, drain, { type: form, body: '', headers: browser })
   expect([stranger.status, stranger.headers.get('location')]).toEqual([303, '/admin/log-on'])
-  const { cookie, post } = await operator(door)
-  expect(await page(door, drain, cookie)).toContain('<h1>Drain n2?</h1>')
+  const { cookie, post } = await operator(app)
+  expect(await page(app, drain, cookie)).toContain('<h1>Drain n2?</h1>')
   const isDraining = (): boolean | undefined =>
-    door.replica.cluster.view().members.find(({ node }) => node === 'n2')?.draining
+    app.node.cluster.view().members.find(({ node }) => node === 'n2')?.draining
   expect(isDraining()).toBe(false)
   expect((await post(drain)).headers.get('location')).toBe('/cluster')
   expect(isDraining()).toBe(true)
-  expect(card(await page(door), 'n2')).toContain('Take shoppers')
-  // From then on orders would be on one disk.
+  expect(card(await page(app), 'n2')).toContain('Take shoppers')
+  // Removing the member would leave only one replica of the orders.
   const refused = await post('/admin/cluster/n2/remove')
   expect([refused.status, refused.text.includes('all the same')]).toEqual([409, true])
   expect((await post('/admin/cluster/n2/remove', 'confirm=one-disk')).status).toBe(303)
-  await vi.waitFor(async () => expect(card(await page(door), 'n2')).toBe(''), patienceMs)
+  await vi.waitFor(async () => expect(card(await page(app), 'n2')).toBe(''), waitTimeoutMs)
   expect((await post('/admin/cluster/n1/burn')).status).toBe(400)
 })
 
-test('after the token the page opens that was asked for, and never one outside of the back office', async () => {
-  const { door } = await startShop()
-  const asked = await ask(door, '/admin/cluster/n1/drain', { headers: browser })
+test('the login redirects to the requested page, but never outside the admin', async () => {
+  const { app } = await startShop()
+  const asked = await fetchFrom(app, '/admin/cluster/n1/drain', { headers: browser })
   const entry = asked.headers.get('location') ?? ''
-  expect(await page(door, entry)).toContain('name="next" value="/admin/cluster/n1/drain"')
-  const { post } = await operator(door)
+  expect(await page(app, entry)).toContain('name="next" value="/admin/cluster/n1/drain"')
+  const { post } = await operator(app)
   const after = async (next: string): Promise<string | null> =>
     (await post('/admin/log-on', `token=${adminToken}&next=${encodeURIComponent(next)}`)).headers.get(
       'location',

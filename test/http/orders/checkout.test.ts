@@ -1,25 +1,25 @@
 import { describe, expect, test } from 'vitest'
-import { brandPreference } from '../../../http/brand/brand.ts'
-import { Fault } from '../../../node/kit/faults.ts'
-import { asAdmin, ask, lamp, stockedShop } from '../../worlds/shop.ts'
-import { Shopper, ada } from '../../worlds/shopper.ts'
+import { brandSetting } from '../../../http/brand/brand.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { asAdmin, fetchFrom, lamp, stockedShop } from '../../fixtures/shop.ts'
+import { Shopper, ada } from '../../fixtures/shopper.ts'
 
 async function atCheckout() {
-  const { door } = await stockedShop()
-  const shopper = new Shopper(door)
+  const { app } = await stockedShop()
+  const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')
-  const orders = () => door.replica.orders.listLocal({ limit: 9 }).items
-  return { door, shopper, orders }
+  const orders = () => app.node.orders.listLocal({ limit: 9 }).items
+  return { app, shopper, orders }
 }
 
-/** Everything that was typed is still in the form. */
-function expectKept(shopper: Shopper): void {
+/** Asserts that the form still has all of the shopper's input. */
+function expectInputPreserved(shopper: Shopper): void {
   expect(shopper.form('/checkout')).toMatchObject(ada)
 }
 
 describe('the checkout', () => {
-  test('an order with all that a parcel needs, once, and a page that says what happens now', async () => {
+  test('places one order with the full shipping details and shows the confirmation', async () => {
     const { shopper, orders } = await atCheckout()
     expect(shopper.text).toMatch(/Brass Lamp[^]*\$129\.99[^]*id="total"[^]*\$129\.99[^]*id="order"/)
     const form = { ...shopper.form('/checkout'), ...ada, note: 'Ring <twice>' }
@@ -34,7 +34,7 @@ describe('the checkout', () => {
     expect(orders()[0]?.contact).toEqual(ada)
   })
 
-  test('nothing is ordered without name, address and e-mail; each field says what it lacks', async () => {
+  test('requires name, address and email, with an error per field', async () => {
     const { shopper, orders } = await atCheckout()
     const refused = await shopper.send('/checkout', { name: ' ', email: 'ada@', phone: 'none', city: 'York' })
     expect(refused.status).toBe(422)
@@ -50,7 +50,7 @@ describe('the checkout', () => {
     expect(shopper.text).toContain('Thank you')
   })
 
-  test('a line break counts as one letter, as in the browser', async () => {
+  test('a line break counts as one character, as in the browser', async () => {
     const { shopper, orders } = await atCheckout()
     const lines = (length: number): string => 'a\r\n'.repeat(length / 2)
     await shopper.send('/checkout', { ...ada, address: `${lines(298)}b`, note: `${lines(1_998)}b` })
@@ -58,44 +58,44 @@ describe('the checkout', () => {
     expect(orders()[0]?.note).toBe(`${'a\n'.repeat(999)}b`)
   })
 
-  test('nothing typed is lost when the cart or a price has changed', async () => {
-    const { door, shopper, orders } = await atCheckout()
+  test('keeps the input when the cart or a price has changed', async () => {
+    const { app, shopper, orders } = await atCheckout()
     const typed = { ...shopper.form('/checkout'), ...ada }
     await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '1', key: 'b' })
     const changed = await shopper.post('/checkout', typed)
     expect([changed.status, changed.text]).toEqual([409, expect.stringContaining('Your cart has changed')])
-    expectKept(shopper)
+    expectInputPreserved(shopper)
     const variants = [{ sku: 'LAMP', price: { amount: 11_999, currency: 'USD' } }]
     const cheaper = { method: 'PUT', headers: asAdmin, json: { ...lamp, variants } }
-    await ask(door, '/api/admin/products/lamp', cheaper)
+    await fetchFrom(app, '/api/admin/products/lamp', cheaper)
     const moved = await shopper.send('/checkout')
     expect([moved.status, moved.text]).toEqual([409, expect.stringContaining('A price has changed')])
     expect(moved.text).toContain('The price was $129.99 when you ordered.')
-    expectKept(shopper)
+    expectInputPreserved(shopper)
     await shopper.send('/checkout')
     expect([shopper.text.includes('Thank you'), orders()[0]?.total]).toEqual([true, 16_899])
   })
 
-  test('when no server can decide, the form stays with its key, so a second try makes no second order', async () => {
-    const { door, shopper, orders } = await atCheckout()
-    const place = door.replica.orders.place.bind(door.replica.orders)
-    door.replica.orders.place = async (user, request) => {
+  test('keeps the idempotency key when no primary is available, so a retry places no second order', async () => {
+    const { app, shopper, orders } = await atCheckout()
+    const place = app.node.orders.place.bind(app.node.orders)
+    app.node.orders.place = async (user, request) => {
       await place(user, request)
-      throw new Fault('outcome-unknown', 'no answer in time')
+      throw new SoukError('outcome-unknown', 'no answer in time')
     }
     const { key } = shopper.form('/checkout')
     const unknown = await shopper.send('/checkout', ada)
     expect([unknown.status, unknown.text]).toEqual([504, expect.stringContaining('it will be one order')])
-    expectKept(shopper)
+    expectInputPreserved(shopper)
     expect(shopper.form('/checkout')['key']).toBe(key)
-    door.replica.orders.place = place
+    app.node.orders.place = place
     await shopper.send('/checkout')
     expect([shopper.text.includes('Thank you'), orders().length]).toEqual([true, 1])
   })
 
-  test('the way to more orders is in the words of the shop', async () => {
-    const { door, shopper } = await atCheckout()
-    await door.replica.preferences.write(brandPreference, { texts: { 'catalog.next': 'Weiter' } }, 0)
+  test('the link to more orders uses the shop’s language', async () => {
+    const { app, shopper } = await atCheckout()
+    await app.node.settings.write(brandSetting, { texts: { 'catalog.next': 'Weiter' } }, 0)
     await shopper.send('/checkout', ada)
     await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'b' })
     await shopper.open('/checkout')
@@ -104,24 +104,24 @@ describe('the checkout', () => {
     expect(shopper.text).toMatch(/href="\/orders\?cursor=[^"]+"\s*>Weiter</)
   })
 
-  test('a guest finds the form filled in at the next order', async () => {
+  test('prefills the form for a guest’s next order', async () => {
     const { shopper } = await atCheckout()
     await shopper.send('/checkout', ada)
     await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'b' })
     await shopper.open('/checkout')
-    expectKept(shopper)
+    expectInputPreserved(shopper)
   })
 
-  test('without items there is nothing to check out', async () => {
-    const { door } = await stockedShop()
-    const shopper = new Shopper(door)
+  test('redirects to the cart when it is empty', async () => {
+    const { app } = await stockedShop()
+    const shopper = new Shopper(app)
     await shopper.open('/checkout')
     expect(shopper.path).toBe('/cart')
   })
 })
 
 describe('an order', () => {
-  test('is cancelled after a question, and ordered again', async () => {
+  test('can be canceled after a confirmation, and reordered', async () => {
     const { shopper, orders } = await atCheckout()
     await shopper.send('/checkout', ada)
     const id = orders()[0]?.id ?? ''
@@ -135,22 +135,22 @@ describe('an order', () => {
     expect(shopper.cookie('souk_items')).toBe('1')
   })
 
-  test('that was shipped meanwhile can’t be cancelled, and its page says so', async () => {
-    const { door, shopper, orders } = await atCheckout()
+  test('cannot be canceled once shipped, and its page explains why', async () => {
+    const { app, shopper, orders } = await atCheckout()
     await shopper.send('/checkout', ada)
     const id = orders()[0]?.id ?? ''
     const shipped = { headers: asAdmin, json: { status: 'shipped' }, method: 'PATCH' }
-    expect((await ask(door, `/api/admin/orders/${id}`, shipped)).status).toBe(200)
+    expect((await fetchFrom(app, `/api/admin/orders/${id}`, shipped)).status).toBe(200)
     const late = await shopper.send(`/orders/${id}/cancel`)
     expect([late.status, late.text]).toEqual([409, expect.stringContaining('can’t be cancelled any more')])
   })
 
-  test('puts into the cart what is still for sale', async () => {
-    const { door, shopper, orders } = await atCheckout()
+  test('is reordered without the items that are no longer for sale', async () => {
+    const { app, shopper, orders } = await atCheckout()
     await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '2', key: 'b' })
     await shopper.open('/checkout')
     await shopper.send('/checkout', ada)
-    await ask(door, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
+    await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
     const id = orders()[0]?.id ?? ''
     await shopper.open(`/orders/${id}`)
     await shopper.send(`/orders/${id}/again`)
@@ -159,16 +159,16 @@ describe('an order', () => {
   })
 })
 
-describe('finding an order', () => {
+describe('order lookup', () => {
   async function ordered() {
     const made = await atCheckout()
     await made.shopper.send('/checkout', { ...ada, note: 'Ring twice' })
     return made
   }
 
-  test('on another device, by its number and the e-mail address; who gets it stays secret', async () => {
-    const { door } = await ordered()
-    const other = new Shopper(door)
+  test('finds an order by number and email without a session, and hides the recipient', async () => {
+    const { app } = await ordered()
+    const other = new Shopper(app)
     await other.open('/orders')
     const found = await other.send('/find-order', { number: ' s-000001', email: 'ADA@example.org ' })
     expect(found.text).toMatch(/Order S-000001[^]*Brass Lamp/)
@@ -176,9 +176,9 @@ describe('finding an order', () => {
       expect(found.text).not.toContain(secret)
   })
 
-  test('a number alone gives nothing, and nobody may guess for long', async () => {
-    const { door } = await ordered()
-    const other = new Shopper(door)
+  test('requires the email, and is rate limited', async () => {
+    const { app } = await ordered()
+    const other = new Shopper(app)
     const attempt = async (number: string, email: string) =>
       await other.post('/find-order', { number, email })
     const unknown = await attempt('S-000002', ada.email)

@@ -1,39 +1,39 @@
-/** The way to the payment page and back, and what a program there is told. */
+/** The round trip to the external payment page, and the API for payment integrations. */
 import { describe, expect, test, vi } from 'vitest'
-import { asAdmin, ask, guest, stockedShop } from '../../worlds/shop.ts'
-import type { Ask, Door } from '../../worlds/shop.ts'
-import { Shopper, ada } from '../../worlds/shopper.ts'
-import { Clerk } from '../office/clerk.ts'
-import { paymentLinkLifetimeMs } from '../../../http/kit/limits.ts'
+import { asAdmin, fetchFrom, guest, stockedShop } from '../../fixtures/shop.ts'
+import type { TestRequest, TestNode } from '../../fixtures/shop.ts'
+import { Shopper, ada } from '../../fixtures/shopper.ts'
+import { AdminClient } from '../admin/admin-client.ts'
+import { paymentLinkLifetimeMs } from '../../../http/common/limits.ts'
 import { Payments } from '../../../http/orders/payments.ts'
 import { Keyring } from '../../../node/process/keyring.ts'
 
 const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/now?shop=1' }
 
 async function atPayment() {
-  const { door } = await stockedShop({ http })
-  const shopper = new Shopper(door)
+  const { app } = await stockedShop({ http })
+  const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')
   expect(shopper.text).toMatch(/Place the order[^]*You pay on the next page/)
   await shopper.send('/checkout', ada)
   const id = /\/orders\/(\w+)/.exec(shopper.path)?.[1] ?? ''
   const refresh = shopper.page?.headers.get('refresh') ?? ''
-  return { door, shopper, id, url: new URL(refresh.replace('0; url=', '')) }
+  return { app, shopper, id, url: new URL(refresh.replace('0; url=', '')) }
 }
 
-const patch = async (door: Door, id: string, json: object, more: Ask['headers'] = {}) =>
-  await ask(door, `/api/admin/orders/${id}`, { method: 'PATCH', headers: { ...asAdmin, ...more }, json })
+const patch = async (app: TestNode, id: string, json: object, more: TestRequest['headers'] = {}) =>
+  await fetchFrom(app, `/api/admin/orders/${id}`, { method: 'PATCH', headers: { ...asAdmin, ...more }, json })
 
-const lookUp = async (door: Door, url: URL) =>
-  await ask(door, `/api/payments/${url.searchParams.get('reference')}`)
+const lookUp = async (app: TestNode, url: URL) =>
+  await fetchFrom(app, `/api/payments/${url.searchParams.get('reference')}`)
 
 describe('a shopper', () => {
-  test('goes on to the payment page, which learns what to take and nothing of the person', async () => {
-    const { door, shopper, id, url } = await atPayment()
+  test('is redirected to the payment page, which learns the amount but no personal data', async () => {
+    const { app, shopper, id, url } = await atPayment()
     expect([url.origin, url.searchParams.get('shop')]).toEqual(['https://pay.example', '1'])
     expect(shopper.text).toMatch(/S-000001[^]*href="https:\/\/pay\.example\/now\?shop=1[^"]*"\s*>Pay now/)
-    const { json, text } = await lookUp(door, url)
+    const { json, text } = await lookUp(app, url)
     expect(json).toMatchObject({
       order: id,
       number: 'S-000001',
@@ -46,9 +46,9 @@ describe('a shopper', () => {
     for (const secret of ['Ada', 'example.org', 'Square', '"user"']) expect(text).not.toContain(secret)
   })
 
-  test('finds “Pay now” wherever the order is shown, until it is paid', async () => {
-    const { door, shopper, id } = await atPayment()
-    const other = new Shopper(door)
+  test('sees “Pay now” wherever the order is shown, until it is paid', async () => {
+    const { app, shopper, id } = await atPayment()
+    const other = new Shopper(app)
     const pages = async (): Promise<string[]> => [
       (await shopper.open(`/orders/${id}?new=true`)).text,
       (await shopper.open(`/orders/${id}`)).text,
@@ -57,14 +57,14 @@ describe('a shopper', () => {
     ]
     for (const text of await pages()) expect(text).toContain('Pay now')
     expect((await shopper.open(`/orders/${id}?new=true`)).text).toContain('As soon as it is paid, we pack')
-    await patch(door, id, { status: 'paid', reference: 'pi_1' })
+    await patch(app, id, { status: 'paid', reference: 'pi_1' })
     await vi.waitFor(async () => expect((await pages()).join()).not.toContain('Pay now'), 10_000)
     expect((await shopper.open(`/orders/${id}?new=true&paying=3`)).text).toContain('Your payment has arrived')
     await shopper.open(`/orders/${id}/pay`)
     expect(shopper.path).toBe(`/orders/${id}?new=true`)
   })
 
-  test('who comes back before the payment is told that it is awaited; the page asks again, but not for ever', async () => {
+  test('who returns before the payment is confirmed sees it as awaited, and the page polls for a limited time', async () => {
     const { shopper, id } = await atPayment()
     const back = await shopper.open(`/orders/${id}?new=true&paying=1`)
     expect(back.text).toMatch(/We have not heard of your payment yet[^]*Did it not work\? <a[^>]*>Pay now/)
@@ -72,14 +72,14 @@ describe('a shopper', () => {
     expect((await shopper.open(`/orders/${id}?paying=150`)).text).not.toContain('hx-get="/orders/')
   })
 
-  test('who cancels a paid order is told of the money, and so is the staff', async () => {
-    const { door, shopper, id } = await atPayment()
-    await patch(door, id, { status: 'paid', reference: 'pi_1' })
+  test('who cancels a paid order sees that a refund is due, and so does the staff', async () => {
+    const { app, shopper, id } = await atPayment()
+    await patch(app, id, { status: 'paid', reference: 'pi_1' })
     await shopper.open(`/orders/${id}`)
     expect(shopper.text).toContain('You get your money back')
     await shopper.send(`/orders/${id}/cancel`)
     expect(shopper.text).toContain('You get money back from us')
-    const clerk = await Clerk.at(door)
+    const clerk = await AdminClient.at(app)
     await vi.waitFor(
       async () => expect((await clerk.get('/admin')).text).toMatch(/The money of[^]*1 order/),
       10_000,
@@ -95,69 +95,69 @@ describe('a shopper', () => {
   })
 })
 
-describe('a program', () => {
-  test('is given the address of the payment with the order, and with no other answer', async () => {
-    const { door } = await stockedShop({ http })
-    const { json: session } = await ask(door, '/api/guests', { method: 'POST' })
+describe('an integration', () => {
+  test('gets the payment URL only in the response that places the order', async () => {
+    const { app } = await stockedShop({ http })
+    const { json: session } = await fetchFrom(app, '/api/guests', { method: 'POST' })
     const token = String(session['token'])
-    await ask(door, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
-    const order = await ask(door, '/api/orders', {
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+    const order = await fetchFrom(app, '/api/orders', {
       token,
       headers: { 'idempotency-key': 'k' },
       json: { hash: '*' },
     })
     const url = new URL(String(order.json['paymentUrl']))
-    expect((await lookUp(door, url)).json).toMatchObject({ order: order.json['id'] })
-    await patch(door, String(order.json['id']), { status: 'cancelled' })
-    expect((await lookUp(door, url)).json).toMatchObject({ status: 'cancelled', due: { amount: 0 } })
-    const own = await ask(door, `/api/orders/${String(order.json['id'])}`, { token })
+    expect((await lookUp(app, url)).json).toMatchObject({ order: order.json['id'] })
+    await patch(app, String(order.json['id']), { status: 'cancelled' })
+    expect((await lookUp(app, url)).json).toMatchObject({ status: 'cancelled', due: { amount: 0 } })
+    const own = await fetchFrom(app, `/api/orders/${String(order.json['id'])}`, { token })
     expect(own.status).toBe(200)
     expect(own.json).not.toHaveProperty('paymentUrl')
   })
 
-  test('says what happened with a reference, once; If-Match protects from what it has not seen', async () => {
-    const { door, id } = await atPayment()
-    expect((await patch(door, id, { status: 'paid' })).json).toMatchObject({
+  test('records a payment idempotently by reference, and If-Match detects concurrent changes', async () => {
+    const { app, id } = await atPayment()
+    expect((await patch(app, id, { status: 'paid' })).json).toMatchObject({
       type: '/problems/invalid-request',
       errors: [{ path: 'reference' }],
     })
     const path = `/api/admin/orders/${id}`
-    const etag = (await ask(door, path, { headers: asAdmin })).headers.get('etag') ?? ''
+    const etag = (await fetchFrom(app, path, { headers: asAdmin })).headers.get('etag') ?? ''
     const pay = { status: 'paid', reference: 'pi_1' }
-    const paid = await patch(door, id, pay, { 'if-match': etag, 'souk-admin': 'till' })
+    const paid = await patch(app, id, pay, { 'if-match': etag, 'souk-admin': 'till' })
     expect(paid.json).toMatchObject({
       status: 'paid',
       payment: 'paid',
       history: [{}, {}, { status: 'paid', by: 'admin', name: 'till', reference: 'pi_1' }],
     })
-    expect((await patch(door, id, pay, { 'if-match': etag })).json).toEqual(paid.json)
-    const late = await patch(door, id, { status: 'shipped' }, { 'if-match': etag })
+    expect((await patch(app, id, pay, { 'if-match': etag })).json).toEqual(paid.json)
+    const late = await patch(app, id, { status: 'shipped' }, { 'if-match': etag })
     expect([late.status, late.json['type']]).toEqual([412, '/problems/precondition-failed'])
     const next = paid.headers.get('etag') ?? ''
-    expect((await patch(door, id, { status: 'shipped' }, { 'if-match': next })).status).toBe(200)
+    expect((await patch(app, id, { status: 'shipped' }, { 'if-match': next })).status).toBe(200)
   })
 
-  test('whose payment comes after the order was cancelled is told to give it back', async () => {
-    const { door, id } = await atPayment()
-    await patch(door, id, { status: 'cancelled' })
-    const late = await patch(door, id, { status: 'paid', reference: 'pi_1' })
+  test('that pays an already canceled order is told that a refund is due', async () => {
+    const { app, id } = await atPayment()
+    await patch(app, id, { status: 'cancelled' })
+    const late = await patch(app, id, { status: 'paid', reference: 'pi_1' })
     expect([late.status, late.json]).toMatchObject([200, { status: 'cancelled', payment: 'refund-due' }])
-    const back = await patch(door, id, { status: 'refunded', reference: 're_1' })
+    const back = await patch(app, id, { status: 'refunded', reference: 're_1' })
     expect(back.json).toMatchObject({ status: 'refunded', payment: 'refunded' })
   })
 
-  test('a shopper learns neither names nor references of the staff', async () => {
-    const { door, id, shopper } = await atPayment()
-    await patch(door, id, { status: 'paid', reference: 'secret-1' }, { 'souk-admin': 'Zoe' })
+  test('staff names and payment references are hidden from the shopper', async () => {
+    const { app, id, shopper } = await atPayment()
+    await patch(app, id, { status: 'paid', reference: 'secret-1' }, { 'souk-admin': 'Zoe' })
     const cookie = { cookie: `souk_session=${shopper.cookie('souk_session')}` }
     for (const path of [`/api/orders/${id}`, '/api/orders']) {
-      const { text, status } = await ask(door, path, { headers: cookie })
+      const { text, status } = await fetchFrom(app, path, { headers: cookie })
       expect([status, text.includes('secret-1') || text.includes('Zoe')]).toEqual([200, false])
     }
   })
 })
 
-describe('a reference', () => {
+describe('a payment reference', () => {
   const key = (id: string): string => `${id}:${Buffer.alloc(32, id).toString('base64')}`
   const addresses = { page: 'https://pay.example', shop: 'https://shop.example' }
   const order = { id: `o${'1'.repeat(32)}`, status: 'placed', total: 1 } as Parameters<Payments['urlFor']>[0]
@@ -165,38 +165,40 @@ describe('a reference', () => {
   const referenceBy = (keyring: Keyring): string =>
     new URL(at(keyring, 0).urlFor(order) ?? '').searchParams.get('reference') ?? ''
 
-  test('outlives a change of the secret, and ends after 30 days', () => {
+  test('survives a secret rotation, and expires after 30 days', () => {
     const [old, both, fresh] = [key('a'), `${key('a')}\n${key('b')}`, key('b')].map(
       (text) => new Keyring(text),
     )
     if (!old || !both || !fresh) throw new Error('three keyrings')
-    expect(at(both, 1).orderOf(referenceBy(old))).toBe(order.id)
-    expect(at(fresh, paymentLinkLifetimeMs - 1).orderOf(referenceBy(both))).toBe(order.id)
-    expect(() => at(fresh, 1).orderOf(referenceBy(old))).toThrow('no reference')
-    expect(() => at(both, paymentLinkLifetimeMs).orderOf(referenceBy(both))).toThrow('too old')
+    expect(at(both, 1).resolveReference(referenceBy(old))).toBe(order.id)
+    expect(at(fresh, paymentLinkLifetimeMs - 1).resolveReference(referenceBy(both))).toBe(order.id)
+    expect(() => at(fresh, 1).resolveReference(referenceBy(old))).toThrow('no reference')
+    expect(() => at(both, paymentLinkLifetimeMs).resolveReference(referenceBy(both))).toThrow('too old')
   })
 
-  test('is worth nothing when it is changed, and opens no session', async () => {
-    const { door, url } = await atPayment()
+  test('is rejected if tampered with, and is not a session token', async () => {
+    const { app, url } = await atPayment()
     const reference = url.searchParams.get('reference') ?? ''
     for (const wrong of ['x', `${reference}x`, reference.replace('p1.', 's1.'), reference.slice(3)])
-      expect((await ask(door, `/api/payments/${wrong}`)).status).toBe(404)
-    expect((await ask(door, '/api/session', { token: reference })).status).toBe(401)
-    expect((await ask(door, '/api/session', { token: reference.replace('p1.', 's1.') })).status).toBe(401)
+      expect((await fetchFrom(app, `/api/payments/${wrong}`)).status).toBe(404)
+    expect((await fetchFrom(app, '/api/session', { token: reference })).status).toBe(401)
+    expect((await fetchFrom(app, '/api/session', { token: reference.replace('p1.', 's1.') })).status).toBe(
+      401,
+    )
   })
 })
 
-test('an order that costs nothing needs no payment, and is to be shipped at once', async () => {
-  const { door } = await stockedShop({ http })
+test('a free order needs no payment and is ready to ship', async () => {
+  const { app } = await stockedShop({ http })
   const variants = [{ sku: 'LAMP', price: { amount: 0, currency: 'USD' } }]
   const free = { method: 'PUT', headers: asAdmin, json: { title: 'Gift', variants } }
-  await ask(door, '/api/admin/products/lamp', free)
-  const shopper = new Shopper(door)
+  await fetchFrom(app, '/api/admin/products/lamp', free)
+  const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')
   await shopper.send('/checkout', ada)
   expect([shopper.path.endsWith('?new=true'), shopper.text.includes('Pay now')]).toEqual([true, false])
-  const clerk = await Clerk.at(door)
+  const clerk = await AdminClient.at(app)
   const list = await clerk.get(String((await clerk.get('/admin/orders')).headers.get('location')))
   expect(list.text).toMatch(/aria-current="page">To ship[^]*S-000001[^]*to ship<\/span>/)
   expect((await clerk.get('/admin/orders?open=unpaid')).text).not.toContain('S-000001')
@@ -204,14 +206,14 @@ test('an order that costs nothing needs no payment, and is to be shipped at once
   expect(today).toMatch(/<dd>1 <small>[^]*Ship them[^]*the oldest first[^]*S-000001/)
   expect(today).not.toContain('to pay')
   for (const [open, count] of Object.entries({ any: 1, paid: 1, unpaid: 0 })) {
-    const found = await ask(door, `/api/admin/orders?open=${open}`, { headers: asAdmin })
+    const found = await fetchFrom(app, `/api/admin/orders?open=${open}`, { headers: asAdmin })
     expect(found.json['items']).toHaveLength(count)
   }
 })
 
-test('the office ships what is paid, and keeps apart what waits for a payment', async () => {
-  const { door, id } = await atPayment()
-  const clerk = await Clerk.at(door)
+test('the admin UI ships paid orders and lists unpaid orders separately', async () => {
+  const { app, id } = await atPayment()
+  const clerk = await AdminClient.at(app)
   const first = await clerk.get('/admin/orders')
   expect(first.headers.get('location')).toBe('/admin/orders?status=&open=paid&sort=oldest')
   expect((await clerk.get('/admin')).text).toMatch(/nothing waits[^]*1 to pay/)
@@ -232,13 +234,15 @@ test('the office ships what is paid, and keeps apart what waits for a payment', 
 test.each([
   ['127.0.0.1', 'localhost'],
   ['localhost', '127.0.0.1'],
-])('a shopper who returns to %s without the order’s session is sent on to %s', async (host, otherHost) => {
-  const { door } = await stockedShop({ http: { ...http, publicUrl: `http://${host}:8080` } })
+])('a shopper who returns to %s without the order’s session is redirected to %s', async (host, otherHost) => {
+  const { app } = await stockedShop({ http: { ...http, publicUrl: `http://${host}:8080` } })
   const path = `:8080/orders/o${'0'.repeat(32)}?new=true&paying=1`
-  const otherGuest = { cookie: `souk_session=${(await guest(door)).token}` }
+  const otherGuest = { cookie: `souk_session=${(await guest(app)).token}` }
   for (const headers of [{}, otherGuest]) {
-    const returned = await ask(door, `http://${host}${path}`, { headers })
+    const returned = await fetchFrom(app, `http://${host}${path}`, { headers })
     expect([returned.status, returned.headers.get('location')]).toEqual([303, `http://${otherHost}${path}`])
-    expect((await ask(door, `http://${otherHost}${path}`, { headers })).headers.get('location')).toBeNull()
+    expect(
+      (await fetchFrom(app, `http://${otherHost}${path}`, { headers })).headers.get('location'),
+    ).toBeNull()
   }
 })

@@ -2,10 +2,10 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { accountId } from '../../../node/kit/ids.ts'
-import type { NodeName } from '../../../node/kit/ids.ts'
-import { BackupDirectory, erasedAccountsIn } from '../../../node/process/backup-directory.ts'
-import { temporaryDirectory } from '../../worlds/store-world.ts'
+import { createAccountId } from '../../../node/util/ids.ts'
+import type { NodeName } from '../../../node/util/ids.ts'
+import { BackupDirectory, readErasedIds } from '../../../node/process/backup-directory.ts'
+import { temporaryDirectory } from '../../fixtures/stores.ts'
 
 const noon = Date.UTC(2026, 0, 31, 12)
 
@@ -16,7 +16,7 @@ async function* pieces(...texts: (string | Error)[]): AsyncGenerator<Uint8Array>
   }
 }
 
-test('a file has its name only when it is whole, and is for its owner', async () => {
+test('a backup is written atomically and is owner-only', async () => {
   const path = join(temporaryDirectory(), 'shared', 'back-ups')
   const [one, other] = ['n1', 'n2'].map((node) => new BackupDirectory(path, node as NodeName)) as [
     BackupDirectory,
@@ -42,10 +42,10 @@ test('a file has its name only when it is whole, and is for its owner', async ()
   expect(readdirSync(path)).toEqual(['notes.txt', 'shop-20260131T120001Z.backup'])
 })
 
-test('erased accounts are remembered, whichever node noted them', async () => {
+test('erased accounts are read from the lists of all nodes', async () => {
   const path = temporaryDirectory()
-  const users = [1, 2, 3].map((number) => accountId(new Uint8Array(16).fill(number)))
+  const users = [1, 2, 3].map((number) => createAccountId(new Uint8Array(16).fill(number)))
   for (const [place, user] of users.entries())
     await new BackupDirectory(path, `n${place % 2}` as NodeName).noteErased(user)
-  expect(erasedAccountsIn(path).toSorted()).toEqual(users)
+  expect(readErasedIds(path).toSorted()).toEqual(users)
 })

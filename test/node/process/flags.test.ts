@@ -16,9 +16,9 @@ const run = (args: readonly string[], environment: Record<string, string> = {}, 
 
 describe('flags', () => {
   test('defaults follow the design', () => {
-    const { settings, http } = run([...needed, '--expect=3'])
+    const { nodeConfig, http } = run([...needed, '--expect=3'])
     expect(http).toEqual({ host: '127.0.0.1', port: 8081 })
-    expect(settings).toMatchObject({
+    expect(nodeConfig).toMatchObject({
       expect: 3,
       eligible: true,
       nodeUrl: 'http://127.0.0.1:8081',
@@ -35,25 +35,25 @@ describe('flags', () => {
   })
 
   test('every flag can come from the environment, and the command line wins', () => {
-    const { settings } = run([...needed, '--cart-acks=3', '--join=a:1,b:2'], {
+    const { nodeConfig } = run([...needed, '--cart-acks=3', '--join=a:1,b:2'], {
       SOUK_CART_ACKS: '1',
       SOUK_ORDER_WAIT: '250ms',
       SOUK_NOT_ELIGIBLE: '1',
     })
-    expect(settings).toMatchObject({ cartAcks: 3, orderWaitMs: 250, eligible: false, join: ['a:1', 'b:2'] })
+    expect(nodeConfig).toMatchObject({ cartAcks: 3, orderWaitMs: 250, eligible: false, join: ['a:1', 'b:2'] })
     expect(environmentName('server-set-size')).toBe('SOUK_SERVER_SET_SIZE')
   })
 
-  test('an address for operators is that of the node itself', () => {
-    const { http, adminHttp, settings } = run([...needed, '--admin-http=10.0.0.1:9090'])
-    expect([http.port, adminHttp, settings.nodeUrl]).toEqual([
+  test('--admin-http determines the node URL', () => {
+    const { http, adminHttp, nodeConfig } = run([...needed, '--admin-http=10.0.0.1:9090'])
+    expect([http.port, adminHttp, nodeConfig.nodeUrl]).toEqual([
       8081,
       { host: '10.0.0.1', port: 9090 },
       'http://10.0.0.1:9090',
     ])
   })
 
-  test('links in mails lead to where shoppers are, and not to the address for operators', () => {
+  test('links in e-mails use the storefront address, not the admin address', () => {
     const operators = [...needed, '--admin-http=10.0.0.1:9090', '--node-url=http://n1.internal:9090']
     expect(run(operators).shopUrl).toBe('http://127.0.0.1:8081')
     expect(run([...operators, '--http=0.0.0.0:80', '--p2p=n1.example:9081']).shopUrl).toBe(
@@ -63,7 +63,7 @@ describe('flags', () => {
     expect(run([...operators, '--public-url=https://shop.example']).shopUrl).toBe('https://shop.example')
   })
 
-  test('a list may be written with commas, or as several flags; a site is written as browsers do', () => {
+  test('lists accept commas or repeated flags, and origins are normalized', () => {
     const sites = [
       '--cors-origin=https://Store.example:443/',
       '--cors-origin=http://localhost:5173,https://b.example',
@@ -76,9 +76,9 @@ describe('flags', () => {
     expect(run(needed).corsOrigins).toEqual([])
   })
 
-  test('a switch in the environment is yes or no, nothing else', () => {
-    expect(run(needed, { SOUK_NOT_ELIGIBLE: 'true' }).settings.eligible).toBe(false)
-    expect(run(needed, { SOUK_NOT_ELIGIBLE: '0' }).settings.eligible).toBe(true)
+  test('boolean environment variables are parsed strictly', () => {
+    expect(run(needed, { SOUK_NOT_ELIGIBLE: 'true' }).nodeConfig.eligible).toBe(false)
+    expect(run(needed, { SOUK_NOT_ELIGIBLE: '0' }).nodeConfig.eligible).toBe(true)
     expect(() => run(needed, { SOUK_NOT_ELIGIBLE: 'maybe' })).toThrow(
       'SOUK_NOT_ELIGIBLE: 1 or true, 0 or false',
     )
@@ -136,14 +136,14 @@ describe('flags', () => {
     ['10.0.0.1:9080', 'a:9081', '10.0.0.1:9080'],
   ])('the host a that listens at %s, with --join=%s, is reached at %s', (p2p, join, address) => {
     const flags = needed.filter((flag) => !/^--(name|p2p)/.test(flag))
-    const { settings } = run([...flags, `--p2p=${p2p}`, `--join=${join}`], {}, 'a')
-    expect([settings.node, settings.p2p]).toEqual(['a', address])
+    const { nodeConfig } = run([...flags, `--p2p=${p2p}`, `--join=${join}`], {}, 'a')
+    expect([nodeConfig.node, nodeConfig.p2p]).toEqual(['a', address])
   })
 
-  test('listens at every interface when others are told where it is', () => {
+  test('a wildcard address is allowed when a public address is given', () => {
     const open = ['--p2p=0.0.0.0:9080', '--http=[::]:8080', '--p2p-public=a.example:9080']
-    const { settings, p2pListen, http } = run([...needed, ...open])
-    expect(settings).toMatchObject({ p2p: 'a.example:9080', nodeUrl: 'http://a.example:8080' })
+    const { nodeConfig, p2pListen, http } = run([...needed, ...open])
+    expect(nodeConfig).toMatchObject({ p2p: 'a.example:9080', nodeUrl: 'http://a.example:8080' })
     expect([p2pListen, http.host]).toEqual(['0.0.0.0:9080', '::'])
   })
 
@@ -153,12 +153,12 @@ describe('flags', () => {
     [['--http=a.example:8080'], 'http://a.example:8080'],
     [['--http=0.0.0.0:8080', '--node-url=https://a.example/'], 'https://a.example'],
   ])('%j: the node itself is at %s', (args, url) => {
-    expect(run([...needed, ...args]).settings.nodeUrl).toBe(url)
+    expect(run([...needed, ...args]).nodeConfig.nodeUrl).toBe(url)
   })
 
-  test('the address of the shop is another thing than that of the node', () => {
+  test('the public URL is separate from the node URL', () => {
     expect(run(needed).publicUrl).toBeNull()
-    const { publicUrl, settings } = run([...needed, '--public-url=https://shop.example/'])
-    expect([publicUrl, settings.nodeUrl]).toEqual(['https://shop.example', 'http://127.0.0.1:8081'])
+    const { publicUrl, nodeConfig } = run([...needed, '--public-url=https://shop.example/'])
+    expect([publicUrl, nodeConfig.nodeUrl]).toEqual(['https://shop.example', 'http://127.0.0.1:8081'])
   })
 })

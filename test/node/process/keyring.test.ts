@@ -5,7 +5,7 @@ const keyA = Buffer.alloc(32, 1).toString('base64')
 const keyB = Buffer.alloc(32, 2).toString('base64')
 
 describe('the cluster secret', () => {
-  test('two files with one key in common understand each other, whatever its place and name', () => {
+  test('keyrings with one key in common verify each other, whatever its position and id', () => {
     const old = new Keyring(`old:${keyA}\n`)
     const first = new Keyring(`# rotated in spring\nnew:${keyB}\r\nold:${keyA}\n\n`)
     const last = new Keyring(`k1:${keyA}\nk2:${keyB}`)
@@ -19,7 +19,7 @@ describe('the cluster secret', () => {
     expect(first.ids).toEqual(['new', 'old'])
   })
 
-  test('a signature holds for its label, payload and key only', () => {
+  test('a signature is valid only for its label, payload and key', () => {
     const keyring = new Keyring(`a:${keyA}`)
     const [signature = ''] = keyring.sign('session', 'payload')
     const isGood = (label: 'session' | 'hello', payload: string, ...signatures: string[]): boolean =>
@@ -33,7 +33,7 @@ describe('the cluster secret', () => {
     expect(isGood('session', 'payload')).toBe(false)
   })
 
-  test('a signature has one spelling only', () => {
+  test('only the canonical encoding of a signature is accepted', () => {
     const keyring = new Keyring(`a:${keyA}`)
     const [signature = ''] = keyring.sign('session', 'payload')
     const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
@@ -53,7 +53,7 @@ describe('the cluster secret', () => {
     ['a:c2hvcnQ=', 'line 1: the key is shorter than 16 bytes'],
     [`a:${keyA}\na:${keyB}`, 'line 2: this key id occurs twice'],
     [`a:${Buffer.alloc(2000).toString('base64')}`, 'line 1: the key is longer'],
-  ])('%j is refused by line and without an echo', (text, message) => {
+  ])('%j is rejected with its line number and without echoing it', (text, message) => {
     let shown = ''
     try {
       new Keyring(text)

@@ -1,19 +1,19 @@
-/** `souk recover`: one survivor becomes a cluster of its own (node/process/recover.ts). */
+/** `souk recover`: one survivor becomes a single-node cluster. */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { CommandBody } from '../../../node/log/commands.ts'
-import type { LogEntry } from '../../../node/raft/types.ts'
-import { StoreFailure, isFault } from '../../../node/kit/faults.ts'
-import type { ClusterId, CommandId, MemberId } from '../../../node/kit/ids.ts'
+import type { CommandBody } from '../../../node/core/log/commands.ts'
+import type { LogEntry } from '../../../node/core/raft/types.ts'
+import { StorageError, isSoukError } from '../../../node/util/errors.ts'
+import type { ClusterId, CommandId, MemberId } from '../../../node/util/ids.ts'
 import { runRecovery } from '../../../node/process/recover.ts'
-import { Applier } from '../../../node/state/applier.ts'
-import { Counters } from '../../../node/kit/counters.ts'
-import { prepareStores } from '../../../node/cluster/joining/start-up.ts'
-import { openStores } from '../../../node/state/databases.ts'
-import type { OpenedStores } from '../../../node/state/databases.ts'
-import { openForRecovery } from '../../../node/state/recovery.ts'
-import type { RecoveryStores } from '../../../node/state/recovery.ts'
+import { Applier } from '../../../node/core/state/applier.ts'
+import { Counters } from '../../../node/util/counters.ts'
+import { prepareStores } from '../../../node/core/cluster/joining/crash-recovery.ts'
+import { openStores } from '../../../node/core/state/databases.ts'
+import type { OpenedStores } from '../../../node/core/state/databases.ts'
+import { openForRecovery } from '../../../node/core/state/recovery.ts'
+import type { RecoveryStores } from '../../../node/core/state/recovery.ts'
 import {
   clusterId,
   intent,
@@ -27,9 +27,9 @@ import {
   tag,
   temporaryDirectory,
   user,
-} from '../../worlds/store-world.ts'
-import { skipAhead } from '../../../node/cluster/timelines/timeline-rules.ts'
-import type { Logger, Random } from '../../../node/kit/clock.ts'
+} from '../../fixtures/stores.ts'
+import { skipAhead } from '../../../node/core/cluster/timelines/timeline-rules.ts'
+import type { Logger, Random } from '../../../node/util/clock.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random
@@ -38,7 +38,7 @@ const ports = { random, logger, sign }
 const recovered = '07'.repeat(16) as ClusterId
 const confirmation = clusterId.slice(0, 8)
 
-/** The commands that the cluster decided while it lived. The survivor did not know that the last order was committed. */
+/** The old cluster's commands. The survivor did not learn that the last order was committed. */
 const bodies = (self: MemberId): CommandBody[] => [
   { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1', self) },
   { kind: 'member.join', member: memberJoin('n2') },
@@ -54,7 +54,7 @@ const line = () => ({ sku: sku('lamp-sku'), quantity: 1, unitPrice: 1_000 })
 
 type Shape = { applied?: number; feed?: 'log' | 'broadcast'; heardIndex?: number }
 
-/** The directory of a voter of three, as a kill left it. */
+/** Creates the directory of one of three voters, as left by a crash. */
 function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape = {}): string {
   const directory = join(temporaryDirectory(), 'n1')
   const stores = openStores(directory, options())
@@ -75,7 +75,10 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
     }),
   }))
   log.persist({ hardState: { term: 4, vote: 'idn2' as MemberId }, truncateFrom: null, append })
-  log.keepLives(false, new Map([['idn2' as MemberId, { ...log.life(), lastTerm: 3, lastIndex: 6 }]]))
+  log.saveIncarnations(
+    false,
+    new Map([['idn2' as MemberId, { ...log.incarnation(), lastTerm: 3, lastIndex: 6 }]]),
+  )
   shop.setFeed('log')
   const applier = new Applier({ log, shop, logger, counters: new Counters() })
   while (applier.applied.index < applied) applier.applyNext(applied)
@@ -110,25 +113,25 @@ function attempt(
   try {
     return runRecovery(wrap(stores), confirm, ports)
   } catch (error) {
-    if (error instanceof StoreFailure || isFault(error)) return `refused: ${error.message}`
+    if (error instanceof StorageError || isSoukError(error)) return `refused: ${error.message}`
     throw error
   } finally {
     stores.close()
   }
 }
 
-function refusalOf(work: () => unknown): string {
+function catchMessage(work: () => unknown): string {
   try {
     work()
   } catch (error) {
-    if (error instanceof StoreFailure) return error.message
+    if (error instanceof StorageError) return error.message
     throw error
   }
   throw new Error('it was not refused')
 }
 
-/** Everything that a recovered directory must hold. */
-function stateOf(directory: string) {
+/** Reads everything that the tests check in a recovered directory. */
+function readState(directory: string) {
   const stores = openStores(directory, options())
   prepareStores(stores)
   const { log, shop, local } = stores
@@ -143,7 +146,11 @@ function stateOf(directory: string) {
       hard: log.hardState(),
     },
     config: log.snapshotConfig().voters.map((voter) => voter === self),
-    applied: [shop.applied().index === log.snapshotIndex(), shop.applied().config.voters.length, shop.feed()],
+    applied: [
+      shop.applied().index === log.snapshotIndex(),
+      shop.applied().config.voters.length,
+      shop.replicationMode(),
+    ],
     orders: [1, 2, 3].map((number) => shop.orders.get(orderId(number))?.number ?? null),
     catalog: shop.versions.current().version,
     homes: local.records.page(null, 10).map(({ record }) => [record.epoch, record.home === self]),
@@ -154,7 +161,7 @@ function stateOf(directory: string) {
     kept: [
       local.outbox.all().length,
       local.endedSessions.has({ id: 'token', user, since: 0 }),
-      log.knownLife('idn2' as MemberId),
+      log.peerIncarnation('idn2' as MemberId),
     ],
   }
   stores.close()
@@ -198,12 +205,12 @@ describe('a voter that survived', () => {
     },
   )
 
-  test('becomes a cluster of its own with everything it has', () => {
+  test('becomes a single-node cluster with all its data', () => {
     const directory = survivorDirectory()
     expect(attempt(directory, confirmation)).toContain(`recovered as cluster ${recovered}`)
-    expect(stateOf(directory)).toEqual(whole)
+    expect(readState(directory)).toEqual(whole)
     expect(readdirSync(directory)).not.toContain('recovering')
-    expect(refusalOf(() => openStores(directory, options({ clusterIdExpected: clusterId })))).toContain(
+    expect(catchMessage(() => openStores(directory, options({ clusterIdExpected: clusterId })))).toContain(
       recovered,
     )
   })
@@ -225,19 +232,19 @@ describe('a voter that survived', () => {
     after.close()
   })
 
-  test('begins behind every index that it heard of, and says what is certainly missing', () => {
+  test('starts its log after every index it has seen, and reports what is certainly missing', () => {
     const directory = survivorDirectory({ heardIndex: 40 })
     const said = attempt(directory, confirmation)
     expect(said).toContain('certainly missing: decisions of orders or accounts between entry 6 and 40')
     const index = skipAhead('logIndex', 40, recovered)
-    expect(stateOf(directory).begins).toMatchObject({ index, last: index })
+    expect(readState(directory).begins).toMatchObject({ index, last: index })
   })
 })
 
 const steps = ['begin', 'rebindShop', 'rebindLocal', 'rebindLog', 'finish'] as const
 
-/** The process dies just before or just after one of the steps. */
-function dying(step: string, when: 'before' | 'after') {
+/** Simulates a crash just before or after a step. */
+function crashAt(step: string, when: 'before' | 'after') {
   return (stores: RecoveryStores): RecoveryStores =>
     new Proxy(stores, {
       get: (target, name) => {
@@ -245,52 +252,49 @@ function dying(step: string, when: 'before' | 'after') {
         if (name !== step || typeof value !== 'function') return value
         return (...values: unknown[]) => {
           if (when === 'after') (value as (...values: unknown[]) => unknown)(...values)
-          throw new StoreFailure('test', `killed ${when} ${step}`)
+          throw new StorageError('test', `killed ${when} ${step}`)
         }
       },
     })
 }
 
-describe('a recovery that is cut off', () => {
+describe('an interrupted recovery', () => {
   const moments = steps.flatMap((step) => (['before', 'after'] as const).map((when) => [when, step] as const))
-  test.each(moments.slice(1, -1))(
-    '%s %s: no node starts, and it goes on when it is repeated',
-    (when, step) => {
-      const directory = survivorDirectory()
-      expect(attempt(directory, confirmation, dying(step, when))).toContain('killed')
-      const refusal = refusalOf(() => openStores(directory, options()))
-      expect(refusal).toContain('a recovery was begun here and not finished')
-      // Another random id would make a mix of three: the one that was drawn first stays.
-      const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
-      const stores = openForRecovery(directory)
-      const said = runRecovery(stores, confirmation, { ...ports, random: { bytes } as unknown as Random })
-      stores.close()
-      expect(said).toContain(recovered)
-      expect(said.match(/^Order .*/gm)).toEqual([`Order S-000002 is now ${newNumber}.`])
-      expect(stateOf(directory)).toEqual(whole)
-    },
-  )
-
-  test('before it began: nothing happened; after it ended: all of it', () => {
+  test.each(moments.slice(1, -1))('%s %s: no node starts, and repeating it resumes', (when, step) => {
     const directory = survivorDirectory()
-    expect(attempt(directory, confirmation, dying('begin', 'before'))).toContain('killed')
+    expect(attempt(directory, confirmation, crashAt(step, when))).toContain('killed')
+    const refusal = catchMessage(() => openStores(directory, options()))
+    expect(refusal).toContain('a recovery was begun here and not finished')
+    // The resumed recovery must keep the cluster id of the first attempt.
+    const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
+    const stores = openForRecovery(directory)
+    const said = runRecovery(stores, confirmation, { ...ports, random: { bytes } as unknown as Random })
+    stores.close()
+    expect(said).toContain(recovered)
+    expect(said.match(/^Order .*/gm)).toEqual([`Order S-000002 is now ${newNumber}.`])
+    expect(readState(directory)).toEqual(whole)
+  })
+
+  test('changes nothing before its first step, and is complete after its last', () => {
+    const directory = survivorDirectory()
+    expect(attempt(directory, confirmation, crashAt('begin', 'before'))).toContain('killed')
     openStores(directory, options({ clusterIdExpected: clusterId })).close()
-    expect(attempt(directory, confirmation, dying('finish', 'after'))).toContain('killed')
-    expect(stateOf(directory)).toEqual(whole)
+    expect(attempt(directory, confirmation, crashAt('finish', 'after'))).toContain('killed')
+    expect(readState(directory)).toEqual(whole)
   })
 })
 
-describe('a survivor that was no voter', () => {
-  test('is taken only by who knows that its orders are gone', () => {
+describe('a non-voter that survived', () => {
+  test('needs a confirmation that acknowledges the loss of orders', () => {
     const directory = survivorDirectory({ feed: 'broadcast', applied: 4 })
     const said = attempt(directory, confirmation)
     expect(said).toContain('THIS NODE WAS NO VOTER')
     expect(said).toContain(`repeat with --confirm ${confirmation}-without-orders`)
-    expect(attempt(directory, `${confirmation}-without-orders`, dying('rebindShop', 'after'))).toContain(
+    expect(attempt(directory, `${confirmation}-without-orders`, crashAt('rebindShop', 'after'))).toContain(
       'killed',
     )
     expect(attempt(directory, `${confirmation}-without-orders`)).toContain('recovered')
-    const state = stateOf(directory)
+    const state = readState(directory)
     expect([state.orders, state.catalog, state.applied]).toEqual([
       [null, null, null],
       whole.catalog,
@@ -299,17 +303,17 @@ describe('a survivor that was no voter', () => {
   })
 })
 
-describe('no survivor', () => {
-  test('a directory that is not there is not made', () => {
+describe('recovery is rejected for', () => {
+  test('a missing directory, which is not created', () => {
     const directory = join(temporaryDirectory(), 'nothing')
-    expect(refusalOf(() => openForRecovery(directory))).toContain('there is no node')
+    expect(catchMessage(() => openForRecovery(directory))).toContain('there is no node')
     expect(existsSync(directory)).toBe(false)
   })
 
-  test('one in which a node is running', () => {
+  test('a directory in which a node is running', () => {
     const directory = survivorDirectory()
     const stores = openStores(directory, options())
-    expect(refusalOf(() => openForRecovery(directory))).toContain('another node is running')
+    expect(catchMessage(() => openForRecovery(directory))).toContain('another node is running')
     stores.close()
   })
 
@@ -332,7 +336,7 @@ describe('no survivor', () => {
     expect(attempt(directory, confirmation)).toContain('recover another survivor')
   })
 
-  test('a log with an entry that this program does not know', () => {
+  test('a log with an entry that this release does not know', () => {
     const directory = survivorDirectory()
     const stores = openStores(directory, options())
     const data = JSON.stringify({ v: 9, id: 'c9', atMs: 1, body: { kind: 'of the future' } })

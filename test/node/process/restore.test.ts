@@ -1,15 +1,15 @@
-/** Restoring a back-up into a directory: all of it, or nothing. */
+/** Restoring a backup into a directory is all or nothing. */
 import { existsSync, readFileSync, readdirSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import type { ClusterId, MemberId, UserId } from '../../../node/kit/ids.ts'
-import { StoreFailure } from '../../../node/kit/faults.ts'
+import type { ClusterId, MemberId, UserId } from '../../../node/util/ids.ts'
+import { StorageError } from '../../../node/util/errors.ts'
 import { runRestore } from '../../../node/process/restore.ts'
 import { systemRandom } from '../../../node/process/system.ts'
-import { openStores } from '../../../node/state/databases.ts'
-import { takeBackup } from '../../worlds/back-ups.ts'
-import { stockedCluster } from '../../worlds/simulated-cluster.ts'
-import { options, temporaryDirectory } from '../../worlds/store-world.ts'
+import { openStores } from '../../../node/core/state/databases.ts'
+import { takeBackup } from '../../fixtures/backups.ts'
+import { stockedCluster } from '../../fixtures/simulated-cluster.ts'
+import { options, temporaryDirectory } from '../../fixtures/stores.ts'
 import type { Host } from '../../sim/machines/host.ts'
 
 const identity = { memberId: 'first' as MemberId, privateKey: new Uint8Array([1]) }
@@ -17,7 +17,7 @@ const ports = { random: systemRandom(), nowMs: Date.now(), identity }
 type Made = { readonly whole: Buffer; readonly erased: UserId; readonly guest: UserId }
 let made: Promise<Made> | undefined
 
-/** Of two accounts, one of which is erased after the back-up, and a guest with an order. */
+/** Creates a backup with two accounts, one of which is erased afterward, and a guest with an order. */
 async function make(): Promise<Made> {
   const cluster = await stockedCluster(1)
   const [host] = cluster.hosts as [Host]
@@ -33,7 +33,7 @@ async function make(): Promise<Made> {
   return { whole: await cluster.run(takeBackup(host)), erased, guest }
 }
 
-/** A directory of its own with the file. */
+/** Writes the backup to a fresh directory. */
 async function backupFile(): Promise<Made & { path: string; directory: string }> {
   const { whole, ...users } = await (made ??= make())
   const path = join(temporaryDirectory(), 'shop.backup')
@@ -41,7 +41,7 @@ async function backupFile(): Promise<Made & { path: string; directory: string }>
   return { whole, ...users, path, directory: join(dirname(path), 'node') }
 }
 
-function contentsOf(directory: string): { clusterId: ClusterId | null; accounts: number; carts: number } {
+function readContents(directory: string): { clusterId: ClusterId | null; accounts: number; carts: number } {
   const stores = openStores(directory, options())
   const { log, shop, local } = stores
   const contents = {
@@ -53,7 +53,7 @@ function contentsOf(directory: string): { clusterId: ClusterId | null; accounts:
   return contents
 }
 
-test('a file that is damaged or cut off anywhere is refused, and nothing is written', async () => {
+test('a corrupt or truncated file is rejected, and nothing is written', async () => {
   const { whole, path, directory } = await backupFile()
   const size = whole.byteLength
   for (const length of [0, 4, 10, size >> 1, size - 33, size - 1]) {
@@ -72,12 +72,12 @@ test('a file that is damaged or cut off anywhere is refused, and nothing is writ
   expect(existsSync(directory)).toBe(false)
 })
 
-test('one file makes as many clusters as it is restored to, but none where a node is', async () => {
+test('each restore creates a new cluster, and never overwrites a node', async () => {
   const { path } = await backupFile()
   const [one, other] = ['one', 'other'].map((name) => join(dirname(path), name)) as [string, string]
   expect(runRestore(path, null, ports).join()).toContain('accounts: 2')
   for (const directory of [one, other]) runRestore(path, directory, ports)
-  const [first, second] = [contentsOf(one), contentsOf(other)]
+  const [first, second] = [readContents(one), readContents(other)]
   expect([first.accounts, first.carts]).toEqual([2, 1])
   expect(second).toEqual({ ...first, clusterId: expect.not.stringMatching(String(first.clusterId)) })
   const before = readFileSync(join(one, 'log.db'))
@@ -85,35 +85,35 @@ test('one file makes as many clusters as it is restored to, but none where a nod
   expect(readFileSync(join(one, 'log.db'))).toEqual(before)
 })
 
-test('no node starts where a restore was cut off, and it can be repeated', async () => {
+test('an interrupted restore blocks startup and can be repeated', async () => {
   const { path, directory } = await backupFile()
   let draws = 0
   const next = (): number => 0
-  // The id of the new cluster is drawn when all rows are there.
+  // The new cluster id is generated after all rows have been written.
   const bytes = (): Uint8Array => {
     draws += 1
     throw new Error('killed')
   }
   expect(() => runRestore(path, directory, { ...ports, random: { next, bytes } })).toThrow('killed')
   expect([draws, readdirSync(directory).includes('shop.db')]).toEqual([1, true])
-  expect(() => openStores(directory, options())).toThrow(StoreFailure)
+  expect(() => openStores(directory, options())).toThrow(StorageError)
   runRestore(path, directory, ports)
-  expect(contentsOf(directory).accounts).toBe(2)
+  expect(readContents(directory).accounts).toBe(2)
 })
 
-test('an account that was erased later does not come back, if its id lies beside the back-up', async () => {
+test('an account erased after the backup stays erased if it is listed next to the backup', async () => {
   const { erased, path, directory } = await backupFile()
   writeFileSync(join(dirname(path), 'erased-accounts-n1.txt'), `a${'0'.repeat(32)}\n${erased}\na123`)
   expect(runRestore(path, directory, ports).join()).toContain('erased')
-  expect(contentsOf(directory).accounts).toBe(1)
+  expect(readContents(directory).accounts).toBe(1)
   const shop = readFileSync(join(directory, 'shop.db'))
   expect([shop.includes('ada@example.test'), shop.includes('gone@example.test')]).toEqual([true, false])
 })
 
-test('nor does a guest who made an account after the back-up, and erased it', async () => {
+test('a guest who registered after the backup and erased the account stays erased', async () => {
   const { guest, path, directory } = await backupFile()
   writeFileSync(join(dirname(path), 'erased-accounts-n1.txt'), `${guest}\n`)
   runRestore(path, directory, ports)
-  expect(contentsOf(directory)).toMatchObject({ accounts: 2, carts: 0 })
+  expect(readContents(directory)).toMatchObject({ accounts: 2, carts: 0 })
   expect(readFileSync(join(directory, 'shop.db')).includes('guest@example.test')).toBe(false)
 })

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { isFault } from '../../../node/kit/faults.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import {
   systemClock,
   systemLogger,
@@ -19,19 +19,19 @@ describe('passwords', () => {
     expect(await hasher.verify('päss word 1', null)).toBe(false)
   })
 
-  test('beyond the bound people are told to come back', async () => {
+  test('hashing beyond the queue limit fails with overloaded', async () => {
     const hasher = systemPasswordHasher()
     const results = await Promise.allSettled(
       Array.from({ length: 20 }, () => hasher.hash('12345678', 'owner')),
     )
     const refused = results.filter((result) => result.status === 'rejected')
     expect(refused).toHaveLength(2)
-    for (const { reason } of refused) expect(isFault(reason) && reason.code).toBe('overloaded')
+    for (const { reason } of refused) expect(isSoukError(reason) && reason.code).toBe('overloaded')
     expect(await hasher.hash('12345678', 'owner')).toMatch(/^scrypt/)
   })
 })
 
-test('a flood of registrations leaves room for those who have an account', async () => {
+test('a flood of registrations does not block logins', async () => {
   const hasher = systemPasswordHasher()
   const hash = await hasher.hash('correct horse', 'owner')
   let registered = 0
@@ -42,16 +42,16 @@ test('a flood of registrations leaves room for those who have an account', async
     }),
   )
   expect(await hasher.verify('correct horse', hash)).toBe(true)
-  // One of them at most was before it in each place.
+  // At most one registration was ahead of the login in each slot.
   expect(registered).toBeLessThanOrEqual(2)
   expect((await flood).filter(({ status }) => status === 'fulfilled')).toHaveLength(9)
 })
 
-describe('waits that end together', () => {
+describe('coalesced timers', () => {
   beforeEach(() => void vi.useFakeTimers({ now: 1_000_000 }))
   afterEach(() => void vi.useRealTimers())
 
-  test('share one timer, and each can be cancelled until its turn', () => {
+  test('share one system timer, and each can be canceled until it fires', () => {
     const clock = systemClock()
     const [twice, never] = [vi.fn<() => void>(), vi.fn<() => void>()]
     clock.timer(180, twice)
@@ -65,7 +65,7 @@ describe('waits that end together', () => {
     expect(never).not.toHaveBeenCalled()
   })
 
-  test('keep their lengths when the wall clock jumps', () => {
+  test('keep their delays when the wall clock jumps', () => {
     const clock = systemClock()
     const ended: string[] = []
     clock.timer(1_000, () => ended.push('short'))
@@ -78,7 +78,7 @@ describe('waits that end together', () => {
   })
 })
 
-describe('clock, chance and log', () => {
+describe('clock, randomness and logger', () => {
   test('a cancelled timer never fires; deferred work runs in order', async () => {
     const clock = systemClock()
     const seen: string[] = []
@@ -92,7 +92,7 @@ describe('clock, chance and log', () => {
     expect(seen).toEqual(['first', 'second'])
   })
 
-  test('random numbers are in [0, 1) and bytes as many as asked for', () => {
+  test('random numbers are in [0, 1), and random bytes have the requested length', () => {
     const random = systemRandom()
     for (let draw = 0; draw < 1000; draw += 1) {
       const value = random.next()
@@ -101,7 +101,7 @@ describe('clock, chance and log', () => {
     expect(random.bytes(24)).toHaveLength(24)
   })
 
-  test('secrets are cut out of log lines', () => {
+  test('secrets are redacted from log lines', () => {
     const lines: string[] = []
     const to = { write: (line: string) => void lines.push(line) }
     const logger = systemLogger({ level: 'info', base: { node: 'n1' }, to })

@@ -1,28 +1,28 @@
 /**
- * Two hundred shoppers at the shop's one address, while nodes are killed and started: each request gets the answer that it
- * would get at the shopper's home. Each request takes another way: a balancer that picks a node at random, and nginx and
- * HAProxy where they are installed. SOUK_KILLS sets how often a node is killed; a failure names the shopper and the way.
+ * 200 shoppers use load balancers while nodes are killed and restarted. Every request must get the response that the home
+ * server would give. Requests are spread over a random balancer, and nginx and HAProxy if installed. SOUK_KILLS sets the
+ * number of kills.
  */
 import { expect, test } from 'vitest'
 import { BusyShopper, shopWhile } from '../busy-shopper.ts'
-import { allAlive, sell, viewOf, viewsOf } from '../cluster-state.ts'
-import { until, withCluster } from '../../worlds/real-cluster.ts'
-import type { TestCluster } from '../../worlds/real-cluster.ts'
+import { allAlive, addSampleProducts, fetchStatus, fetchStatuses } from '../cluster-state.ts'
+import { until, withCluster } from '../../fixtures/real-cluster.ts'
+import type { TestCluster } from '../../fixtures/real-cluster.ts'
 import { startRandomBalancer } from './random-balancer.ts'
 import { shippedBalancers } from './shipped-balancers.ts'
 import type { Balancer } from './shipped-balancers.ts'
-import { WebClient } from '../../worlds/web-client.ts'
+import { WebClient } from '../../fixtures/web-client.ts'
 import { findMissing } from '../../harness/requirements.ts'
 
-/** Each node once, and the primary in the end; SOUK_KILLS=50 for the long run. */
+/** By default, each node is killed once, then the primary. Use SOUK_KILLS=50 for the long run. */
 const kills = Number(process.env['SOUK_KILLS'] ?? 3)
 /** A start takes a second on a quiet machine, several on a busy one. */
 const timeLimitMs = 120_000 + kills * 20_000
 const shoppersCount = 200
-/** Two hundred changes a second leave the two cores of the reference some time for the nodes that start. */
+/** 200 changes per second leave a two-core machine enough CPU to restart nodes. */
 const pauseMs = 1_000
 const nodes = ['n1', 'n2', 'n3']
-/** The launcher has no nodes at these ports of the cluster's own range. */
+/** An offset into the cluster's port range that the launcher does not use for nodes. */
 const balancerPortOffset = 20
 
 // Without nginx or HAProxy, the test still runs through the other balancers.
@@ -40,7 +40,7 @@ async function startBalancers(cluster: TestCluster): Promise<OpenBalancer[]> {
   return await Promise.all([startRandomBalancer(places, 1), ...shipped])
 }
 
-/** A node dies; everybody shops without it; it comes back. */
+/** Kills a node, lets the shoppers continue without it, and restarts it. */
 async function killOne(
   cluster: TestCluster,
   victim: string,
@@ -56,11 +56,11 @@ async function killOne(
 }
 
 test(
-  `${shoppersCount} shoppers notice nothing of ${kills} killed nodes, nor of a primary that dies while all of them order`,
+  `${shoppersCount} shoppers see no error from ${kills} killed nodes, or from a primary that is killed while they all order`,
   { timeout: timeLimitMs, meta: { missing } },
   async () => {
     await withCluster({ nodes: nodes.length, env: { SOUK_TRUSTED_PROXY: '127.0.0.1' } }, async (cluster) => {
-      await sell(cluster, nodes)
+      await addSampleProducts(cluster, nodes)
       const balancers = await startBalancers(cluster)
       const ways = balancers.map(({ address }) => new WebClient(address))
       const shoppers = Array.from({ length: shoppersCount }, (_, index) => {
@@ -73,7 +73,7 @@ test(
           for (let kill = 0; kill < kills; kill += 1)
             await killOne(cluster, nodes[kill % nodes.length] as string, shoppers)
         })
-        const primary = (await viewOf(cluster, 'n1')).primary?.node ?? 'n1'
+        const primary = (await fetchStatus(cluster, 'n1')).primary?.node ?? 'n1'
         await Promise.all([cluster.crash(primary), ...shoppers.map((shopper) => shopper.order())])
         await cluster.restart(primary)
       } finally {
@@ -81,7 +81,7 @@ test(
         await Promise.all(balancers.map((balancer) => balancer.close()))
       }
       await until('all nodes have one order of each shopper', async () => {
-        const views = await viewsOf(cluster, nodes)
+        const views = await fetchStatuses(cluster, nodes)
         return views?.every(({ settled, orders }) => settled && orders?.count === shoppersCount)
       })
       const statuses = new Set(shoppers.flatMap((shopper) => [...shopper.statuses]))

@@ -1,6 +1,7 @@
 /**
- * The smallest balancer there is: each request goes to a node picked at random, dead ones too. It sends again what the files
- * of deploy/ send again: what did not happen, and after a broken connection what reads or has a key.
+ * A minimal load balancer that sends each request to a random node, including dead ones. It retries like the configurations
+ * in deploy/: after a 503 or a failed connect, and after a broken connection only reads and requests with an idempotency
+ * key.
  */
 import { once } from 'node:events'
 import { Agent, createServer, request as openRequest } from 'node:http'
@@ -10,8 +11,8 @@ import { buffer } from 'node:stream/consumers'
 import { seededRandom } from '../../sim/machines/random.ts'
 import type { Balancer } from './shipped-balancers.ts'
 
-/** No answer; a node that had the request may have done it. */
-class Broken extends Error {
+/** No response arrived. If `wasSent`, the node may have processed the request. */
+class ConnectionError extends Error {
   readonly wasSent: boolean
 
   constructor(wasSent: boolean, cause: unknown) {
@@ -20,17 +21,17 @@ class Broken extends Error {
   }
 }
 
-/** A node that is silent for longer is taken for dead, as in deploy/. */
-const answerTimeoutMs = 30_000
+/** The response timeout, as in deploy/. */
+const responseTimeoutMs = 30_000
 
-type NodeAnswer = { readonly head: IncomingMessage; readonly body: Buffer }
+type NodeResponse = { readonly head: IncomingMessage; readonly body: Buffer }
 
-async function ask(
+async function forward(
   node: string,
   agent: Agent,
   { method, url, headers, socket }: IncomingMessage,
   body: Buffer,
-): Promise<NodeAnswer> {
+): Promise<NodeResponse> {
   const [host, port] = node.split(':')
   const { connection: _hop, ...passed } = headers
   const forwarded = { 'x-forwarded-for': socket.remoteAddress, 'x-forwarded-proto': 'http' }
@@ -48,8 +49,8 @@ async function ask(
       if (to.connecting) to.once('connect', () => (wasSent = true))
       else wasSent = true
     })
-    request.setTimeout(answerTimeoutMs, () => request.destroy(new Error(`${node} is silent`)))
-    const broke = (error: unknown): void => reject(new Broken(wasSent, error))
+    request.setTimeout(responseTimeoutMs, () => request.destroy(new Error(`${node} is silent`)))
+    const broke = (error: unknown): void => reject(new ConnectionError(wasSent, error))
     request.once('response', (head) => {
       buffer(head).then((all) => resolve({ head, body: all }), broke)
     })
@@ -58,11 +59,11 @@ async function ask(
   })
 }
 
-function canBeRepeated({ method = '', headers }: IncomingMessage): boolean {
+function isRetryable({ method = '', headers }: IncomingMessage): boolean {
   return ['GET', 'HEAD', 'OPTIONS'].includes(method) || headers['idempotency-key'] !== undefined
 }
 
-/** Goes through the nodes until one has answered something other than 503; the last one's 503 is passed on. */
+/** Tries the nodes in order until one responds with a status other than 503. The last node's 503 is passed on. */
 async function serve(
   nodes: readonly string[],
   agent: Agent,
@@ -72,18 +73,18 @@ async function serve(
   const body = await buffer(request)
   for (const [index, node] of nodes.entries()) {
     try {
-      const { head, body: answer } = await ask(node, agent, request, body)
+      const { head, body: answer } = await forward(node, agent, request, body)
       if (head.statusCode === 503 && index < nodes.length - 1) continue
       return void response.writeHead(head.statusCode ?? 502, head.headers).end(answer)
     } catch (error) {
-      if (!(error instanceof Broken)) throw error
-      if (error.wasSent && !canBeRepeated(request)) break
+      if (!(error instanceof ConnectionError)) throw error
+      if (error.wasSent && !isRetryable(request)) break
     }
   }
   response.writeHead(502).end()
 }
 
-/** `nodes` are like `127.0.0.1:8081`. */
+/** Starts the balancer on a free port. `nodes` are addresses such as `127.0.0.1:8081`. */
 export async function startRandomBalancer(
   nodes: readonly string[],
   seed: number,
@@ -91,10 +92,10 @@ export async function startRandomBalancer(
   const random = seededRandom(seed)
   const agent = new Agent({ keepAlive: true })
   const server = createServer((request, response) => {
-    // The client is gone.
+    // The client has disconnected.
     serve(random.shuffle(nodes), agent, request, response).catch(() => response.destroy())
   })
-  // Never: it could happen just when the next request comes.
+  // Never close idle connections, which would race with the client's next request.
   server.keepAliveTimeout = 0
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return {

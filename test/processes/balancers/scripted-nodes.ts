@@ -1,4 +1,3 @@
-/** Three stand-ins for nodes behind a balancer. They do what a test says, request by request, whichever of them is asked. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
@@ -12,34 +11,35 @@ type Received = {
   readonly headers: IncomingHttpHeaders
   readonly body: string
 }
-/** `break`: the node dies with the request in its hands. */
+/** How a stub handles one request. `break` drops the connection after receiving it. */
 export type Step = 'ok' | 'busy' | 'break' | ((request: IncomingMessage, response: ServerResponse) => void)
 
 const names = ['a', 'b', 'c'] as const
 
+/** Three stub nodes for a load balancer. They follow one shared script, one step per request. */
 export class ScriptedNodes {
-  /** All requests but those of health checks, in the order of their ends. */
+  /** All requests except health checks, in order of completion. */
   readonly received: Received[] = []
-  /** Nodes that say no at /readyz. */
+  /** Nodes whose /readyz fails. */
   readonly notReady = new Set<string>()
   readonly #servers = names.map((name) =>
     createServer((request, response) => void this.#receive(name, request, response)),
   )
   #steps: Step[] = []
 
-  /** Their addresses. */
+  /** Starts the stubs and returns their addresses. */
   async open(): Promise<readonly string[]> {
     for (const server of this.#servers) await once(server.listen(0, '127.0.0.1'), 'listening')
     return this.#servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`)
   }
 
-  /** Scripts the next requests; all others are answered 200. */
+  /** Scripts the next requests. All others get 200. */
   expect(...steps: readonly Step[]): void {
     this.#steps = [...steps]
     this.received.length = 0
   }
 
-  /** From now on nobody listens there. */
+  /** Closes a stub's port. */
   async stop(name: (typeof names)[number]): Promise<void> {
     const server = this.#servers[names.indexOf(name)]
     if (server?.listening !== true) return

@@ -1,4 +1,4 @@
-/** nginx and HAProxy as deploy/ ships them: only addresses, ports and the certificate are put in place. */
+/** Runs nginx and HAProxy with the configurations in deploy/, substituting only addresses, ports and the certificate. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -6,20 +6,20 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { until } from '../../worlds/real-cluster.ts'
+import { until } from '../../fixtures/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
-import { shopHost } from '../../worlds/web-client.ts'
-import type { WebAddress } from '../../worlds/web-client.ts'
+import { shopHost } from '../../fixtures/web-client.ts'
+import type { WebAddress } from '../../fixtures/web-client.ts'
 import { program, type Requirement } from '../../harness/requirements.ts'
 
 export type Balancer = {
   readonly address: WebAddress
-  /** Where it sends everybody on to HTTPS. */
+  /** The HTTP address that redirects to HTTPS. */
   readonly plain: WebAddress
   close(): Promise<void>
 }
-type BalancerPlace = {
-  /** `127.0.0.1:8081` and so on, three of them. */
+type BalancerOptions = {
+  /** Three addresses such as `127.0.0.1:8081`. */
   readonly nodes: readonly string[]
   readonly port: number
   readonly plainPort: number
@@ -27,13 +27,13 @@ type BalancerPlace = {
 type ShippedBalancer = {
   readonly name: string
   readonly requirements: readonly Requirement[]
-  start(place: BalancerPlace): Promise<Balancer>
+  start(place: BalancerOptions): Promise<Balancer>
 }
 
 type Replacement = readonly [shipped: string, here: string]
 
-/** The shipped file with other places in it. Each of them must be there, or the test would try something else. */
-function placed(file: string, replacements: readonly Replacement[]): string {
+/** Returns the shipped file with the replacements applied. Each must match, so that the test cannot drift from the file. */
+function substitute(file: string, replacements: readonly Replacement[]): string {
   return replacements.reduce(
     (config, [shipped, here]) => {
       if (!config.includes(shipped)) throw new Error(`deploy/${file} has no “${shipped}”`)
@@ -47,7 +47,7 @@ function nodeReplacements(nodes: readonly string[]): Replacement[] {
   return ['a', 'b', 'c'].map((name, index) => [`${name}.example:8080`, nodes[index] as string])
 }
 
-/** Its own authority, and good for a day. */
+/** Creates a self-signed certificate that is valid for one day. */
 function makeCertificate(directory: string): { readonly key: string; readonly certificate: string } {
   const [key, certificate] = [join(directory, 'key.pem'), join(directory, 'certificate.pem')]
   const subject = ['-subj', `/CN=${shopHost}`, '-addext', `subjectAltName=DNS:${shopHost}`]
@@ -66,16 +66,19 @@ function accepts(port: number): Promise<boolean> {
   })
 }
 
-/** Ends the program when this process closes the shell's standard input, or dies. */
-const leashed = 'exec 3<&0; "$@" 3<&- & program=$!; { read -r _ <&3; kill $program; } & wait $program'
+/** A shell wrapper that kills the program when this process closes the shell's stdin or dies. */
+const killOnStdinClose =
+  'exec 3<&0; "$@" 3<&- & program=$!; { read -r _ <&3; kill $program; } & wait $program'
 
 async function run(
   command: string,
   args: readonly string[],
-  { port, plainPort }: BalancerPlace,
+  { port, plainPort }: BalancerOptions,
   directory: string,
 ): Promise<Balancer> {
-  const shell = spawn('sh', ['-c', leashed, 'sh', command, ...args], { stdio: ['pipe', 'ignore', 'pipe'] })
+  const shell = spawn('sh', ['-c', killOnStdinClose, 'sh', command, ...args], {
+    stdio: ['pipe', 'ignore', 'pipe'],
+  })
   const words = text(shell.stderr)
   const ended = once(shell, 'close')
   const close = async (): Promise<void> => {
@@ -96,8 +99,8 @@ async function run(
   return { address: { name: command, host, port, certificate }, plain, close }
 }
 
-/** The frame that Debian's own nginx.conf puts around a file of sites-enabled, in a directory of its own. */
-function nginxFrame(directory: string): string {
+/** Returns a main configuration like Debian's nginx.conf, with all paths inside `directory`. */
+function nginxMainConfig(directory: string): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (kind) => `  ${kind}_temp_path ${directory}/${kind};\n`,
   )
@@ -119,7 +122,7 @@ const nginx: ShippedBalancer = {
   start: async (place) => {
     const directory = mkdtempSync(join(tmpdir(), 'souk-nginx-'))
     const { key, certificate } = makeCertificate(directory)
-    const site = placed('nginx.conf', [
+    const site = substitute('nginx.conf', [
       ...nodeReplacements(place.nodes),
       ['listen 80;', `listen 127.0.0.1:${place.plainPort};`],
       ['listen 443 ', `listen 127.0.0.1:${place.port} `],
@@ -127,7 +130,7 @@ const nginx: ShippedBalancer = {
       ['/etc/ssl/shop.example/privkey.pem', key],
     ])
     writeFileSync(join(directory, 'souk.conf'), site)
-    writeFileSync(join(directory, 'nginx.conf'), nginxFrame(directory))
+    writeFileSync(join(directory, 'nginx.conf'), nginxMainConfig(directory))
     const args = ['-p', directory, '-e', join(directory, 'error.log'), '-c', join(directory, 'nginx.conf')]
     return await run('nginx', args, place, directory)
   },
@@ -141,12 +144,12 @@ const haproxy: ShippedBalancer = {
     const { key, certificate } = makeCertificate(directory)
     const both = join(directory, 'both.pem')
     writeFileSync(both, readFileSync(certificate, 'utf8') + readFileSync(key, 'utf8'))
-    const config = placed('haproxy.cfg', [
+    const config = substitute('haproxy.cfg', [
       ...nodeReplacements(place.nodes),
       ['bind :80\n', `bind 127.0.0.1:${place.plainPort}\n`],
       ['bind :443 ', `bind 127.0.0.1:${place.port} `],
       ['/etc/ssl/shop.example.pem', both],
-      // Only the administrator of a machine may change users and write its log.
+      // Changing the user and writing to syslog require root.
       ['    user haproxy\n    group haproxy\n', ''],
       ['    log /dev/log local0\n', ''],
     ])

@@ -1,12 +1,12 @@
 /**
- * A stand-in for `souk start`, for the launcher's own tests (SOUK_ENTRY): it takes the same flags,
- * keeps its membership in a file beside the other nodes' directories, and answers what the launcher asks.
+ * A stub of `souk start` for the launcher's tests (SOUK_ENTRY). It takes the same flags, stores its membership in a file,
+ * and serves the endpoints that the launcher calls.
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { targetVoterCount } from '../../../node/cluster/voters.ts'
+import { targetVoterCount } from '../../../node/core/cluster/voters.ts'
 
 const string = { type: 'string' } as const
 const boolean = { type: 'boolean', default: false } as const
@@ -62,7 +62,7 @@ function authorized(request: IncomingMessage): boolean {
   return request.headers.authorization === `Bearer ${token}`
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const path = request.url ?? ''
   response.setHeader('Souk-Node', name)
   if (path === '/readyz' || path === '/healthz') return void response.end('ok')
@@ -102,11 +102,11 @@ if (!existsSync(database)) {
   writeFileSync(database, `${flags} eligible=${!values['not-eligible']}\n`)
 }
 const [host, port] = http.split(':')
-const server = createServer((request, response) => void answer(request, response))
+const server = createServer((request, response) => void handle(request, response))
 server.listen(Number(port), host, () => console.log(JSON.stringify({ msg: 'listening', argv: process.argv })))
 const [shopHost, shopPort] = (values.shop ?? '').split(':')
-const shared = createServer((request, response) => void answer(request, response))
-// Where only one may listen, the first one does.
+const shared = createServer((request, response) => void handle(request, response))
+// Without SO_REUSEPORT, only the first stub gets the port.
 shared.on('error', () => undefined)
 if (process.env['FAKE_SHOP'] !== 'no')
   shared.listen({ host: shopHost, port: Number(shopPort), reusePort: process.platform === 'linux' })

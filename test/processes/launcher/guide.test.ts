@@ -1,18 +1,18 @@
-/** The commands in docs/operating.md work, and its events go on when the node that streams them dies. */
+/** The commands in docs/operating.md work, and its event stream survives the crash of the node that serves it. */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { until, withCluster } from '../../worlds/real-cluster.ts'
-import type { TestCluster } from '../../worlds/real-cluster.ts'
+import { until, withCluster } from '../../fixtures/real-cluster.ts'
+import type { TestCluster } from '../../fixtures/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
 
 const souk = join(root, 'scripts/souk')
 const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
 
-/** Lines with `souk` in the shell examples of a section. The hosts a, b and c are the nodes n1, n2 and n3 here. */
-function commandsOf(section: string): string[] {
+/** Returns the `souk` lines in a section's shell examples, with hosts a, b and c mapped to nodes n1, n2 and n3. */
+function extractCommands(section: string): string[] {
   const text = guide.split(new RegExp(`\n##+ ${section}\n`))[1]?.split(/\n##+ /)[0] ?? ''
   const examples = [...text.matchAll(/^ *```sh\n(.*?)```$/gms)].flatMap(([, example = '']) =>
     example.split('\n'),
@@ -24,8 +24,8 @@ function commandsOf(section: string): string[] {
   )
 }
 
-/** Runs one line as an operator would, and gives back what it prints. */
-function type(line: string, directory: string, env: NodeJS.ProcessEnv): string {
+/** Runs one line in a shell, and returns its output. */
+function runLine(line: string, directory: string, env: NodeJS.ProcessEnv): string {
   const script = `souk() { "${souk}" "$@"; }; ${line}`
   const { status, stdout, stderr } = spawnSync('bash', ['-c', script], {
     cwd: directory,
@@ -46,15 +46,15 @@ function followedAt(cluster: TestCluster, node: string): () => string {
   return () => told
 }
 
-test('a lost disk, everyday work and exports, as the guide has them', async () => {
+test("the guide's commands for a lost disk, routine operations and exports work", async () => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-guide-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   await withCluster({ nodes: 3, sample: true }, async (cluster) => {
     const token = join(cluster.directory, 'admin-token')
     const env = { ...process.env, SOUK_URL: cluster.url('n1'), SOUK_ADMIN_TOKEN_FILE: token }
     const run = (section: string): string =>
-      commandsOf(section)
-        .map((line) => type(line, directory, env))
+      extractCommands(section)
+        .map((line) => runLine(line, directory, env))
         .join('')
 
     const told = followedAt(cluster, 'n3')
@@ -68,11 +68,11 @@ test('a lost disk, everyday work and exports, as the guide has them', async () =
 
     expect(run('Back-ups')).toMatch(/^a back-up of .+carts: 0/s)
     expect(readFileSync(join(directory, 'catalog.csv'), 'utf8')).toContain('hammered-copper-table-lamp')
-    type('souk status --wait 1m', directory, env)
+    runLine('souk status --wait 1m', directory, env)
     const work = run('Everyday work')
     expect(work).toMatch(/^All is well\.\n/)
     expect(work).toContain('n3 has no shoppers any more.\nn3 takes shoppers again.\nn3 left the cluster.')
-    // If n3 was the primary, the next one names its death as the reason.
+    // If n3 was the primary, the new primary's event also mentions the crash, so exclude that event.
     expect(told().match(/(?<!is the primary: )n3 was killed/g)).toHaveLength(1)
   })
 })

@@ -1,4 +1,4 @@
-/** The launcher with real processes, against a stand-in for the node program: fast, and only about the launcher. */
+/** Tests the launcher with real processes and a stub node, which is fast and isolates the launcher. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import {
   withCluster,
   type ClusterInfo,
   type TestCluster,
-} from '../../worlds/real-cluster.ts'
+} from '../../fixtures/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
 import { needs, program } from '../../harness/requirements.ts'
 
@@ -24,7 +24,7 @@ const database = (cluster: TestCluster, name: string): string =>
   readFileSync(join(cluster.directory, name, 'log.db'), 'utf8')
 
 describe('up', () => {
-  test('starts a cluster, and says so in JSON only', async () => {
+  test('starts a cluster, and prints only JSON', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     try {
       const { code, stdout } = await cluster.run('up', '3', '--json')
@@ -53,25 +53,25 @@ describe('up', () => {
     }
   })
 
-  test('again is harmless; starts what is down, continues what is paused, and adds up to N', async () => {
+  test('is idempotent: starts stopped nodes, resumes paused ones, and adds nodes up to N', async () => {
     await withCluster({ nodes: 3, eligible: 3, entry }, async (cluster, first) => {
-      expect(await cluster.verb('up', '3')).toEqual(first)
-      await cluster.verb('kill', 'n2')
-      await cluster.verb('pause', 'n3')
-      const second = await cluster.verb('up', '5')
+      expect(await cluster.command('up', '3')).toEqual(first)
+      await cluster.command('kill', 'n2')
+      await cluster.command('pause', 'n3')
+      const second = await cluster.command('up', '5')
       expect(states(second)).toEqual(['ready', 'ready', 'ready', 'ready', 'ready'])
       expect(second.nodes[0]?.pid).toBe(first.nodes[0]?.pid)
       expect(second.nodes[2]?.pid).toBe(first.nodes[2]?.pid)
       expect(database(cluster, 'n5')).toContain('eligible=false')
-      expect((await cluster.verb('up', '1')).nodes).toHaveLength(5)
+      expect((await cluster.command('up', '1')).nodes).toHaveLength(5)
       expect(existsSync(join(cluster.directory, 'n1', 'imported'))).toBe(false)
     })
   })
 
-  test('--fresh begins anew, with new secrets', async () => {
+  test('--fresh recreates the cluster with new secrets', async () => {
     await withCluster({ nodes: 2, entry }, async (cluster, first) => {
       const token = cluster.adminToken()
-      const second = await cluster.verb('up', '1', '--fresh', '--no-sample')
+      const second = await cluster.command('up', '1', '--fresh', '--no-sample')
       expect(second.nodes).toHaveLength(1)
       expect(second.nodes[0]?.pid).not.toBe(first.nodes[0]?.pid)
       expect(cluster.adminToken()).not.toBe(token)
@@ -86,8 +86,8 @@ describe('up', () => {
     })
   })
 
-  // These three wait for the launcher to give up.
-  test.concurrent('names a taken port and starts nothing', async () => {
+  // These three tests run concurrently, because each waits for a launcher timeout.
+  test.concurrent('reports a port in use and starts nothing', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     const intruder = createServer().listen(cluster.basePort + 1002, '127.0.0.1')
     try {
@@ -102,7 +102,7 @@ describe('up', () => {
     }
   })
 
-  test.concurrent('names the program that has the address of the shop, and starts nothing', async () => {
+  test.concurrent('reports a process that holds the shared port, and starts nothing', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     const intruder = createServer().listen(cluster.basePort, '127.0.0.1')
     try {
@@ -118,7 +118,7 @@ describe('up', () => {
     }
   })
 
-  test.concurrent('says so when no node gets the address of the shop; the cluster is there all the same', async () => {
+  test.concurrent('reports that no node got the shared port, and leaves the cluster running', async () => {
     const { cluster, close } = await prepareCluster({ entry, env: { FAKE_SHOP: 'no' } })
     try {
       const { code, stderr } = await cluster.run('up', '1')
@@ -128,14 +128,14 @@ describe('up', () => {
     }
   })
 
-  test('waits for a port that is just being given up', async () => {
+  test('waits for a port that is about to be released', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     const holder = createServer()
     try {
       holder.listen(cluster.basePort + 1, '127.0.0.1')
       await once(holder, 'listening')
       const running = cluster.run('up', '1')
-      // The lock is the last thing before the ports are looked at; the launcher then waits for 3 s.
+      // The launcher takes the lock just before it checks the ports, and then waits up to 3 s.
       await until('the launcher is at work', () => existsSync(join(cluster.directory, 'launcher.lock')))
       holder.close()
       expect(await running).toMatchObject({ code: 0 })
@@ -145,7 +145,7 @@ describe('up', () => {
     }
   })
 
-  test('shows why a node ended', async () => {
+  test('shows why a node exited', async () => {
     const { cluster, close } = await prepareCluster({ entry: '/nonexistent/node.ts' })
     try {
       const { code, stderr } = await cluster.run('up', '1')
@@ -156,10 +156,10 @@ describe('up', () => {
     }
   })
 
-  test('twice at once makes one cluster', async () => {
+  test('two concurrent runs create one cluster', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     try {
-      const [one, other] = await Promise.all([cluster.verb('up', '3'), cluster.verb('up', '3')])
+      const [one, other] = await Promise.all([cluster.command('up', '3'), cluster.command('up', '3')])
       expect(one).toEqual(other)
       expect(states(one)).toEqual(['ready', 'ready', 'ready'])
     } finally {
@@ -171,38 +171,38 @@ describe('up', () => {
 describe('one node', () => {
   test('is killed, started, paused, resumed, stopped', async () => {
     await withCluster({ nodes: 3, entry }, async (cluster) => {
-      expect(states(await cluster.verb('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
-      expect(states(await cluster.verb('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
-      const started = await cluster.verb('start', 'n2')
+      expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
+      expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
+      const started = await cluster.command('start', 'n2')
       expect(states(started)).toEqual(['ready', 'ready', 'ready'])
-      expect(await cluster.verb('start', 'n2')).toEqual(started)
-      const paused = await cluster.verb('pause', 'n1')
+      expect(await cluster.command('start', 'n2')).toEqual(started)
+      const paused = await cluster.command('pause', 'n1')
       expect(states(paused)).toEqual(['paused', 'ready', 'ready'])
       expect(paused.primary).toBeNull()
-      expect(states(await cluster.verb('resume', 'n1'))).toEqual(['ready', 'ready', 'ready'])
-      expect(states(await cluster.verb('stop', 'n3'))).toEqual(['ready', 'ready', 'stopped'])
-      await cluster.verb('pause', 'n2')
-      expect(states(await cluster.verb('stop', 'n2'))).toEqual(['ready', 'stopped', 'stopped'])
+      expect(states(await cluster.command('resume', 'n1'))).toEqual(['ready', 'ready', 'ready'])
+      expect(states(await cluster.command('stop', 'n3'))).toEqual(['ready', 'ready', 'stopped'])
+      await cluster.command('pause', 'n2')
+      expect(states(await cluster.command('stop', 'n2'))).toEqual(['ready', 'stopped', 'stopped'])
       expect((await cluster.run('pause', 'n2')).code).toBe(1)
       expect((await cluster.run('resume', 'n2')).code).toBe(1)
       expect((await cluster.run('kill', 'n9')).stderr).toContain('there is no node n9')
       expect((await cluster.run('kill')).code).toBe(2)
-      expect(states(await cluster.verb('down'))).toEqual(['stopped', 'stopped', 'stopped'])
-      expect(states(await cluster.verb('up'))).toEqual(['ready', 'ready', 'ready'])
+      expect(states(await cluster.command('down'))).toEqual(['stopped', 'stopped', 'stopped'])
+      expect(states(await cluster.command('up'))).toEqual(['ready', 'ready', 'ready'])
     })
   })
 
-  test('joins after it was wiped, also n1', async () => {
+  test('rejoins after it was wiped, including n1', async () => {
     await withCluster({ nodes: 3, entry }, async (cluster) => {
-      const wiped = await cluster.verb('wipe', 'n1')
+      const wiped = await cluster.command('wipe', 'n1')
       expect(states(wiped)).toEqual(['dead', 'ready', 'ready'])
       expect(readdirSync(join(cluster.directory, 'n1'))).toEqual([])
-      await cluster.verb('start', 'n1')
+      await cluster.command('start', 'n1')
       expect(database(cluster, 'n1')).toMatch(/^join=/)
     })
   })
 
-  test('is not wiped in silence when one disk with orders would be left, or none', async () => {
+  test('is not wiped without confirmation if at most one replica of the orders would remain', async () => {
     await withCluster({ nodes: 2, entry }, async (cluster) => {
       const asked = await cluster.run('wipe', 'n2')
       expect([asked.code, asked.stderr]).toEqual([
@@ -210,41 +210,41 @@ describe('one node', () => {
         expect.stringMatching(/on one disk; repeat it with --yes/),
       ])
       expect(states(await cluster.status())).toEqual(['ready', 'ready'])
-      await cluster.verb('wipe', 'n2', '--yes')
-      await cluster.verb('start', 'n2')
-      await cluster.verb('kill', 'n2')
+      await cluster.command('wipe', 'n2', '--yes')
+      await cluster.command('start', 'n2')
+      await cluster.command('kill', 'n2')
       const last = await cluster.run('wipe', 'n1')
       expect([last.code, last.stderr]).toEqual([
         3,
         expect.stringContaining('orders and accounts may be lost'),
       ])
-      expect(states(await cluster.verb('wipe', 'n1', '--yes'))).toEqual(['dead', 'dead'])
+      expect(states(await cluster.command('wipe', 'n1', '--yes'))).toEqual(['dead', 'dead'])
     })
   })
 
-  test('is added and removed for good', async () => {
+  test('is added, and removed permanently', async () => {
     await withCluster({ nodes: 2, entry }, async (cluster) => {
-      expect((await cluster.verb('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3'])
-      expect((await cluster.verb('remove', 'n2')).nodes.map(({ node }) => node)).toEqual(['n1', 'n3'])
+      expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3'])
+      expect((await cluster.command('remove', 'n2')).nodes.map(({ node }) => node)).toEqual(['n1', 'n3'])
       expect(existsSync(join(cluster.directory, 'n2'))).toBe(false)
       const asked = await cluster.run('remove', 'n3')
       expect([asked.code, asked.stderr]).toEqual([3, expect.stringContaining('on one disk')])
-      await cluster.verb('remove', 'n3', '--yes')
-      expect((await cluster.verb('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n4'])
-      await cluster.verb('kill', 'n4')
+      await cluster.command('remove', 'n3', '--yes')
+      expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n4'])
+      await cluster.command('kill', 'n4')
       expect((await cluster.run('remove', 'n1')).stderr).toContain('no other node is ready')
     })
   })
 
-  test('is not confused with a program that has its old pid', async () => {
+  test('is not confused with a process that reuses its pid', async () => {
     await withCluster({ nodes: 1, entry }, async (cluster) => {
-      await cluster.verb('kill', 'n1')
+      await cluster.command('kill', 'n1')
       const bystander = spawn('sleep', ['60'])
       try {
         writeFileSync(join(cluster.directory, 'n1.pid'), `${bystander.pid}\n`)
-        expect(states(await cluster.verb('kill', 'n1'))).toEqual(['dead'])
+        expect(states(await cluster.command('kill', 'n1'))).toEqual(['dead'])
         expect([bystander.exitCode, bystander.signalCode]).toEqual([null, null])
-        expect(states(await cluster.verb('start', 'n1'))).toEqual(['ready'])
+        expect(states(await cluster.command('start', 'n1'))).toEqual(['ready'])
       } finally {
         bystander.kill('SIGKILL')
       }
@@ -263,7 +263,7 @@ describe('one node', () => {
 
 describe('processes', () => {
   test(
-    'live in their own session and hold nothing of the caller',
+    'run in their own session and inherit no file descriptors from the caller',
     needs(program('ps', 'procps')),
     async () => {
       const { cluster, close } = await prepareCluster({ entry })
@@ -274,7 +274,7 @@ describe('processes', () => {
           env: { ...process.env, SOUK_ENTRY: entry },
           stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe'],
         })
-        // A pipe ends when nobody holds its other side any more: the node runs, but does not hold it.
+        // A pipe ends only when every writer has closed it, so its end proves that the running node did not inherit it.
         const ends = child.stdio.filter((stream) => stream !== null && stream !== undefined) as Readable[]
         expect(ends).toHaveLength(4)
         await Promise.all(ends.map((stream) => finished(stream.resume(), { writable: false })))
@@ -288,16 +288,16 @@ describe('processes', () => {
     },
   )
 
-  test('of two clusters live side by side', async () => {
+  test('of two clusters do not interfere', async () => {
     await withCluster({ nodes: 1, entry }, async (one) => {
       await withCluster({ nodes: 1, entry }, async (other) => {
-        await one.verb('down')
+        await one.command('down')
         expect(states(await other.status())).toEqual(['ready'])
       })
     })
   })
 
-  test('of a cluster that is not there', async () => {
+  test('of a nonexistent cluster', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     try {
       const { code, stdout, stderr } = await cluster.run('status', '--json')
@@ -311,7 +311,7 @@ describe('processes', () => {
   })
 })
 
-test('wrong usage is named in a line, not buried in the help', async () => {
+test('a usage error is reported in one line, without the full help', async () => {
   const { cluster, close } = await prepareCluster({ entry })
   try {
     expect(await cluster.run('start')).toEqual({
@@ -328,7 +328,7 @@ test('wrong usage is named in a line, not buried in the help', async () => {
   }
 })
 
-test('a node by hand with nothing to begin, join or go on with says so, and does not wait for ever', () => {
+test('a manually started node with no data and nothing to bootstrap or join fails instead of hanging', () => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-alone-'))
   try {
     const [secret, token] = [join(directory, 'secret'), join(directory, 'token')]

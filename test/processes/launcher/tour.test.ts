@@ -4,19 +4,19 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { withCluster } from '../../worlds/real-cluster.ts'
-import type { TestCluster } from '../../worlds/real-cluster.ts'
+import { withCluster } from '../../fixtures/real-cluster.ts'
+import type { TestCluster } from '../../fixtures/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
 import { needs, program } from '../../harness/requirements.ts'
 
-/** Shell examples of a document; with `section`, of that one alone. */
-function examplesOf(document: string, section?: string): string {
+/** Returns the shell examples of a document, or only those of `section`. */
+function extractExamples(document: string, section?: string): string {
   const page = readFileSync(join(root, document), 'utf8')
   const text = section === undefined ? page : (page.split(`\n## ${section}\n`)[1]?.split('\n## ')[0] ?? '')
   return [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, example]) => example).join('')
 }
 
-/** Runs them in one shell, from top to bottom; every command must succeed. Returns what they print. */
+/** Runs the examples in one shell, in order, and returns their output. Every command must succeed. */
 function paste(cluster: TestCluster, examples: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'souk-tour-'))
   try {
@@ -31,7 +31,7 @@ function paste(cluster: TestCluster, examples: string): string {
     const commands = examples
       .replaceAll('./scripts/launch-cluster.sh', launcher)
       .replaceAll('localhost:8080', `localhost:${cluster.basePort}`)
-    // A stream of events ends by its time limit, which curl tells with 28.
+    // curl exits with 28 when its time limit ends an event stream.
     const curl = 'curl() { command curl "$@" || [ $? = 28 ]; }'
     const { status, stdout, stderr } = spawnSync('bash', ['-c', `set -e -o pipefail\n${curl}\n${commands}`], {
       cwd: directory,
@@ -47,23 +47,19 @@ function paste(cluster: TestCluster, examples: string): string {
 const problemsIn = (text: string): string[] =>
   [...text.matchAll(/\/problems\/([\w-]+)/g)].flatMap(([, code]) => code ?? [])
 
-test(
-  'the tour of the README and the examples for clients work as they are pasted',
-  needs(program('curl')),
-  async () => {
-    await withCluster({ nodes: 3, sample: true }, async (cluster) => {
-      const tour = examplesOf('README.md', 'A tour')
-      expect(tour).toContain('launch-cluster.sh kill')
-      const seen = paste(cluster, tour)
-      expect(problemsIn(seen)).toEqual([])
-      const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
-      expect([orders.length, new Set(orders.map(([, id]) => id)).size]).toEqual([2, 1])
+test('the README tour and the client examples work as written', needs(program('curl')), async () => {
+  await withCluster({ nodes: 3, sample: true }, async (cluster) => {
+    const tour = extractExamples('README.md', 'A tour')
+    expect(tour).toContain('launch-cluster.sh kill')
+    const seen = paste(cluster, tour)
+    expect(problemsIn(seen)).toEqual([])
+    const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
+    expect([orders.length, new Set(orders.map(([, id]) => id)).size]).toEqual([2, 1])
 
-      const answers = paste(cluster, examplesOf('docs/http.md'))
-      // One example shows a problem.
-      expect(problemsIn(answers)).toEqual(['invalid-request'])
-      expect(answers).toContain('"number":"S-000002"')
-      expect(answers).toContain('{"created":0,"updated":0,"unchanged":300,"rejected":[],"catalogVersion":')
-    })
-  },
-)
+    const answers = paste(cluster, extractExamples('docs/http.md'))
+    // One example demonstrates an error.
+    expect(problemsIn(answers)).toEqual(['invalid-request'])
+    expect(answers).toContain('"number":"S-000002"')
+    expect(answers).toContain('{"created":0,"updated":0,"unchanged":300,"rejected":[],"catalogVersion":')
+  })
+})

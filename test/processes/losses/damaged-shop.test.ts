@@ -1,11 +1,11 @@
-/** Real processes: a `shop.db` that is too large to be checked at the start is repaired without an operator. */
+/** With real processes: a corrupt `shop.db` that is too large for the startup check is repaired automatically. */
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../../worlds/real-cluster.ts'
+import { until, withCluster } from '../../fixtures/real-cluster.ts'
 import { ApiClient } from '../api-client.ts'
-import { ordersOf, settled, viewOf } from '../cluster-state.ts'
+import { fetchOrders, waitForConvergence, fetchStatus } from '../cluster-state.ts'
 import { ApiShopper } from '../shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3']
@@ -25,15 +25,15 @@ function zeroIndex(path: string, index: string): void {
   closeSync(descriptor)
 }
 
-test('a zeroed page is repaired, whether a statement meets it or only the background check does', async () => {
+test('a zeroed page is repaired, whether a query or the background check finds it', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     await api.putProduct('n1', 'lamp', 6_990)
-    await settled(cluster, nodes)
+    await waitForConvergence(cluster, nodes)
     const shopper = await ApiShopper.arrive(api)
     await shopper.add('LAMP', 1)
     const { order } = await shopper.order((await shopper.cart()).hash)
-    await settled(cluster, nodes)
+    await waitForConvergence(cluster, nodes)
     const cases = [
       // A running voter reads this index all the time.
       { node: 'n2', index: 'orders_by_changed', logged: 'it is rebuilt from the log or from another member' },
@@ -46,11 +46,11 @@ test('a zeroed page is repaired, whether a statement meets it or only the backgr
       await cluster.launch(node)
       await until(`${node} has repaired it`, () => cluster.log(node).includes(logged, logLength))
       await until(`${node} is well`, async () => {
-        const view = await viewOf(cluster, node).catch(() => null)
+        const view = await fetchStatus(cluster, node).catch(() => null)
         return view?.condition.state === 'well' && view.halted === null && view.orders?.count === 1
       })
       expect(cluster.log(node).slice(logLength)).toContain('shop.db is damaged')
-      expect((await ordersOf(cluster, node)).get(order.id)?.total.amount).toBe(6_990)
+      expect((await fetchOrders(cluster, node)).get(order.id)?.total.amount).toBe(6_990)
     }
   })
 })

@@ -2,11 +2,11 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { storeNames } from '../../../node/state/places.ts'
-import { until, withCluster } from '../../worlds/real-cluster.ts'
-import type { TestCluster } from '../../worlds/real-cluster.ts'
+import { storeNames } from '../../../node/core/state/storage.ts'
+import { until, withCluster } from '../../fixtures/real-cluster.ts'
+import type { TestCluster } from '../../fixtures/real-cluster.ts'
 import { ApiClient, outcome } from '../api-client.ts'
-import { ordersOf, settled, viewOf } from '../cluster-state.ts'
+import { fetchOrders, waitForConvergence, fetchStatus } from '../cluster-state.ts'
 import { ApiShopper } from '../shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3']
@@ -16,11 +16,11 @@ function deleteDatabases(cluster: TestCluster, node: string): void {
   for (const name of readdirSync(directory)) if (name.includes('.db')) rmSync(join(directory, name))
 }
 
-test('nodes whose files are deleted acknowledge nothing, say why, and lose nothing at a restart', async () => {
+test('nodes whose files are deleted acknowledge no writes, report why, and lose nothing after a restart', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     await api.putProduct('n1', 'lamp', 6_990)
-    await settled(cluster, nodes)
+    await waitForConvergence(cluster, nodes)
     const shopper = await ApiShopper.arrive(api)
     await shopper.add('LAMP', 1)
     const { order } = await shopper.order((await shopper.cart()).hash)
@@ -30,7 +30,7 @@ test('nodes whose files are deleted acknowledge nothing, say why, and lose nothi
 
     rmSync(join(cluster.directory, 'n3', 'pictures'), { recursive: true })
     await until('n1 says why n3 is gone', async () => {
-      const { troubles } = (await viewOf(cluster, 'n1')).condition
+      const { troubles } = (await fetchStatus(cluster, 'n1')).condition
       return troubles.some(({ kind, nodes: named }) => kind === 'storage-failed' && named.includes('n3'))
     })
 
@@ -51,7 +51,7 @@ test('nodes whose files are deleted acknowledge nothing, say why, and lose nothi
     await Promise.all(nodes.map((node) => cluster.crash(node)))
     await Promise.all(nodes.map((node) => cluster.restart(node)))
     for (const node of nodes)
-      await until(`${node} has the order`, async () => (await ordersOf(cluster, node)).has(order.id))
+      await until(`${node} has the order`, async () => (await fetchOrders(cluster, node)).has(order.id))
     expect((await shopper.cart()).items[0]?.quantity).toBeGreaterThanOrEqual(2)
   })
 })

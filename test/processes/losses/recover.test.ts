@@ -1,12 +1,14 @@
-/** A majority lost for ever: the third node is recovered, the others come back and stop, and join it when they are empty. */
+/**
+ * Recovery from the permanent loss of a majority. The old members are fenced when they return, and can rejoin once wiped.
+ */
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ApiClient } from '../api-client.ts'
-import { viewOf } from '../cluster-state.ts'
-import { until, withCluster } from '../../worlds/real-cluster.ts'
-import { souk } from '../../worlds/souk.ts'
+import { fetchStatus } from '../cluster-state.ts'
+import { until, withCluster } from '../../fixtures/real-cluster.ts'
+import { souk } from '../../fixtures/souk.ts'
 
-test('the survivor of three goes on with its orders, catalog and carts, and two new nodes join it', async () => {
+test('the survivor of three keeps its orders, catalog and carts, and two new nodes join it', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     await api.putProduct('n1', 'lamp', 1_000)
@@ -39,10 +41,10 @@ test('the survivor of three goes on with its orders, catalog and carts, and two 
 
     await cluster.restart('n3')
     await until('n3 is primary alone', async () => {
-      const { primary, members } = await viewOf(cluster, 'n3')
+      const { primary, members } = await fetchStatus(cluster, 'n3')
       return primary?.node === 'n3' && members.length === 1
     })
-    // The session token of before is good, the cart is there and complete, the order is known by its key.
+    // The old session is valid, the cart is complete, and the order's idempotency key still works.
     const cart = await api.ask('n3', '/api/cart', { token })
     expect(cart.json).toMatchObject({
       complete: true,
@@ -54,7 +56,7 @@ test('the survivor of three goes on with its orders, catalog and carts, and two 
     const second = await api.order('n3', token, 'twice', { hash: '*' })
     expect(second.json).toMatchObject({ number: `S-${newest + 1}` })
 
-    // The lost ones come back, with a majority of the old cluster: there is one shop all the same.
+    // The lost nodes return with a majority of the old cluster, which must not cause split brain.
     const old = await Promise.all(['n1', 'n2'].map((node) => cluster.run('start', node)))
     for (const { code, stderr } of old)
       expect([code, stderr]).toEqual([1, expect.stringContaining('was recovered from node n3 as cluster')])
@@ -62,10 +64,10 @@ test('the survivor of three goes on with its orders, catalog and carts, and two 
       'empty this directory and start the node with --join',
     )
 
-    for (const node of ['n1', 'n2']) await cluster.verb('wipe', node, '--yes')
+    for (const node of ['n1', 'n2']) await cluster.command('wipe', node, '--yes')
     for (const node of ['n1', 'n2']) await cluster.restart(node)
     await until('three vote again', async () => {
-      const { members } = await viewOf(cluster, 'n1')
+      const { members } = await fetchStatus(cluster, 'n1')
       return members.filter(({ voter, alive }) => voter && alive).length === 3
     })
     await cluster.crash('n3')

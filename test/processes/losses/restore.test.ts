@@ -1,4 +1,4 @@
-/** All disks of a cluster are lost while it sells. The last back-up that it took by itself brings the shop back. */
+/** A cluster loses all disks under load, and is restored from its last scheduled backup. */
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ApiClient } from '../api-client.ts'
 import { ApiShopper, quantities } from '../shopper.ts'
-import { until, withCluster } from '../../worlds/real-cluster.ts'
-import type { TestCluster } from '../../worlds/real-cluster.ts'
-import { souk } from '../../worlds/souk.ts'
-import { temporaryDirectory } from '../../worlds/store-world.ts'
+import { until, withCluster } from '../../fixtures/real-cluster.ts'
+import type { TestCluster } from '../../fixtures/real-cluster.ts'
+import { souk } from '../../fixtures/souk.ts'
+import { temporaryDirectory } from '../../fixtures/stores.ts'
 
 const nodes = ['n1', 'n2', 'n3'] as const
 const shoppersCount = 4
@@ -17,7 +17,7 @@ const account = { email: 'ada@example.test', password: 'correct horse' }
 
 type Order = { readonly id: string; readonly number: string; readonly user: string }
 
-/** Adds a lamp and orders it, again and again. */
+/** Adds a lamp to the cart and orders it, in a loop. */
 class Buyer {
   readonly shopper: ApiShopper
   readonly placed: Order[] = []
@@ -28,7 +28,7 @@ class Buyer {
     this.shopper = shopper
   }
 
-  /** Until the cluster is gone. */
+  /** Runs until the cluster is unreachable. */
   async buy(): Promise<void> {
     try {
       for (;;) await this.#buyOne()
@@ -59,10 +59,10 @@ function newestBackup(directory: string): string {
   )
 }
 
-/** A back-up that began after this call. */
+/** Waits for a backup that started after this call. */
 async function nextBackup(directory: string): Promise<string> {
   let name = newestBackup(directory)
-  // The first one may have been under way.
+  // The first new backup may have started before the call.
   for (let count = 0; count < 2; count += 1) {
     const before = name
     name = await until('there is a newer back-up', () => {
@@ -79,7 +79,7 @@ async function exportedOrders(cluster: TestCluster, api: ApiClient): Promise<Ord
   return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Order]))
 }
 
-test('a cluster loses all disks under load: every order up to the back-up is there once, carts and accounts too', async () => {
+test('after losing all disks under load, a restore has every order up to the backup exactly once, with carts and accounts', async () => {
   const directory = temporaryDirectory()
   const env = { SOUK_BACKUP_EVERY: '2s', SOUK_BACKUP_KEEP: '3', SOUK_BACKUP_TO: directory }
   await withCluster({ nodes: 3, env }, async (cluster) => {
@@ -104,7 +104,7 @@ test('a cluster loses all disks under load: every order up to the back-up is the
     for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
     const restored = await souk('restore', file, '--data', join(cluster.directory, 'n1'))
     expect([restored.code, restored.stderr]).toEqual([0, ''])
-    await cluster.verb('up')
+    await cluster.command('up')
 
     const orders = await exportedOrders(cluster, api)
     const ids = orders.map(({ id }) => id)
@@ -124,14 +124,14 @@ test('a cluster loses all disks under load: every order up to the back-up is the
     for (const { shopper, added } of buyers) {
       const own = orders.filter(({ user }) => user === shopper.user).length
       const left = quantities(await shopper.cart())['LAMP'] ?? 0
-      // The lamp that was on its way into an order is in the cart, or was not added yet.
+      // The lamp of an unfinished order is either still in the cart or was never added.
       expect([0, 1]).toContain(left)
       expect(own + left).toBeLessThanOrEqual(added)
     }
     expect(quantities(await quiet.cart())).toEqual({ LAMP: 5 })
     expect((await quiet.order('*')).order.number).toMatch(/^S-\d{12,13}$/)
 
-    // Which sessions ended after the back-up is forgotten, so accounts log on again.
+    // Revocations after the backup are lost, so a restore invalidates all account sessions.
     expect((await api.ask('n1', '/api/cart', { token })).status).toBe(401)
     const { json: again } = await api.ask('n3', '/api/session', { method: 'POST', json: account })
     const cart = await api.ask('n2', '/api/cart', { token: again['token'] as string })

@@ -1,37 +1,37 @@
-/** P7 in the end: every catalog's rows are what its digest says, and every order was taken at the price of its version. */
-import type { CatalogVersion, Sku } from '../../../node/kit/ids.ts'
+/** End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their version. */
+import type { CatalogVersion, Sku } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
-import type { Life } from '../machines/host.ts'
+import type { SimIncarnation } from '../machines/host.ts'
 import { wasPlaced } from '../clients/order-book.ts'
-import { allOrders, voters } from './settled.ts'
-import { catalogDigestOf } from '../../../node/catalog/canonical.ts'
+import { allOrders, voters } from './convergence.ts'
+import { computeCatalogDigest } from '../../../node/shop/catalog/canonical.ts'
 
-/** All versions of a simulated catalog together are far smaller. */
+/** Larger than the whole version history of any simulated catalog. */
 const historySizeBytesMax = 64 * 1024 * 1024
 
-/** A digest that is only copied along would agree everywhere whatever the rows are. */
+/** Recomputes each node's catalog digest from its rows. Comparing only the replicated digests would miss corrupt rows. */
 export function checkCatalogRows(cluster: Cluster): void {
-  for (const { host, life } of cluster.lives()) {
+  for (const { host, life } of cluster.incarnations()) {
     const { version, digest } = life.stores.shop.versions.current()
-    if (catalogDigestOf(life.stores.shop.products.texts()) !== digest)
+    if (computeCatalogDigest(life.stores.shop.products.texts()) !== digest)
       cluster.violation(`P7: the rows of ${host.name} are not those of version ${version}`)
   }
 }
 
-/** Price of each SKU that is for sale, version by version, from the versions that the store keeps. */
+/** The price of each SKU at each catalog version, rebuilt from the stored versions. */
 class PriceHistory {
   readonly #changes = new Map<Sku, { version: CatalogVersion; price: number | null }[]>()
 
-  constructor(life: Life) {
+  constructor(life: SimIncarnation) {
     const owned = new Map<string, Sku[]>()
     const versions = life.stores.shop.versions.after(0, historySizeBytesMax)
     if (versions === null) throw new Error('a world has more versions than a store keeps')
     for (const { version, changes } of versions) {
       for (const { handle, product } of changes) {
-        for (const sku of owned.get(handle) ?? []) this.#note(sku, version, null)
+        for (const sku of owned.get(handle) ?? []) this.#record(sku, version, null)
         const variants = product?.variants ?? []
         for (const { sku, price } of variants)
-          this.#note(sku, version, product?.status === 'active' ? price.amount : null)
+          this.#record(sku, version, product?.status === 'active' ? price.amount : null)
         owned.set(
           handle,
           variants.map(({ sku }) => sku),
@@ -40,21 +40,21 @@ class PriceHistory {
     }
   }
 
-  #note(sku: Sku, version: CatalogVersion, price: number | null): void {
+  #record(sku: Sku, version: CatalogVersion, price: number | null): void {
     const known = this.#changes.get(sku) ?? []
     known.push({ version, price })
     this.#changes.set(sku, known)
   }
 
-  /** Null: not for sale then. */
+  /** Returns the price at `version`, or null if the SKU was not for sale. */
   at(sku: Sku, version: CatalogVersion): number | null {
     return this.#changes.get(sku)?.findLast((change) => change.version <= version)?.price ?? null
   }
 }
 
-/** An order is decided against the catalog of its place in the log: no price is taken that has moved before it. */
+/** Checks that every placed order was priced from the catalog version that was current at its log index. */
 export function checkOrderPrices(cluster: Cluster): void {
-  const life = voters(cluster.lives())[0]?.life
+  const life = voters(cluster.incarnations())[0]?.life
   if (life === undefined) return
   const history = new PriceHistory(life)
   for (const order of allOrders(life).values()) {

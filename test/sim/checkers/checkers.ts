@@ -1,38 +1,38 @@
 /**
- * Promises that are watched all the time from inside: P1 (one primary a term, one lease, log matching, leader
- * completeness, committed entries), P7 (versions and digests). Counts what consensus did on the way.
+ * Invariants checked after every simulation event. P1: election safety, lease exclusivity, log matching, leader
+ * completeness and state machine safety. P7: catalog versions and digests.
  */
-import type { LogEntry, RaftConfig, HardState } from '../../../node/raft/types.ts'
+import type { LogEntry, RaftConfig, HardState } from '../../../node/core/raft/types.ts'
 import type { Cluster, Observer } from '../machines/cluster.ts'
 import type { Tally } from '../clients/client.ts'
 import type { LogWrite } from '../machines/disk.ts'
-import type { Host, Life } from '../machines/host.ts'
+import type { Host, SimIncarnation } from '../machines/host.ts'
 
-type Seen = {
-  /** Term and vote as last written. */
+type HostState = {
+  /** The term and vote as last written. */
   hardState: HardState | null
-  /** By index, as on this machine's disk; what a snapshot covers is missing. */
+  /** The entries on this host's disk by index, except those that a snapshot covers. */
   readonly log: Map<number, LogEntry>
-  /** A power cut takes this back: the newest write, which is not flushed, with the entries that it replaced. */
+  /** The latest write that is not fsynced yet, with the entries it replaced. A power cut undoes it. */
   unflushed: {
     readonly hardState: HardState | null
     readonly write: LogWrite
     readonly dropped: LogEntry[]
   } | null
-  /** Through which a snapshot took the place of entries. */
+  /** The last index that an installed snapshot covers. */
   resetIndex: number
-  /** Commit index through which its log was compared. */
+  /** The commit index through which this host's log has been checked. */
   comparedIndex: number
   version: number
 }
 
-type Committed = {
+type CommittedEntry = {
   readonly entry: LogEntry
-  /** Highest term in which it can have been committed: that of the first node seen to know it. */
+  /** Upper bound of the term in which the entry was committed: the term of the first node seen to commit it. */
   readonly term: number
 }
 
-const nothingSeen = (): Seen => ({
+const emptyHostState = (): HostState => ({
   hardState: null,
   log: new Map(),
   unflushed: null,
@@ -41,26 +41,27 @@ const nothingSeen = (): Seen => ({
   version: 0,
 })
 
-function isSame(one: LogEntry, other: LogEntry): boolean {
+function isSameEntry(one: LogEntry, other: LogEntry): boolean {
   return one.term === other.term && one.kind === other.kind && one.data === other.data
 }
 
-function say({ term, kind, data }: LogEntry): string {
+function formatEntry({ term, kind, data }: LogEntry): string {
   return `${kind} of term ${term} ${data.slice(0, 160)}`
 }
 
-export class Watch implements Observer {
+/** Checks the Raft and catalog invariants against every host's writes, and counts consensus events for coverage. */
+export class InvariantChecker implements Observer {
   readonly #cluster: Cluster
-  readonly #seen = new Map<Host, Seen>()
+  readonly #hostStates = new Map<Host, HostState>()
   readonly #primaries = new Map<number, string>()
-  readonly #committed = new Map<number, Committed>()
-  /** `index term` → the entry and the term before it, wherever it was first written. */
+  readonly #committed = new Map<number, CommittedEntry>()
+  /** Maps `"index term"` to the first entry written there and the term of its predecessor. */
   readonly #written = new Map<string, { entry: LogEntry; previousTerm: number | null; where: string }>()
   readonly #digests = new Map<number, string>()
   #config: { index: number; config: RaftConfig } | null = null
-  /** How many voted before the newest of them came. */
+  /** The number of voters before the latest voter was added. */
   #votersBefore = 0
-  /** Counts the events of consensus. */
+  /** Counts of consensus events, for coverage. */
   readonly tally: Tally = {}
   highestCommitted = 0
 
@@ -76,46 +77,46 @@ export class Watch implements Observer {
     return this.#committed.size
   }
 
-  /** After every event: terms, leases, commits. */
-  look(): void {
+  /** Checks terms, leases and commits. Runs after every event. */
+  afterEvent(): void {
     let holder: Host | null = null
     for (const host of this.#cluster.hosts) {
       if (host.life === null) continue
-      const { consensus } = host.life.replica.parts
-      const { raft } = consensus
+      const { raftDriver } = host.life.replica.parts
+      const { raft } = raftDriver
       if (raft.role === 'primary') {
-        this.#lookAtPrimary(host, raft.term)
-        // The lease is dropped before the successor is told.
-        if (raft.isTransferring && consensus.isPrimary())
+        this.#checkPrimary(host, raft.term)
+        // A primary must drop its lease before it sends TimeoutNow to its successor.
+        if (raft.isTransferring && raftDriver.isPrimary())
           this.#cluster.violation(`P1: ${host.name} keeps its lease while it hands it over`)
-        if (consensus.isPrimary()) {
+        if (raftDriver.isPrimary()) {
           if (holder !== null)
             this.#cluster.violation(`P1: ${holder.name} and ${host.name} hold the lease at one moment`)
           holder = host
         }
       }
-      if (raft.commitIndex > this.#of(host).comparedIndex) this.#lookAtCommits(host, raft)
+      if (raft.commitIndex > this.#getState(host).comparedIndex) this.#checkCommits(host, raft)
     }
   }
 
-  started(host: Host, life: Life): void {
-    this.#lookAtDisk(host, life)
-    // Commit indexes begin anew with each life, what is committed stays.
-    this.#of(host).comparedIndex = 0
-    // The new life has flushed its log.
-    this.#of(host).unflushed = null
+  started(host: Host, life: SimIncarnation): void {
+    this.#checkDurability(host, life)
+    // The commit index is volatile, so a restarted node's log is checked again from the start.
+    this.#getState(host).comparedIndex = 0
+    // A node fsyncs its log at startup.
+    this.#getState(host).unflushed = null
   }
 
-  /** The disk is gone; the node that has another one is another member. */
+  /** Forgets the host's state: with a new disk it is a new member. */
   wiped(host: Host): void {
-    this.#seen.delete(host)
+    this.#hostStates.delete(host)
   }
 
-  /** The log brings the newest versions again, or the others do. */
+  /** Rolls the model back to what was fsynced. The catalog version may go back until the node replays or pulls it. */
   lostPower(host: Host): void {
     this.#count('power cuts')
     const { version } = host.stores.shop.versions.current()
-    const seen = this.#of(host)
+    const seen = this.#getState(host)
     if (version < seen.version) this.#count('power cuts that took versions back')
     seen.version = version
     if (seen.unflushed === null) return
@@ -129,9 +130,9 @@ export class Watch implements Observer {
 
   logWritten(host: Host, write: LogWrite, isFlushed: boolean): void {
     const { hardState, truncateFrom, append } = write
-    const seen = this.#of(host)
+    const seen = this.#getState(host)
     const { log } = seen
-    const dropped = truncateFrom === null ? [] : this.#truncated(host, log, truncateFrom)
+    const dropped = truncateFrom === null ? [] : this.#truncate(host, log, truncateFrom)
     seen.unflushed = isFlushed ? null : { hardState: seen.hardState, write, dropped }
     seen.hardState = hardState ?? seen.hardState
     for (const entry of append) {
@@ -141,16 +142,16 @@ export class Watch implements Observer {
   }
 
   logFlushed(host: Host): void {
-    this.#of(host).unflushed = null
+    this.#getState(host).unflushed = null
   }
 
-  /** A snapshot took the place of the log; what the log held may have been anything. */
+  /** Called when an installed snapshot replaces the log. */
   logReset(host: Host, index: number): void {
-    const seen = this.#of(host)
+    const seen = this.#getState(host)
     seen.log.clear()
     seen.resetIndex = index
     this.#checkFlushed(host)
-    // An installed snapshot may bring a later term to disk.
+    // Installing a snapshot may persist a later term.
     seen.hardState = null
   }
 
@@ -159,13 +160,13 @@ export class Watch implements Observer {
     this.#checkFlushed(host)
   }
 
-  /** Entries cut from the log must be in rows that survive a power cut. A non-voter has no such rows, and cuts at a committed entry. */
+  /** Checks that compaction drops only entries whose effects are fsynced. A non-voter may drop any committed entry. */
   #checkFlushed(host: Host): void {
     const { id, name, life } = host
     if (life === null) return
     const { log, shop } = life.stores
     const cutIndex = log.snapshotIndex()
-    const isVoter = shop.feed() === 'log' || host.parts.voting.voters().includes(id)
+    const isVoter = shop.replicationMode() === 'log' || host.parts.primaryTracker.voters().includes(id)
     if (!isVoter && this.#committed.get(cutIndex)?.entry.term === log.snapshotTerm()) return
     if (cutIndex > life.disk.flushedIndex)
       this.#cluster.violation(
@@ -177,11 +178,11 @@ export class Watch implements Observer {
     this.#count(`${kind} snapshots installed`)
   }
 
-  /** P7: versions only rise, and each has one content everywhere. */
+  /** Checks guarantee P7: catalog versions are monotonic, and a version has the same digest on every node. */
   shopWritten(host: Host): void {
     const { life } = host
     if (life === null) return
-    const seen = this.#of(host)
+    const seen = this.#getState(host)
     const { version, digest } = life.stores.shop.versions.current()
     if (version < seen.version)
       this.#cluster.violation(
@@ -198,15 +199,15 @@ export class Watch implements Observer {
     this.tally[what] = (this.tally[what] ?? 0) + 1
   }
 
-  #of(host: Host): Seen {
-    const known = this.#seen.get(host) ?? nothingSeen()
-    this.#seen.set(host, known)
+  #getState(host: Host): HostState {
+    const known = this.#hostStates.get(host) ?? emptyHostState()
+    this.#hostStates.set(host, known)
     return known
   }
 
-  /** The next life must find every write that returned: votes and acknowledgements rest on it. */
-  #lookAtDisk(host: Host, { stores }: Life): void {
-    const { hardState, log } = this.#of(host)
+  /** Checks that every acknowledged log write survived the restart. Votes and append responses depend on that. */
+  #checkDurability(host: Host, { stores }: SimIncarnation): void {
+    const { hardState, log } = this.#getState(host)
     const found = stores.log.hardState()
     if (hardState !== null && (found.term !== hardState.term || found.vote !== hardState.vote))
       this.#cluster.violation(`P1: the disk of ${host.name} forgot its vote in term ${hardState.term}`)
@@ -215,12 +216,12 @@ export class Watch implements Observer {
         this.#cluster.violation(`P1: the disk of ${host.name} forgot entry ${index}`)
   }
 
-  #truncated(host: Host, log: Map<number, LogEntry>, truncateFrom: number): LogEntry[] {
+  #truncate(host: Host, log: Map<number, LogEntry>, truncateFrom: number): LogEntry[] {
     const dropped: LogEntry[] = []
     for (const [index, entry] of log) {
       if (index < truncateFrom) continue
       const known = this.#committed.get(index)
-      if (known !== undefined && isSame(known.entry, entry))
+      if (known !== undefined && isSameEntry(known.entry, entry))
         this.#cluster.violation(`P1: ${host.name} drops its entry ${index}, which is committed`)
       log.delete(index)
       dropped.push(entry)
@@ -230,8 +231,8 @@ export class Watch implements Observer {
   }
 
   /**
-   * Log Matching (Raft, section 5.3): equal index and term, equal entry; and because each entry also determines the term
-   * before it, equal logs all the way down.
+   * Checks Log Matching (Raft paper, section 5.3): entries with the same index and term are equal and follow the same term.
+   * By induction the logs are then equal up to that index.
    */
   #checkMatching(host: Host, previousTerm: number | null, entry: LogEntry): void {
     const place = `${entry.index} ${entry.term}`
@@ -240,9 +241,9 @@ export class Watch implements Observer {
       this.#written.set(place, { entry, previousTerm, where: host.name })
       return
     }
-    if (!isSame(known.entry, entry))
+    if (!isSameEntry(known.entry, entry))
       this.#cluster.violation(
-        `P1: entry ${place} is ${say(entry)} at ${host.name} and ${say(known.entry)} at ${known.where}`,
+        `P1: entry ${place} is ${formatEntry(entry)} at ${host.name} and ${formatEntry(known.entry)} at ${known.where}`,
       )
     if (known.previousTerm === null) known.previousTerm = previousTerm
     else if (previousTerm !== null && previousTerm !== known.previousTerm)
@@ -251,7 +252,7 @@ export class Watch implements Observer {
       )
   }
 
-  #lookAtPrimary(host: Host, term: number): void {
+  #checkPrimary(host: Host, term: number): void {
     const known = this.#primaries.get(term)
     if (known === host.name) return
     if (known !== undefined) {
@@ -265,33 +266,33 @@ export class Watch implements Observer {
 
   /** Leader Completeness (Raft, section 5.4): a primary has everything that was committed in earlier terms. */
   #checkCompleteness(host: Host, term: number): void {
-    const { log, resetIndex } = this.#of(host)
+    const { log, resetIndex } = this.#getState(host)
     for (const [index, committed] of this.#committed) {
       if (index <= resetIndex || committed.term >= term) continue
       const own = log.get(index)
-      if (own === undefined || !isSame(own, committed.entry))
+      if (own === undefined || !isSameEntry(own, committed.entry))
         this.#cluster.violation(
           `P1: ${host.name}, primary of term ${term}, lacks the committed entry ${index}`,
         )
     }
   }
 
-  #lookAtCommits(host: Host, raft: { commitIndex: number; term: number }): void {
-    const seen = this.#of(host)
+  #checkCommits(host: Host, raft: { commitIndex: number; term: number }): void {
+    const seen = this.#getState(host)
     for (let index = seen.comparedIndex + 1; index <= raft.commitIndex; index += 1) {
       const entry = seen.log.get(index)
       if (entry === undefined) continue
       const known = this.#committed.get(index)
-      if (known === undefined) this.#committedFirst(entry, raft.term)
-      else if (!isSame(known.entry, entry))
+      if (known === undefined) this.#recordCommit(entry, raft.term)
+      else if (!isSameEntry(known.entry, entry))
         this.#cluster.violation(
-          `P1: entry ${index} is committed as ${say(known.entry)} and, at ${host.name}, as ${say(entry)}`,
+          `P1: entry ${index} is committed as ${formatEntry(known.entry)} and, at ${host.name}, as ${formatEntry(entry)}`,
         )
     }
     seen.comparedIndex = raft.commitIndex
   }
 
-  #committedFirst(entry: LogEntry, term: number): void {
+  #recordCommit(entry: LogEntry, term: number): void {
     this.#committed.set(entry.index, { entry, term })
     this.highestCommitted = Math.max(this.highestCommitted, entry.index)
     if (entry.kind !== 'config' || entry.index <= (this.#config?.index ?? 0)) return
@@ -310,7 +311,7 @@ export class Watch implements Observer {
     }
     if (now.voters.length >= voters.length) return
     this.#count('voters removed')
-    // Somebody came, so that somebody else could go: the number is what it was before both.
+    // A removal that restores the voter count from before the last addition completes a replacement.
     if (this.#votersBefore === now.voters.length) this.#count('voters replaced')
   }
 }

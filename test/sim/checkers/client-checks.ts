@@ -1,9 +1,9 @@
 /** Checks that send requests as a client. Each waits at most `limitMs` of virtual time for one client. */
-import type { NodeName } from '../../../node/kit/ids.ts'
+import type { NodeName } from '../../../node/util/ids.ts'
 import type { AccountOwner } from '../clients/account-owner.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'
-import { checkConservation } from './settled.ts'
+import { checkConservation } from './convergence.ts'
 
 /** A cart may complete in the background: after a takeover with too few responses, or when a guest's cart is merged. */
 const readsMax = 15
@@ -37,29 +37,29 @@ export async function checkCarts(
       continue
     }
     if (!seen.cart.complete) cluster.violation(`progress: the cart of ${shopper.name} stays incomplete`)
-    for (const problem of shopper.settledProblems(seen.cart)) cluster.violation(problem)
+    for (const problem of shopper.findFinalViolations(seen.cart)) cluster.violation(problem)
     checkConservation(cluster, shopper, seen.cart.items)
   }
 }
 
 /** Checks that every node of a healed cluster rejects the owner's revoked sessions and accepts a new one (P10). */
 export async function checkSessions(cluster: Cluster, owner: AccountOwner, limitMs: number): Promise<void> {
-  if (!(await cluster.until(() => owner.survivor() === null, limitMs)))
-    cluster.violation(`P10: ${owner.survivor()}, which is over`)
-  await cluster.finish(owner.logOnAgain(), limitMs)
+  if (!(await cluster.until(() => owner.findAcceptedRevokedSession() === null, limitMs)))
+    cluster.violation(`P10: ${owner.findAcceptedRevokedSession()}, which is over`)
+  await cluster.finish(owner.checkNewLogin(), limitMs)
 }
 
-async function readUntilServed(shopper: SimShopper): ReturnType<SimShopper['look']> {
+async function readUntilServed(shopper: SimShopper): ReturnType<SimShopper['readCart']> {
   for (let read = 1; ; read += 1) {
-    const seen = await shopper.look()
+    const seen = await shopper.readCart()
     if (seen !== null || read >= readsMax) return seen
   }
 }
 
-async function readUntilComplete(cluster: Cluster, shopper: SimShopper): ReturnType<SimShopper['look']> {
+async function readUntilComplete(cluster: Cluster, shopper: SimShopper): ReturnType<SimShopper['readCart']> {
   for (let read = 1; ; read += 1) {
-    const seen = await shopper.look()
-    const isGood = seen?.cart.complete === true && shopper.settledProblems(seen.cart).length === 0
+    const seen = await shopper.readCart()
+    const isGood = seen?.cart.complete === true && shopper.findFinalViolations(seen.cart).length === 0
     if (isGood || read >= readsMax) return seen
     await cluster.sleep(readIntervalMs)
   }

@@ -1,22 +1,22 @@
-/** Liveness under one cut link: orders are decided at both ends, and a change of the settings reaches every node. */
+/** Checks liveness with one link cut: both ends can place orders, and a settings change reaches every node. */
 import { z } from 'zod'
-import { isFault } from '../../../node/kit/faults.ts'
-import type { Sku } from '../../../node/kit/ids.ts'
-import type { Preference } from '../../../node/preferences/preference.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { Sku } from '../../../node/util/ids.ts'
+import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { cutLink } from '../faults/network-faults.ts'
 import type { Scene } from '../faults/scene.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 
-/** The time to detect the cut and to open a circuit. */
+/** The time to detect the cut and open a relayed connection. */
 const detourMs = 4_000
 const requestsLimitMs = 30_000
 /** A lost announcement is repeated after a second. */
 const spreadLimitMs = 2_500
 const addAttemptsMax = 20
 
-/** API keys are revoked by a change of such a document. */
-const marker: Preference<string> = { name: 'cut-link', schema: z.string(), initial: '' }
+/** Stands in for an API key revocation, which is also a settings change. */
+const marker: Setting<string> = { name: 'cut-link', schema: z.string(), initial: '' }
 
 /** Cuts one link of a healthy cluster, reports violations to the cluster, and restores the link. `sku` must be for sale. */
 export async function checkCutLink(scene: Scene, sku: Sku): Promise<void> {
@@ -32,7 +32,7 @@ export async function checkCutLink(scene: Scene, sku: Sku): Promise<void> {
   if (outcome !== 'done') cluster.violation(`progress: with one link cut: ${outcome}`)
   const isEverywhere = (): boolean =>
     cluster.inService.every(({ api }) =>
-      ends.every(({ name }) => api.preferences.read(marker).value.includes(name)),
+      ends.every(({ name }) => api.settings.read(marker).value.includes(name)),
     )
   if (!(await cluster.until(isEverywhere, spreadLimitMs)))
     cluster.violation('progress: with one link cut, a revocation does not reach every node')
@@ -46,12 +46,12 @@ async function orderAndWrite(cluster: Cluster, { api, name }: Host, sku: Sku): P
       await api.carts.change(user, { kind: 'add', sku, quantity: 1 }, 'add')
       break
     } catch (error) {
-      // The home server may hold an old catalog while it takes a snapshot.
-      if (!isFault(error) || attempt === addAttemptsMax) throw error
+      // The home server may serve a stale catalog while it installs a snapshot.
+      if (!isSoukError(error) || attempt === addAttemptsMax) throw error
       await cluster.sleep(500)
     }
   }
   const { order } = await api.orders.place(user, { key: 'order', hash: '*' })
   if (order.status === 'pending') throw new Error(`an order at ${name} has no decision`)
-  await api.preferences.update(marker, (names) => `${names} ${name}`)
+  await api.settings.update(marker, (names) => `${names} ${name}`)
 }

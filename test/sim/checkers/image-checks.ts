@@ -1,15 +1,17 @@
-/** Checks that every acknowledged image stays readable, and that a removal waits until the other members have them. */
-import { isWhole } from '../../../node/pictures/file.ts'
-import type { PictureName } from '../../../node/pictures/picture.ts'
+/** Checks that acknowledged images stay readable, and that removing a member waits until the others have its images. */
+import { isValidImageFile } from '../../../node/shop/images/file.ts'
+import type { ImageName } from '../../../node/shop/images/image.ts'
 import type { Cluster } from '../machines/cluster.ts'
-import type { Host, Life } from '../machines/host.ts'
+import type { Host, SimIncarnation } from '../machines/host.ts'
 
-function findMissing({ pictures }: Host, names: Iterable<PictureName>): PictureName[] {
-  return [...names].filter((name) => !isWhole(name, pictures.files.get(name)?.file ?? new Uint8Array()))
+function findMissing({ images }: Host, names: Iterable<ImageName>): ImageName[] {
+  return [...names].filter(
+    (name) => !isValidImageFile(name, images.files.get(name)?.file ?? new Uint8Array()),
+  )
 }
 
-/** Call this when all nodes say that all is well. Each must then have every acknowledged image on its own disk. */
-export function checkImages(cluster: Cluster, acknowledged: ReadonlySet<PictureName>): void {
+/** Checks that every node stores every acknowledged image. Call it once all nodes report that they are healthy. */
+export function checkImages(cluster: Cluster, acknowledged: ReadonlySet<ImageName>): void {
   for (const host of cluster.inService) {
     const missing = findMissing(host, acknowledged)
     if (missing.length > 0)
@@ -20,19 +22,19 @@ export function checkImages(cluster: Cluster, acknowledged: ReadonlySet<PictureN
 }
 
 /**
- * Call this before `coordinator` is asked to remove `leaving`, and the returned function when it has done so. If the coordinator saw
- * `leaving` alive throughout, each member that it saw alive throughout must have the images of `leaving`.
+ * Starts observing the removal of `leaving` through `coordinator`, and returns the check to run when it succeeds. If the
+ * coordinator saw `leaving` alive throughout, every member that it saw alive throughout must have the images of `leaving`.
  */
 export function watchRemoval(
   cluster: Cluster,
-  coordinator: Life,
+  coordinator: SimIncarnation,
   leaving: Host,
-  acknowledged: ReadonlySet<PictureName>,
+  acknowledged: ReadonlySet<ImageName>,
 ): () => void {
-  const { members, presence } = coordinator.replica.parts
-  const held = [...acknowledged].filter((name) => leaving.pictures.files.has(name))
-  const alive = new Set(members.list().flatMap(({ id }) => (presence.alive(id) ? [id] : [])))
-  presence.changed.on((id) => alive.delete(id))
+  const { members, failureDetector } = coordinator.replica.parts
+  const held = [...acknowledged].filter((name) => leaving.images.files.has(name))
+  const alive = new Set(members.list().flatMap(({ id }) => (failureDetector.alive(id) ? [id] : [])))
+  failureDetector.changed.on((id) => alive.delete(id))
   return () => {
     if (!alive.has(leaving.id)) return
     cluster.count('removals checked for images')

@@ -1,4 +1,7 @@
-/** Checks shops with a common ancestor (P13): no number means two things, and no feed reader misses an event without an error. */
+/**
+ * Checks shops restored from a common history (P13): no order or event number is reused, and no feed reader silently misses
+ * an event.
+ */
 
 /** An event as a reader gets it. `orderNumber` is null for other events and for refused orders. */
 export type FeedEntry = {
@@ -7,10 +10,10 @@ export type FeedEntry = {
   readonly subject: string
   readonly orderNumber: string | null
 }
-/** All events after a cursor, or the `fork` of the problem `other-timeline`. */
+/** All events after a cursor, or the `fork` field of an `other-timeline` error. */
 export type FeedResponse = { readonly events: readonly FeedEntry[] } | { readonly fork: string | null }
 
-/** The original shop or a restored one. */
+/** Read access to the event feed of the original shop or a restored one. */
 export type TimelineProbe = {
   readonly name: string
   /** `after` is null for the whole feed. */
@@ -24,6 +27,7 @@ type Resumption = {
   readonly cursor: string
   readonly response: FeedResponse
 }
+/** The feeds of all shops, and the responses to readers that moved between them. */
 export type TimelineRecord = {
   readonly feeds: { readonly [shop: string]: readonly FeedEntry[] }
   readonly resumptions: readonly Resumption[]

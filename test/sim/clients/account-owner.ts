@@ -1,35 +1,33 @@
-/**
- * Somebody with an account and many devices. Whatever ends a session, every node refuses it for good; the others go on.
- */
-import { dayMs } from '../../../node/kit/ids.ts'
-import type { LogIndex, MemberId, UserId } from '../../../node/kit/ids.ts'
-import type { Admitted } from '../../../node/accounts/account.ts'
+import { dayMs } from '../../../node/util/ids.ts'
+import type { LogIndex, MemberId, UserId } from '../../../node/util/ids.ts'
+import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import type { Client } from './client.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import { wallStartMs } from '../machines/scheduler.ts'
 
-/** The cause of a session's end: an entry of the log, or a log-off that is on this disk until the log has it. */
-type End = 'log' | { readonly host: Host; readonly disk: MemberId }
+/** How a session was revoked: by a log entry, or by a logout that only one disk holds until it is committed. */
+type Revocation = 'log' | { readonly host: Host; readonly disk: MemberId }
 type Session = {
   readonly id: string
   readonly user: UserId
   readonly since: LogIndex
-  /** As its token has it, whatever the clock of the node says where it is logged off. */
+  /** The expiry in the session's token, independent of the clock of the node that revokes it. */
   readonly expiresAtMs: number
-  end: End | null
+  end: Revocation | null
 }
 
 const email = 'owner@sim.test'
 
+/** A client with one account and many sessions. Checks that every node rejects a revoked session permanently (P10). */
 export class AccountOwner {
   readonly #cluster: Cluster
   readonly #client: Client
   readonly #random: SeededRandom
   readonly #sessions: Session[] = []
   #user: UserId | null = null
-  /** The one that should be right, and the one that is if a change was not answered. */
+  /** The expected password, and the alternative in case a password change had an unknown outcome. */
   #passwords: [string, string] = ['correct horse', 'battery staple']
 
   constructor(cluster: Cluster, client: Client, random: SeededRandom) {
@@ -38,8 +36,8 @@ export class AccountOwner {
     this.#random = random
   }
 
-  async live(goesOn: () => boolean): Promise<void> {
-    while (goesOn()) {
+  async run(shouldContinue: () => boolean): Promise<void> {
+    while (shouldContinue()) {
       await this.#cluster.sleep(this.#random.between(300, 2_500))
       if (this.#user === null) await this.register()
       else await this.#act(this.#user)
@@ -48,13 +46,13 @@ export class AccountOwner {
 
   async #act(user: UserId): Promise<void> {
     const draw = this.#random.next()
-    if (draw < 0.5) await this.#logOn()
-    else if (draw < 0.8) await this.#logOff()
-    else if (draw < 0.9) await this.logOffEverywhere(user)
+    if (draw < 0.5) await this.#logIn()
+    else if (draw < 0.8) await this.#logOut()
+    else if (draw < 0.9) await this.logOutEverywhere(user)
     else await this.#changePassword(user)
   }
 
-  #begin({ user, sessionsSince }: Pick<Admitted, 'user' | 'sessionsSince'>): Session {
+  #addSession({ user, sessionsSince }: Pick<AuthenticatedUser, 'user' | 'sessionsSince'>): Session {
     const id = `session-${this.#sessions.length + 1}`
     const expiresAtMs = wallStartMs + this.#cluster.nowMs + 30 * dayMs
     const session = { id, user: user.id, since: sessionsSince, expiresAtMs, end: null }
@@ -62,38 +60,38 @@ export class AccountOwner {
     return session
   }
 
-  #endAll(sessions: readonly Session[]): void {
+  #revokeAll(sessions: readonly Session[]): void {
     for (const session of sessions) session.end ??= 'log'
   }
 
   /** Creates the account with its first session. Returns its user, or null if that failed. */
   async register(): Promise<UserId | null> {
     const [password] = this.#passwords
-    const { outcome } = await this.#client.anywhere((api) => api.users.register({ email, password }))
-    if (outcome.kind === 'done') this.#user = this.#begin(outcome.value).user
-    // An attempt that was not answered may have made it.
-    else if ((await this.#logOn()) !== null) this.#user = this.#sessions.at(-1)?.user ?? null
+    const { outcome } = await this.#client.callAnyNode((api) => api.users.register({ email, password }))
+    if (outcome.kind === 'done') this.#user = this.#addSession(outcome.value).user
+    // An attempt with an unknown outcome may have created the account.
+    else if ((await this.#logIn()) !== null) this.#user = this.#sessions.at(-1)?.user ?? null
     return this.#user
   }
 
-  async #logOn(): Promise<Session | null> {
+  async #logIn(): Promise<Session | null> {
     const [password, other] = this.#passwords
-    const { outcome } = await this.#client.anywhere((api) => api.users.logOn({ email, password }))
-    if (outcome.kind === 'done') return this.#begin(outcome.value)
+    const { outcome } = await this.#client.callAnyNode((api) => api.users.logIn({ email, password }))
+    if (outcome.kind === 'done') return this.#addSession(outcome.value)
     if (outcome.kind === 'refused' && outcome.fault.code === 'unauthorized')
       this.#passwords = [other, password]
     return null
   }
 
-  async #logOff(): Promise<void> {
+  async #logOut(): Promise<void> {
     const open = this.#sessions.filter(({ end }) => end === null)
     if (open.length === 0) return
     const session = this.#random.pick(open)
-    const { outcome } = await this.#client.anywhere(async ({ users, logTime }, host) => {
+    const { outcome } = await this.#client.callAnyNode(async ({ users, clusterTime }, host) => {
       users.revoke(session.id, session.expiresAtMs)
-      // A clock that is weeks ahead has ended the session already.
-      const isExpired = session.expiresAtMs <= logTime.nowMs()
-      if (!isExpired && !users.isOver(session))
+      // On a node whose clock is weeks ahead, the session has already expired.
+      const isExpired = session.expiresAtMs <= clusterTime.nowMs()
+      if (!isExpired && !users.isRevoked(session))
         this.#cluster.violation(`P10: ${host.name} takes ${session.id}, just logged off`)
       return { host, disk: host.id }
     })
@@ -104,50 +102,50 @@ export class AccountOwner {
     this.#client.count(`log-offs ${outcome.kind}`)
   }
 
-  /** Ends all sessions of the account. */
-  async logOffEverywhere(user: UserId): Promise<void> {
+  /** Revokes all sessions of the account. */
+  async logOutEverywhere(user: UserId): Promise<void> {
     const before = [...this.#sessions]
-    const { outcome } = await this.#client.anywhere((api) => api.users.logOffEverywhere(user))
-    if (outcome.kind === 'done') this.#endAll(before)
+    const { outcome } = await this.#client.callAnyNode((api) => api.users.logOutEverywhere(user))
+    if (outcome.kind === 'done') this.#revokeAll(before)
     this.#client.count(`log-offs everywhere ${outcome.kind}`)
   }
 
   async #changePassword(user: UserId): Promise<void> {
     const before = [...this.#sessions]
     const [current, password] = this.#passwords
-    const { outcome } = await this.#client.anywhere((api) =>
+    const { outcome } = await this.#client.callAnyNode((api) =>
       api.users.changePassword({ user, current, password }),
     )
     this.#client.count(`password changes ${outcome.kind}`)
     if (outcome.kind !== 'done') return
-    this.#endAll(before)
+    this.#revokeAll(before)
     this.#passwords = [password, current]
-    this.#begin({ user: { id: user, kind: 'account' }, sessionsSince: outcome.value })
+    this.#addSession({ user: { id: user, kind: 'account' }, sessionsSince: outcome.value })
   }
 
-  /** Everything has settled: a session that every node must refuse, and one does not; null when there is none. */
-  survivor(): string | null {
-    for (const { host, life } of this.#cluster.lives())
+  /** Describes a revoked session that some node still accepts, or returns null. Call it after convergence. */
+  findAcceptedRevokedSession(): string | null {
+    for (const { host, life } of this.#cluster.incarnations())
       for (const session of this.#sessions)
-        if (isOverForGood(session) && !life.api.users.isOver(session))
+        if (isDurablyRevoked(session) && !life.api.users.isRevoked(session))
           return `${host.name} takes ${session.id}`
     return null
   }
 
-  /** A new session is taken everywhere. */
-  async logOnAgain(): Promise<void> {
+  /** Logs in and checks that every node accepts the new session. */
+  async checkNewLogin(): Promise<void> {
     if (this.#user === null) return
-    const session = (await this.#logOn()) ?? (await this.#logOn())
+    const session = (await this.#logIn()) ?? (await this.#logIn())
     if (session === null)
       return this.#cluster.violation('progress: the owner can’t log on although all is well')
-    for (const { host, life } of this.#cluster.lives())
-      if (life.api.users.isOver(session))
+    for (const { host, life } of this.#cluster.incarnations())
+      if (life.api.users.isRevoked(session))
         this.#cluster.violation(`progress: ${host.name} refuses ${session.id}, which has just begun`)
   }
 }
 
-/** A log-off may be gone with the disk that had it, if the log had not taken it yet. */
-function isOverForGood({ end }: Session): boolean {
+/** Whether the revocation must have survived. An uncommitted logout may be lost with the disk that held it. */
+function isDurablyRevoked({ end }: Session): boolean {
   if (end === null || end === 'log') return end === 'log'
   return !end.host.isRetired && end.host.id === end.disk
 }

@@ -1,140 +1,166 @@
 /**
- * The bounds of a shopper's cart, given the cluster's answers. Every addition is an entry; every removal and
- * order may end entries. From an answer follows what must be there (P5) and what must not (P6) at any later home
- * that has to know of it; what is not known for sure only widens the bounds.
+ * A model of one shopper's cart. From the responses so far it derives lower (P5) and upper (P6) bounds on what any later
+ * read may return. Requests with an unknown outcome only widen the bounds.
  */
-import type { NodeName, OrderId, Sku } from '../../../node/kit/ids.ts'
+import type { NodeName, OrderId, Sku } from '../../../node/util/ids.ts'
 
-/** The home that served. `began` tells when a disk first held the record of a home. */
-export type Served = { epoch: number; node: NodeName }
-export type Stamp = Served & { atMs: number; /** On enough disks to survive the home. */ strong: boolean }
+/** The home server and epoch that served a request. */
+export type HomeEpoch = { epoch: number; node: NodeName }
+/** Where and when a change was acknowledged. */
+export type Stamp = HomeEpoch & {
+  atMs: number
+  /** Whether enough replicas acknowledged the change to survive the loss of the home server. */ strong: boolean
+}
 
-type Ending = {
-  /** Known to have happened; null while nobody knows. */
+type Removal = {
+  /** Null while the outcome is unknown. */
   stamp: Stamp | null
-  /** The home that did it had the entry before it, for sure. */
-  sawIt: boolean
+  /** Whether the home server had certainly observed the cart entry when it removed it. */
+  observed: boolean
   order: OrderId | null
-  /** By an order that took it for sure. */
+  /** Whether an order certainly contains the cart entry. */
   sold: boolean
-  /** Turned out not to have happened. */
+  /** Whether the removal is known not to have happened. */
   undone: boolean
 }
 
+/** One addition to the cart, with the removals that may have affected it. */
 export type Entry = {
   sku: Sku
   quantity: number
   key: string
-  /** Known to have happened; null while nobody knows. */
+  /** Null while the outcome is unknown. */
   stamp: Stamp | null
-  endings: Ending[]
-  /** It did not happen and never will. */
+  removals: Removal[]
+  /** Whether the addition was definitely rejected. */
   refused: boolean
-  /** Was held by an order that was refused: it is back, but not everybody knows. */
-  wasHeld: boolean
+  /** Whether a refused order had reserved the entry. Some replicas may not have seen its release yet. */
+  wasReserved: boolean
 }
 
-/** A change of which nobody knows whether it happened, while it may still be running somewhere. */
-type Lingering = { skus: Sku | 'all'; ending: Ending; ended: () => boolean }
+/** A removal with an unknown outcome that may still be in flight. */
+type InFlightRemoval = { skus: Sku | 'all'; ending: Removal; ended: () => boolean }
 
+/** The smallest and largest quantity that a read may return. */
 export type Bounds = { least: number; most: number }
-/** `askedAtMs`: what was answered after that, to another request of the shopper, the view need not know of. */
-export type View = Served & { complete: boolean; askedAtMs: number }
+/** A read of the cart. It need not reflect changes acknowledged after `requestedAtMs`. */
+export type CartRead = HomeEpoch & { complete: boolean; requestedAtMs: number }
 
-type RecordBegan = (epoch: number, node: NodeName) => number | null
+type AssignmentTimeLookup = (epoch: number, node: NodeName) => number | null
 
+/** Computes the quantities that a read of the cart may return. */
 export class CartModel {
   readonly entries: Entry[] = []
-  readonly #began: RecordBegan
-  #lingering: Lingering[] = []
+  readonly #assignedAtMs: AssignmentTimeLookup
+  #inFlight: InFlightRemoval[] = []
 
-  constructor(began: RecordBegan) {
-    this.#began = began
+  constructor(assignedAtMs: AssignmentTimeLookup) {
+    this.#assignedAtMs = assignedAtMs
   }
 
-  /** An addition is about to be asked for. */
-  adding(sku: Sku, quantity: number, key: string): Entry {
-    this.#lingering = this.#lingering.filter(({ ended }) => !ended())
-    const endings = this.#lingering
+  /** Records an addition. Call it before sending the request. */
+  beginAddition(sku: Sku, quantity: number, key: string): Entry {
+    this.#inFlight = this.#inFlight.filter(({ ended }) => !ended())
+    const endings = this.#inFlight
       .filter(({ skus }) => skus === 'all' || skus === sku)
       .map(({ ending }) => ending)
-    const entry: Entry = { sku, quantity, key, stamp: null, endings, refused: false, wasHeld: false }
+    const entry: Entry = {
+      sku,
+      quantity,
+      key,
+      stamp: null,
+      removals: endings,
+      refused: false,
+      wasReserved: false,
+    }
     this.entries.push(entry)
     return entry
   }
 
-  /** A removal (or a set, or an order) is about to be asked for: it may end every entry that there is of these SKUs. */
-  ending(skus: Sku | 'all', order: OrderId | null = null): { entries: Entry[]; ending: Ending } {
-    const ending: Ending = { stamp: null, sawIt: false, order, sold: false, undone: false }
+  /**
+   * Records a remove, set or order, which may remove every existing entry of `skus`. Call it before sending the request.
+   */
+  beginRemoval(skus: Sku | 'all', order: OrderId | null = null): { entries: Entry[]; ending: Removal } {
+    const ending: Removal = { stamp: null, observed: false, order, sold: false, undone: false }
     const entries = this.entries.filter((entry) => skus === 'all' || entry.sku === skus)
-    for (const entry of entries) entry.endings.push(ending)
+    for (const entry of entries) entry.removals.push(ending)
     return { entries, ending }
   }
 
-  /** It was answered by this home: what that home had to know of, it has ended for sure. */
-  ended({ entries, ending }: { entries: Entry[]; ending: Ending }, stamp: Stamp, sawAll: boolean): void {
+  /** Records the acknowledgment of a removal. If `sawAll`, the entries that the home server had to know are gone. */
+  confirmRemoval(
+    { entries, ending }: { entries: Entry[]; ending: Removal },
+    stamp: Stamp,
+    sawAll: boolean,
+  ): void {
     ending.stamp = stamp
     if (!sawAll) return
     for (const entry of entries) {
       if (entry.stamp === null || !this.#mustKnow(stamp, entry.stamp)) continue
-      const index = entry.endings.indexOf(ending)
-      entry.endings[index] = { ...ending, sawIt: true }
+      const index = entry.removals.indexOf(ending)
+      entry.removals[index] = { ...ending, observed: true }
     }
   }
 
-  linger(skus: Sku | 'all', ending: Ending, ended: () => boolean): void {
-    this.#lingering.push({ skus, ending, ended })
+  /** Keeps a removal with an unknown outcome applicable to later additions until `ended` returns true. */
+  trackInFlight(skus: Sku | 'all', ending: Removal, ended: () => boolean): void {
+    this.#inFlight.push({ skus, ending, ended })
   }
 
-  /** The log placed the order and these quantities left the cart. */
+  /** Records that the order was placed with these quantities. */
   orderPlaced(order: OrderId, lines: readonly { sku: Sku; quantity: number }[], stamp: Stamp): void {
     for (const { sku, quantity } of lines) {
       const held = this.entries.filter(
         (entry) =>
-          entry.sku === sku && !entry.refused && entry.endings.some((ending) => ending.order === order),
+          entry.sku === sku && !entry.refused && entry.removals.some((ending) => ending.order === order),
       )
-      // Also what was removed before: the home that froze the cart may not have heard of that (check out, set).
-      const open = held.filter((entry) => !entry.endings.some((ending) => ending.sold))
+      // Includes entries removed earlier: the home server may not have seen that removal at checkout.
+      const open = held.filter((entry) => !entry.removals.some((ending) => ending.sold))
       const isAll = sum(open) === quantity
       for (const entry of held)
-        entry.endings = entry.endings.map((ending) =>
+        entry.removals = entry.removals.map((ending) =>
           ending.order === order
-            ? { ...ending, stamp, sawIt: isAll && open.includes(entry), sold: isAll && open.includes(entry) }
+            ? {
+                ...ending,
+                stamp,
+                observed: isAll && open.includes(entry),
+                sold: isAll && open.includes(entry),
+              }
             : ending,
         )
     }
   }
 
-  /** The order was refused or cancelled before it was placed: its entries are back. */
+  /** Records that the order was refused or canceled before placement, which releases its cart entries. */
   orderUndone(order: OrderId, heldEntries: boolean): void {
     for (const entry of this.entries) {
-      const mine = entry.endings.filter((ending) => ending.order === order)
+      const mine = entry.removals.filter((ending) => ending.order === order)
       for (const ending of mine) ending.undone = true
       if (mine.length === 0) continue
-      entry.endings = entry.endings.filter((ending) => ending.order !== order)
-      entry.wasHeld ||= heldEntries
+      entry.removals = entry.removals.filter((ending) => ending.order !== order)
+      entry.wasReserved ||= heldEntries
     }
   }
 
-  /** Takes over the entries of a guest: they are there for sure when everything has settled. */
-  absorb(guest: CartModel): void {
+  /** Merges a guest's model. Its entries are guaranteed to be visible only after convergence. */
+  mergeGuest(guest: CartModel): void {
     const elsewhere = (stamp: Stamp | null): Stamp | null =>
       stamp === null
         ? null
         : { epoch: Number.POSITIVE_INFINITY, node: stamp.node, atMs: stamp.atMs, strong: false }
     for (const entry of guest.entries) {
       entry.stamp = elsewhere(entry.stamp)
-      entry.endings = entry.endings.map((ending) => ({ ...ending, stamp: elsewhere(ending.stamp) }))
+      entry.removals = entry.removals.map((ending) => ({ ...ending, stamp: elsewhere(ending.stamp) }))
       this.entries.push(entry)
     }
   }
 
-  /** Changes on only one disk may be lost with it (P5 is about two): additions, and removals too. */
-  loseWeak(): void {
+  /** Marks changes with a single replica as possibly lost. Guarantee P5 covers only changes with two. */
+  forgetUnderReplicated(): void {
     for (const entry of this.entries) {
       if (entry.stamp?.strong === false) entry.stamp = null
-      entry.endings = entry.endings.map((ending) =>
-        ending.stamp?.strong === false && !ending.sold ? { ...ending, sawIt: false } : ending,
+      entry.removals = entry.removals.map((ending) =>
+        ending.stamp?.strong === false && !ending.sold ? { ...ending, observed: false } : ending,
       )
     }
   }
@@ -143,29 +169,34 @@ export class CartModel {
     return [...new Set(this.entries.map(({ sku }) => sku))]
   }
 
-  /** The quantities of a SKU that a view may show. `view` null: everything has settled, so everything answered must be known. */
-  bounds(sku: Sku, view: View | null): Bounds {
+  /**
+   * Returns the quantities of `sku` that a read may return. A null `view` is a read after convergence, which must reflect
+   * every acknowledged change.
+   */
+  bounds(sku: Sku, view: CartRead | null): Bounds {
     const known = (stamp: Stamp | null): boolean =>
       stamp !== null &&
-      (view === null || (view.complete && stamp.atMs <= view.askedAtMs && this.#mustKnow(view, stamp)))
+      (view === null || (view.complete && stamp.atMs <= view.requestedAtMs && this.#mustKnow(view, stamp)))
     const bounds: Bounds = { least: 0, most: 0 }
     for (const entry of this.entries) {
       if (entry.sku !== sku || entry.refused) continue
-      const isGone = entry.endings.some(({ sawIt, undone, stamp }) => sawIt && !undone && known(stamp))
+      const isGone = entry.removals.some(
+        ({ observed: sawIt, undone, stamp }) => sawIt && !undone && known(stamp),
+      )
       if (isGone) continue
       bounds.most += entry.quantity
-      const mayBeGone = entry.endings.some(({ undone }) => !undone)
-      if (mayBeGone || (entry.wasHeld && view !== null)) continue
+      const mayBeGone = entry.removals.some(({ undone }) => !undone)
+      if (mayBeGone || (entry.wasReserved && view !== null)) continue
       if (known(entry.stamp)) bounds.least += entry.quantity
     }
     return bounds
   }
 
-  /** Must whoever serves at `view` know of what `stamp` answered? The same home, or one that became it later. */
-  #mustKnow(view: Served, stamp: Stamp): boolean {
+  /** Whether `view` must reflect the change: same home server and epoch, or assigned after the change was replicated. */
+  #mustKnow(view: HomeEpoch, stamp: Stamp): boolean {
     if (view.epoch === stamp.epoch && view.node === stamp.node) return true
     if (!stamp.strong || view.epoch <= stamp.epoch) return false
-    const beganMs = this.#began(view.epoch, view.node)
+    const beganMs = this.#assignedAtMs(view.epoch, view.node)
     return beganMs !== null && beganMs > stamp.atMs
   }
 }

@@ -1,29 +1,29 @@
-/** A payment program and a warehouse in one: it tells the shop what was paid, shipped and refunded, until it has an answer (P2). */
-import type { OrderChange } from '../../../node/orders/order.ts'
-import type { OrderId } from '../../../node/kit/ids.ts'
-import { allOrders, voters } from '../checkers/settled.ts'
+import type { OrderChange } from '../../../node/shop/orders/order.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
+import { allOrders, voters } from '../checkers/convergence.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client, Outcome } from './client.ts'
 import { wasPlaced } from './order-book.ts'
 import type { SimShopper } from './shopper.ts'
 
-type Told = {
+type SentTransition = {
   readonly order: OrderId
   readonly to: OrderChange['to']
   readonly reference: string
   readonly outcome: Outcome<unknown>['kind']
 }
 
-/** Most are paid, and some twice or back. */
+/** Weighted toward payments, so that duplicate payments and refunds occur too. */
 const steps = ['paid', 'paid', 'paid', 'shipped', 'shipped', 'refunded'] as const
 
+/** Acts as payment provider and warehouse: marks orders paid, shipped or refunded, and checks each applies once (P2). */
 export class Cashier {
   readonly #cluster: Cluster
   readonly #client: Client
   readonly #random: SeededRandom
   readonly #shoppers: readonly SimShopper[]
-  readonly #told: Told[] = []
+  readonly #sent: SentTransition[] = []
 
   constructor(cluster: Cluster, client: Client, random: SeededRandom, shoppers: readonly SimShopper[]) {
     this.#cluster = cluster
@@ -32,37 +32,37 @@ export class Cashier {
     this.#shoppers = shoppers
   }
 
-  async live(goesOn: () => boolean): Promise<void> {
-    while (goesOn()) {
+  async run(shouldContinue: () => boolean): Promise<void> {
+    while (shouldContinue()) {
       await this.#cluster.sleep(this.#random.between(300, 2_500))
       const placed = this.#shoppers.flatMap(({ orders }) =>
         orders.all.flatMap(({ id, record }) => (id !== null && record && wasPlaced(record) ? [id] : [])),
       )
-      if (placed.length > 0) await this.#tell(this.#random.pick(placed), this.#random.pick(steps))
+      if (placed.length > 0) await this.#send(this.#random.pick(placed), this.#random.pick(steps))
     }
   }
 
-  async #tell(order: OrderId, to: OrderChange['to']): Promise<void> {
-    const reference = `${to} ${this.#told.length + 1}`
-    const { outcome } = await this.#client.anywhere((api) => api.orders.change(order, { to, reference }))
+  async #send(order: OrderId, to: OrderChange['to']): Promise<void> {
+    const reference = `${to} ${this.#sent.length + 1}`
+    const { outcome } = await this.#client.callAnyNode((api) => api.orders.change(order, { to, reference }))
     this.#client.count(`orders ${to} ${outcome.kind}`)
     this.#cluster.note(`${order} ${reference}: ${outcome.kind}`)
-    this.#told.push({ order, to, reference, outcome: outcome.kind })
+    this.#sent.push({ order, to, reference, outcome: outcome.kind })
   }
 
-  /** When everything has healed: what was answered is there once, what was refused is not, and nothing else is. */
+  /** Checks the order histories after healing: acknowledged transitions appear once, refused or unsent ones never. */
   check(): void {
-    const [first] = voters(this.#cluster.lives())
+    const [first] = voters(this.#cluster.incarnations())
     if (first === undefined) return
     const orders = allOrders(first.life)
-    for (const { order, to, reference, outcome } of this.#told) {
+    for (const { order, to, reference, outcome } of this.#sent) {
       const history = orders.get(order)?.history ?? []
       const count = history.filter((entry) => entry.status === to && entry.reference === reference).length
       const isRight = outcome === 'unknown' ? count <= 1 : count === (outcome === 'done' ? 1 : 0)
       if (!isRight)
         this.#cluster.violation(`P2: ${reference} of ${order} was ${outcome}, and is there ${count} times`)
     }
-    const references = new Set(this.#told.map(({ reference }) => reference))
+    const references = new Set(this.#sent.map(({ reference }) => reference))
     for (const { id, history } of orders.values())
       for (const { status, reference } of history)
         if ((status === 'paid' || status === 'refunded') && !references.has(reference ?? ''))

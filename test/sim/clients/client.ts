@@ -1,49 +1,44 @@
-/**
- * A client as HTTP would be: a request goes to one node, may be answered, refused, lost or late, and is repeated with its
- * key. Tells what it knows, and what may still be running somewhere.
- */
-import { isFault } from '../../../node/kit/faults.ts'
-import type { Fault, FaultCode } from '../../../node/kit/faults.ts'
-import type { NodeName, UserId } from '../../../node/kit/ids.ts'
-import type { Replica } from '../../../node/api.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { SoukError, ErrorCode } from '../../../node/util/errors.ts'
+import type { NodeName, UserId } from '../../../node/util/ids.ts'
+import type { NodeApi } from '../../../node/api.ts'
 import type { Cluster } from '../machines/cluster.ts'
-import type { Host, Life } from '../machines/host.ts'
+import type { Host, SimIncarnation } from '../machines/host.ts'
 import { silentCloseMs } from '../machines/network.ts'
 import type { SeededRandom } from '../machines/random.ts'
 
-/** A client that waits longer has given up. */
 const requestTimeoutMs = 8_000
 const retriesMax = 6
-/** A forwarded request may reach a paused or cut-off home until their connection is closed. */
-const passedOnLifeMs = silentCloseMs + 3_000
+/** How long a forwarded request can still reach a paused or partitioned home server: until the connection closes. */
+const forwardedLifetimeMs = silentCloseMs + 3_000
 
-/** `refused` says that it did not and will not happen. */
+/** The result of an operation. `refused` means that it has not taken effect and never will. */
 export type Outcome<T> =
   | { kind: 'done'; value: T }
-  | { kind: 'refused'; fault: Fault }
+  | { kind: 'refused'; fault: SoukError }
   | { kind: 'unknown'; reason: string }
 
 /** One operation with all its attempts. */
 export type Operation<T> = {
   outcome: Outcome<T>
-  /** No attempt of it runs at any server any more, nor ever will. */
+  /** Returns true once no attempt can still execute on any server. */
   ended: () => boolean
-  /** The attempt that answered also did the work; no earlier attempt did it elsewhere. */
+  /** Whether there was only one attempt, so the server that responded also did the work. */
   sole: boolean
 }
 
 type Attempt = { running: boolean }
-/** The home that did it, if that is certain. */
+/** The home server that executed a request, or null if that is uncertain. */
 export type ServedBy = { node: NodeName; epoch: number } | null
 
 /** The result of an API call at one server. */
-type Answer<T> =
+type AttemptResult<T> =
   | { kind: 'answer'; value: T }
-  | { kind: 'fault'; fault: Fault }
+  | { kind: 'fault'; fault: SoukError }
   | { kind: 'lost'; reason: string }
 
-const unknownCodes: ReadonlySet<FaultCode> = new Set(['internal', 'outcome-unknown'])
-const retriedCodes: ReadonlySet<FaultCode> = new Set([
+const unknownCodes: ReadonlySet<ErrorCode> = new Set(['internal', 'outcome-unknown'])
+const retriedCodes: ReadonlySet<ErrorCode> = new Set([
   'internal',
   'outcome-unknown',
   'no-primary',
@@ -53,13 +48,15 @@ const retriedCodes: ReadonlySet<FaultCode> = new Set([
   'disk-full',
 ])
 
+/** Counts by event name. */
 export type Tally = { [what: string]: number }
 
+/** Calls the node API as an HTTP client would: requests can be refused, lost or late, and are retried on other nodes. */
 export class Client {
   readonly #cluster: Cluster
   readonly #random: SeededRandom
   readonly tally: Tally
-  /** Counts the operations of shoppers and administrators; all attempts of one count once. */
+  /** The number of operations, not counting retries. */
   operations = 0
   /** The node that gets every request, in a scripted scenario; null picks a node at random each time. */
   target: Host | null = null
@@ -74,8 +71,12 @@ export class Client {
     this.tally[what] = (this.tally[what] ?? 0) + 1
   }
 
-  /** At any node; repeated at others until there is an answer, up to a bound. */
-  async anywhere<T>(work: (api: Replica, host: Host, life: Life) => Promise<T>): Promise<Operation<T>> {
+  /**
+   * Runs `work` on a random node. Retries elsewhere after a lost response or a retryable error, up to `retriesMax` times.
+   */
+  async callAnyNode<T>(
+    work: (api: NodeApi, host: Host, life: SimIncarnation) => Promise<T>,
+  ): Promise<Operation<T>> {
     this.operations += 1
     const attempts: Attempt[] = []
     let last: Outcome<T> = { kind: 'unknown', reason: 'nothing was tried' }
@@ -98,21 +99,21 @@ export class Client {
       if (last.kind === 'refused' && !retriedCodes.has(last.fault.code)) break
       this.count(last.kind === 'refused' ? last.fault.code : 'lost answers')
     }
-    // A definite refusal says nothing about an earlier attempt of which nothing was heard.
+    // A refusal does not rule out that an earlier attempt with an unknown outcome took effect.
     if (last.kind === 'refused' && isUnknown)
       last = { kind: 'unknown', reason: 'an earlier attempt was not answered' }
     return { outcome: last, ended: () => attempts.every(({ running }) => !running), sole: sent === 1 }
   }
 
-  /** Asks any node for work that belongs to the user's home. */
-  async atHome<T>(
+  /** Like `callAnyNode`, for work that is forwarded to the user's home server. Also reports which one executed it. */
+  async callHome<T>(
     user: UserId,
-    work: (api: Replica) => Promise<T>,
+    work: (api: NodeApi) => Promise<T>,
   ): Promise<Operation<T> & { servedBy: ServedBy }> {
     let servedBy: ServedBy = null
     let isRepeated = false
-    const attempts: { readonly life: Life; endedAtMs: number | null }[] = []
-    const operation = await this.anywhere(async (api, _host, life) => {
+    const attempts: { readonly life: SimIncarnation; endedAtMs: number | null }[] = []
+    const operation = await this.callAnyNode(async (api, _host, life) => {
       const attempt: (typeof attempts)[number] = { life, endedAtMs: null }
       attempts.push(attempt)
       const { homes, counters } = life.replica.parts
@@ -132,25 +133,29 @@ export class Client {
       }
     })
     const isOver = ({ life, endedAtMs }: (typeof attempts)[number]): boolean =>
-      !life.alive || (endedAtMs !== null && this.#cluster.nowMs > endedAtMs + passedOnLifeMs)
+      !life.alive || (endedAtMs !== null && this.#cluster.nowMs > endedAtMs + forwardedLifetimeMs)
     const ended = (): boolean => operation.ended() && attempts.every(isOver)
     return { ...operation, ended, sole: operation.sole && !isRepeated, servedBy }
   }
 
   #pickHosts(): Host[] {
     if (this.target !== null) return [this.target]
-    // An impatient client, or a proxy, sends the same thing to two nodes at once.
+    // Sometimes duplicates the request to two nodes, as a hedging client or proxy does.
     return this.#random.chance(0.06) ? [this.#anyHost(), this.#anyHost()] : [this.#anyHost()]
   }
 
   #anyHost(): Host {
     const up = this.#cluster.hosts.filter((host) => host.isUp)
-    // Mostly one that is there, as a client learns; sometimes a dead one.
+    // Usually picks a running node, sometimes any node.
     return this.#random.pick(up.length > 0 && this.#random.chance(0.9) ? up : this.#cluster.hosts)
   }
 
-  /** One request to one node over a network that is the client's own: it may be slow, and the node may die. */
-  #send<T>(host: Host, attempt: Attempt, work: (life: Life) => Promise<T>): Promise<Answer<T>> {
+  /** Sends one attempt with random latency. The client's link is not affected by the cluster's network faults. */
+  #send<T>(
+    host: Host,
+    attempt: Attempt,
+    work: (life: SimIncarnation) => Promise<T>,
+  ): Promise<AttemptResult<T>> {
     const { scheduler } = this.#cluster
     this.count('requests')
     return new Promise((resolve) => {
@@ -166,42 +171,42 @@ export class Client {
           attempt.running = false
           scheduler.after(1, () => lost('connection broken'))
         })
-        const finish = (answer: Answer<T>): void => {
+        const finish = (result: AttemptResult<T>): void => {
           attempt.running = false
           forget()
-          life.clock.run(() => void scheduler.after(this.#random.between(1, 20), () => resolve(answer)))
+          life.clock.run(() => void scheduler.after(this.#random.between(1, 20), () => resolve(result)))
         }
         life.clock.run(() => {
           attempt.running = true
           work(life).then(
             (value) => finish({ kind: 'answer', value }),
-            (error: unknown) => finish(this.#failed(host, life, error)),
+            (error: unknown) => finish(this.#classifyError(host, life, error)),
           )
         })
       })
     })
   }
 
-  #failed(host: Host, life: Life, error: unknown): Answer<never> {
-    if (isFault(error)) return { kind: 'fault', fault: error }
+  #classifyError(host: Host, life: SimIncarnation, error: unknown): AttemptResult<never> {
+    if (isSoukError(error)) return { kind: 'fault', fault: error }
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     if (life.alive) this.#cluster.violation(`P9: ${host.name} answered a request with a bug: ${text}`)
     return { kind: 'lost', reason: text }
   }
 }
 
-function toOutcome<T>(answer: Answer<T>): Outcome<T> {
-  switch (answer.kind) {
+function toOutcome<T>(result: AttemptResult<T>): Outcome<T> {
+  switch (result.kind) {
     case 'answer':
-      return { kind: 'done', value: answer.value }
+      return { kind: 'done', value: result.value }
     case 'fault':
-      return unknownCodes.has(answer.fault.code)
-        ? { kind: 'unknown', reason: answer.fault.code }
-        : { kind: 'refused', fault: answer.fault }
+      return unknownCodes.has(result.fault.code)
+        ? { kind: 'unknown', reason: result.fault.code }
+        : { kind: 'refused', fault: result.fault }
     case 'lost':
-      return { kind: 'unknown', reason: answer.reason }
+      return { kind: 'unknown', reason: result.reason }
     default: {
-      const never: never = answer
+      const never: never = result
       throw new Error(`unknown answer ${String(never)}`)
     }
   }

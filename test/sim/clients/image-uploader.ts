@@ -1,8 +1,7 @@
-/** A merchant who uploads images while everything goes wrong, and puts some of them into products. */
-import { addressOf } from '../../../node/pictures/picture.ts'
-import type { PictureName } from '../../../node/pictures/picture.ts'
-import { replace, variant } from '../../worlds/store-world.ts'
-import { isImageKept } from '../faults/losses.ts'
+import { formatImageUrl } from '../../../node/shop/images/image.ts'
+import type { ImageName } from '../../../node/shop/images/image.ts'
+import { replace, variant } from '../../fixtures/stores.ts'
+import { hasImageReplica } from '../faults/losses.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client } from './client.ts'
@@ -10,10 +9,10 @@ import type { Client } from './client.ts'
 const [pauseMinMs, pauseMaxMs] = [300, 3_000]
 const size = { width: 160, height: 160 }
 
-/** Uploads an image every second or two. */
+/** Uploads an image every second or two during faults, and adds some of them to a product. */
 export class ImageUploader {
-  /** The images that were acknowledged on as many disks as wanted. */
-  readonly acknowledged = new Set<PictureName>()
+  /** The images that were acknowledged by the required number of replicas. */
+  readonly acknowledged = new Set<ImageName>()
   readonly #cluster: Cluster
   readonly #client: Client
   readonly #random: SeededRandom
@@ -24,24 +23,24 @@ export class ImageUploader {
     this.#random = random
   }
 
-  async live(goesOn: () => boolean): Promise<void> {
-    while (goesOn()) {
+  async run(shouldContinue: () => boolean): Promise<void> {
+    while (shouldContinue()) {
       const sizes = [{ ...size, bytes: this.#random.bytes(64) }]
-      const { outcome } = await this.#client.anywhere((api) => api.pictures.add(sizes))
+      const { outcome } = await this.#client.callAnyNode((api) => api.images.add(sizes))
       if (outcome.kind === 'done' && outcome.value.acks >= outcome.value.wanted)
         await this.#use(outcome.value.name)
       await this.#cluster.sleep(this.#random.between(pauseMinMs, pauseMaxMs))
     }
   }
 
-  async #use(name: PictureName): Promise<void> {
-    // Operators may have given up both disks during the upload, which is more than two replicas survive.
-    if (!isImageKept(this.#cluster, name)) return
+  async #use(name: ImageName): Promise<void> {
+    // Operators may have destroyed both replicas during the upload, which exceeds the guarantee.
+    if (!hasImageReplica(this.#cluster, name)) return
     this.acknowledged.add(name)
     this.#cluster.count('images acknowledged')
     if (!this.#random.chance(0.3)) return
-    const images = [{ src: addressOf({ name, ...size }), alt: '' }]
+    const images = [{ src: formatImageUrl({ name, ...size }), alt: '' }]
     const poster = replace('poster', { images, variants: [variant('POSTER', 100)] })
-    await this.#client.anywhere((api) => api.catalog.change([poster], 'sim'))
+    await this.#client.callAnyNode((api) => api.catalog.change([poster], 'sim'))
   }
 }

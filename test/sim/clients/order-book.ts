@@ -1,22 +1,22 @@
-/** One shopper's record of its orders: one key, one order, one decision, for ever (P2, P3, P4, P7). */
-import type { OrderRecord, OrderRequest } from '../../../node/orders/order.ts'
-import type { CartView } from '../../../node/carts/cart.ts'
-import type { NodeName, OrderId, Sku, UserId } from '../../../node/kit/ids.ts'
+import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import type { NodeName, OrderId, Sku, UserId } from '../../../node/util/ids.ts'
 import type { CartModel } from './cart-model.ts'
 import type { Client, ServedBy } from './client.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
-import type { Shop } from './shop.ts'
+import type { Merchant } from './merchant.ts'
 
+/** What a shopper knows about one order request. */
 export type PlacedOrder = {
   readonly user: UserId
   readonly request: OrderRequest
-  /** The cart that the shopper agreed to. */
+  /** The cart as the shopper saw it before ordering. */
   readonly seen: CartView
   id: OrderId | null
-  /** The newest answer. */
+  /** The latest response. */
   record: OrderRecord | null
-  /** An answer said that it will end (201, 202 or 409). */
+  /** Whether a response (201, 202 or 409) guaranteed that the order will be decided. */
   promised: boolean
   decided: boolean
   cancelAsked: boolean
@@ -26,15 +26,18 @@ type OrderBookOptions = {
   name: string
   cluster: Cluster
   client: Client
-  shop: Shop
+  shop: Merchant
   random: SeededRandom
 }
 
-/** Placed at some time: it has a number, whatever became of it later. */
+/** Returns whether the order was ever placed, whatever its current status. */
 export function wasPlaced(record: OrderRecord): boolean {
   return record.number !== null
 }
 
+/**
+ * Tracks one shopper's orders, and checks that each idempotency key gets one order and one final decision (P2, P3, P4, P7).
+ */
 export class OrderBook {
   readonly #options: OrderBookOptions
   readonly all: PlacedOrder[] = []
@@ -55,19 +58,19 @@ export class OrderBook {
       cancelAsked: false,
     }
     this.all.push(order)
-    await this.#ask(order, model)
-    // At once and at any node, where it may not have been applied yet: what was answered must be found.
+    await this.#send(order, model)
+    // Read-your-writes: any node must find a decided order at once, even before it has applied the entry.
     if (order.decided && this.#options.random.chance(0.5)) await this.read(order, model)
     return order
   }
 
-  /** The same request again, at whatever node: nothing may change by it. */
+  /** Resends or reads a random earlier order, which must not change it. */
   async retryOne(user: UserId, model: CartModel): Promise<void> {
     const mine = this.all.filter((order) => order.user === user)
     if (mine.length === 0) return
     const order = this.#options.random.pick(mine)
     if (order.id !== null && this.#options.random.chance(0.5)) await this.read(order, model)
-    else await this.#ask(order, model)
+    else await this.#send(order, model)
   }
 
   async cancelOne(user: UserId, model: CartModel): Promise<void> {
@@ -76,45 +79,45 @@ export class OrderBook {
     if (mine.length === 0) return
     const order = random.pick(mine)
     order.cancelAsked = true
-    const { outcome } = await client.anywhere((api) => api.orders.cancel(user, order.id as OrderId))
+    const { outcome } = await client.callAnyNode((api) => api.orders.cancel(user, order.id as OrderId))
     client.count(`cancellations ${outcome.kind}`)
     cluster.note(`${order.request.key} cancelled: ${outcome.kind}`)
-    if (outcome.kind === 'done') this.#heard(order, outcome.value, model, null)
+    if (outcome.kind === 'done') this.#recordResponse(order, outcome.value, model, null)
   }
 
-  /** After everything healed: every order that was promised an end has one, without anybody asking for it again. */
-  async settleAll(model: CartModel): Promise<void> {
+  /** Polls every undecided order, and resends those whose id is unknown. Call it after healing. */
+  async resolveAll(model: CartModel): Promise<void> {
     for (const order of this.all) {
       if (order.decided) continue
       if (order.id !== null) await this.read(order, model)
-      else await this.#ask(order, model)
+      else await this.#send(order, model)
       if (!order.decided && order.id !== null) await this.read(order, model)
     }
   }
 
-  async #ask(order: PlacedOrder, model: CartModel): Promise<void> {
+  async #send(order: PlacedOrder, model: CartModel): Promise<void> {
     const { client, cluster } = this.#options
     const { user, request } = order
-    const ending = order.decided ? null : model.ending('all', request.key as OrderId)
+    const ending = order.decided ? null : model.beginRemoval('all', request.key as OrderId)
     cluster.note(`${request.key} order ${request.hash.slice(0, 6)} …`)
-    const { outcome, ended, servedBy } = await client.atHome(user, (api) => api.orders.place(user, request))
+    const { outcome, ended, servedBy } = await client.callHome(user, (api) => api.orders.place(user, request))
     client.count(`orders ${outcome.kind}`)
     if (outcome.kind === 'done') {
       const { value } = outcome
       const where = servedBy === null ? 'somewhere' : `at ${servedBy.node} epoch ${servedBy.epoch}`
       cluster.note(`${request.key} ${where}: ${value.order.status} ${value.order.reason ?? ''}`)
-      this.#heard(order, value.order, model, servedBy)
+      this.#recordResponse(order, value.order, model, servedBy)
     } else {
       const why = outcome.kind === 'refused' ? outcome.fault.code : outcome.reason
       cluster.note(`${request.key}: ${outcome.kind}, ${why}`)
       if (outcome.kind === 'refused') this.#checkRefusal(order, outcome.fault.code)
     }
-    if (ending !== null && !order.decided) model.linger('all', ending.ending, ended)
+    if (ending !== null && !order.decided) model.trackInFlight('all', ending.ending, ended)
   }
 
   #checkRefusal(order: PlacedOrder, code: string): void {
-    const honest = ['no-home', 'no-primary', 'overloaded', 'behind', 'disk-full']
-    if (!honest.includes(code))
+    const allowedCodes = ['no-home', 'no-primary', 'overloaded', 'behind', 'disk-full']
+    if (!allowedCodes.includes(code))
       this.#options.cluster.violation(
         `P4: ${order.request.key} was refused with ${code}, which is no decision`,
       )
@@ -123,18 +126,18 @@ export class OrderBook {
   /** Reads an order whose id is known, and checks the response against all earlier ones. */
   async read(order: PlacedOrder, model: CartModel): Promise<void> {
     const { client, cluster } = this.#options
-    const { outcome } = await client.anywhere((api) => api.orders.get(order.id as OrderId))
-    if (outcome.kind === 'done') this.#heard(order, outcome.value.order, model, null)
+    const { outcome } = await client.callAnyNode((api) => api.orders.get(order.id as OrderId))
+    if (outcome.kind === 'done') this.#recordResponse(order, outcome.value.order, model, null)
     else if (outcome.kind === 'refused' && outcome.fault.code === 'not-found' && order.promised) {
-      // Nobody who could know was asked only if no majority answered; then it is another fault.
+      // A pending order may be unknown to the node. A decided one must be found, or the read must fail with another code.
       const text = `P2: ${order.request.key} was answered ${order.record?.status}, and is not found later`
       if (order.decided) cluster.violation(text)
       else client.count('pending orders not found')
     }
   }
 
-  /** An answer about an order, held against all that was said of it before. */
-  #heard(order: PlacedOrder, record: OrderRecord, model: CartModel, served: ServedBy): void {
+  /** Checks a response against the earlier responses for the order, and updates the cart model. */
+  #recordResponse(order: PlacedOrder, record: OrderRecord, model: CartModel, served: ServedBy): void {
     const { cluster, client } = this.#options
     const { key } = order.request
     const before = order.record
@@ -143,7 +146,7 @@ export class OrderBook {
     if (record.user !== order.user) cluster.violation(`P10: ${key} is an order of another user`)
     if (before !== null && order.decided) this.#checkUnchanged(key, before, record)
     const wasDecided = order.decided
-    // A late answer may be older than one that was heard before.
+    // A delayed response can be older than the one already recorded.
     if (order.decided && record.status === 'pending') return
     order.id = record.id
     order.record = record
@@ -155,7 +158,7 @@ export class OrderBook {
     const orderKey = key as OrderId
     if (!wasPlaced(record)) {
       const isEmpty = record.reason === 'cart-changed' || record.reason === 'empty-cart'
-      // The home that showed the cart may have frozen it before it fell silent, and not have heard of the refusal at another.
+      // The previous home server may have reserved the entries before it failed, and missed the refusal.
       const isElsewhere = served?.node !== order.seen.home.node
       model.orderUndone(orderKey, !isEmpty || isElsewhere)
       return
@@ -169,7 +172,7 @@ export class OrderBook {
     })
   }
 
-  /** A decision stays: lines, number, total and reason are the same for ever. */
+  /** Checks that a decision is immutable: number, lines, total, reason and time never change. */
   #checkUnchanged(key: string, before: OrderRecord, now: OrderRecord): void {
     if (now.status === 'pending') {
       this.#options.client.count('decided orders read as pending')
@@ -181,7 +184,7 @@ export class OrderBook {
       this.#options.cluster.violation(`P2: ${key} changed from ${facts(before)} to ${facts(now)}`)
   }
 
-  /** P7: what is charged is what the shopper saw. */
+  /** Checks that the order charges the prices that the shopper saw (P7). */
   #checkPlaced(order: PlacedOrder, record: OrderRecord): void {
     const { cluster, shop } = this.#options
     const { key, hash } = order.request

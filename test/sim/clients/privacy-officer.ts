@@ -1,7 +1,7 @@
-/** Staff who erase the recipients of orders while everything goes wrong. */
-import type { OrderId } from '../../../node/kit/ids.ts'
-import { isClosed } from '../../../node/orders/order.ts'
-import { allOrders, voters } from '../checkers/settled.ts'
+/** Erases the personal data of random orders during faults. */
+import type { OrderId } from '../../../node/util/ids.ts'
+import { isClosed } from '../../../node/shop/orders/order.ts'
+import { allOrders, voters } from '../checkers/convergence.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client } from './client.ts'
@@ -22,20 +22,20 @@ export class PrivacyOfficer {
     this.#shoppers = shoppers
   }
 
-  async live(goesOn: () => boolean): Promise<void> {
-    while (goesOn()) {
+  async run(shouldContinue: () => boolean): Promise<void> {
+    while (shouldContinue()) {
       await this.#cluster.sleep(this.#random.between(3_000, 9_000))
       const orders = this.#decidedOrders()
       if (orders.length === 0) continue
       const { id, email } = this.#random.pick(orders)
       this.#tried.add(id)
-      const { outcome } = await this.#client.anywhere((api) => api.erasures.erase(email))
+      const { outcome } = await this.#client.callAnyNode((api) => api.erasures.erase(email))
       this.#client.count(`erasures ${outcome.kind}`)
       if (outcome.kind === 'done') this.#erased.add(id)
     }
   }
 
-  /** Each order with a contact has an address of its own. */
+  /** Returns the decided orders that have a contact. Each has a unique e-mail. */
   #decidedOrders(): { id: OrderId; email: string }[] {
     return this.#shoppers.flatMap(({ orders }) =>
       orders.all.flatMap(({ id, decided, request: { contact } }) =>
@@ -44,17 +44,17 @@ export class PrivacyOfficer {
     )
   }
 
-  /** When everything has healed: an erased order has its contact exactly while it is open, and no other has lost it. */
+  /** Checks after healing that an erased order keeps its contact only while it is open, and that no other order lost it. */
   check(): void {
-    const [first] = voters(this.#cluster.lives())
+    const [first] = voters(this.#cluster.incarnations())
     if (first === undefined) return
     const orders = allOrders(first.life)
     for (const { id } of this.#decidedOrders()) {
       const order = orders.get(id)
-      // An order that was cancelled before the log saw it never had a contact.
+      // An order that was canceled before it reached the log never had a contact.
       if (order === undefined || order.bodyHash === '') continue
       const state = order.contact === undefined ? 'erased' : (order.erasure ?? 'kept')
-      // A payment after the cancellation opens an erased order again.
+      // A payment after cancellation reopens an erased order.
       const mayBeErased = isClosed(order) || order.payment === 'refund-due'
       const isRight = {
         kept: !this.#erased.has(id),

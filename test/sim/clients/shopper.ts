@@ -1,37 +1,37 @@
-/** One shopper with one device: looks, changes the cart, orders, retries, and holds every answer against the model. */
-import { isFault } from '../../../node/kit/faults.ts'
-import type { OrderRecord, OrderRequest } from '../../../node/orders/order.ts'
-import type { CartChange, CartView } from '../../../node/carts/cart.ts'
-import type { CommandId, NodeName, Sku, UserId } from '../../../node/kit/ids.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
+import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
+import type { CommandId, NodeName, Sku, UserId } from '../../../node/util/ids.ts'
 import { CartModel } from './cart-model.ts'
-import type { Stamp, View } from './cart-model.ts'
+import type { Stamp, CartRead } from './cart-model.ts'
 import type { Client, Operation } from './client.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import { OrderBook } from './order-book.ts'
 import type { PlacedOrder } from './order-book.ts'
 import type { SeededRandom } from '../machines/random.ts'
-import type { Shop } from './shop.ts'
+import type { Merchant } from './merchant.ts'
 
 export type SimShopperOptions = {
   name: string
   cluster: Cluster
   client: Client
-  shop: Shop
+  shop: Merchant
   random: SeededRandom
-  /** Logs on or registers now and then. */
+  /** Whether the shopper eventually registers an account. */
   hasAccount: boolean
 }
 
-/** Half a second apart. */
+/** Attempts are 500 ms apart. */
 const buyingAttemptsMax = 5
-/** Half a second apart: longer than a member holds its catalog for a full copy (state/snapshots/transfer.ts). */
-const oldPricesMax = 20
+/** Extra attempts for stale prices. Together they outlast the time a member pins its catalog for a snapshot transfer. */
+const stalePriceRetriesMax = 20
 
+/** A shopper who reads and changes a cart, orders and retries, and checks every response against a {@link CartModel}. */
 export class SimShopper {
   readonly name: string
   readonly #options: SimShopperOptions
   user: UserId | null = null
-  /** All that it ever was: a guest, then an account. */
+  /** Every user id that the shopper has had: first a guest, then an account. */
   readonly users: UserId[] = []
   model: CartModel
   readonly orders: OrderBook
@@ -47,13 +47,13 @@ export class SimShopper {
 
   #newModel(): CartModel {
     return new CartModel((epoch, node) =>
-      this.user === null ? null : this.#options.cluster.recordBeganMs(this.user, epoch, node),
+      this.user === null ? null : this.#options.cluster.assignedAtMs(this.user, epoch, node),
     )
   }
 
-  async shop(goesOn: () => boolean): Promise<void> {
+  async run(shouldContinue: () => boolean): Promise<void> {
     const { cluster, random } = this.#options
-    while (goesOn()) {
+    while (shouldContinue()) {
       await cluster.sleep(random.between(150, 2_800))
       await this.#act()
     }
@@ -61,15 +61,15 @@ export class SimShopper {
 
   async #act(): Promise<unknown> {
     const { random, hasAccount } = this.#options
-    if (this.user === null) return await this.arrive()
+    if (this.user === null) return await this.createGuest()
     const draw = random.next()
     if (hasAccount && !this.isAccount && draw < 0.08) return await this.#register()
     if (draw < 0.5) return await this.change(this.#anyAddition())
     if (draw < 0.58) return await this.change({ kind: 'set', sku: this.#anySku(), quantity: random.below(6) })
     if (draw < 0.66) return await this.change({ kind: 'remove', sku: this.#anySku() })
     if (draw < 0.68) return await this.change({ kind: 'clear' })
-    if (draw < 0.8) return await this.look()
-    if (draw < 0.86) return await this.#settleOrders()
+    if (draw < 0.8) return await this.readCart()
+    if (draw < 0.86) return await this.#retryOrder()
     if (draw < 0.88) return await this.orders.cancelOne(this.user, this.model)
     if (draw < 0.92) return await this.#orderTwice(this.user)
     return await this.order()
@@ -88,12 +88,10 @@ export class SimShopper {
     return `${this.name}-key-${this.#keys}`
   }
 
-  // ---------------------------------------------------------------- who
-
   /** Creates this shopper's guest user. `user` stays null if the request fails. */
-  async arrive(): Promise<void> {
+  async createGuest(): Promise<void> {
     const { client, cluster } = this.#options
-    const { outcome } = await client.anywhere((api) => api.users.createGuest())
+    const { outcome } = await client.callAnyNode((api) => api.users.createGuest())
     if (outcome.kind !== 'done') return
     this.user = outcome.value.user.id
     this.users.push(this.user)
@@ -101,19 +99,19 @@ export class SimShopper {
     cluster.note(`${this.name} is ${this.user}, home ${outcome.value.assignment.home.node}`)
   }
 
-  /** The guest becomes an account; its cart goes with it. */
+  /** Registers an account and merges the guest's cart into it. */
   async #register(): Promise<void> {
     const { client, cluster } = this.#options
     const guest = this.user
     if (guest === null) return
     const input = { email: `${this.name}@sim.test`, password: 'correct horse', guest }
     const id = `register-${this.name}` as CommandId
-    const { outcome } = await client.anywhere(async (api) => {
+    const { outcome } = await client.callAnyNode(async (api) => {
       try {
         return await api.users.register({ ...input, id })
       } catch (error) {
-        // An earlier attempt of which nothing was heard made the account.
-        if (isFault(error) && error.code === 'email-taken') return await api.users.logOn(input)
+        // An earlier attempt with an unknown outcome created the account.
+        if (isSoukError(error) && error.code === 'email-taken') return await api.users.logIn(input)
         throw error
       }
     })
@@ -124,11 +122,9 @@ export class SimShopper {
     this.users.push(this.user)
     this.isAccount = true
     this.model = this.#newModel()
-    this.model.absorb(before)
+    this.model.mergeGuest(before)
     cluster.note(`${this.name} was ${guest}, is ${this.user}`)
   }
-
-  // ---------------------------------------------------------------- carts
 
   /** Changes the cart, records the change in the model, and checks the cart in the response. */
   async change(change: CartChange): Promise<void> {
@@ -136,14 +132,14 @@ export class SimShopper {
     const user = this.user as UserId
     const key = this.#key()
     const skus = change.kind === 'clear' ? 'all' : change.sku
-    const removal = change.kind === 'add' ? null : this.model.ending(skus)
+    const removal = change.kind === 'add' ? null : this.model.beginRemoval(skus)
     const adds = change.kind === 'add' || (change.kind === 'set' && change.quantity > 0)
-    const entry = adds && skus !== 'all' ? this.model.adding(skus, change.quantity, key) : null
+    const entry = adds && skus !== 'all' ? this.model.beginAddition(skus, change.quantity, key) : null
     const what = `${this.name} ${key} ${change.kind} ${skus} ${'quantity' in change ? change.quantity : ''}`
     cluster.note(`${what} …`)
-    const operation = await client.atHome(user, (api) => api.carts.change(user, change, key))
+    const operation = await client.callHome(user, (api) => api.carts.change(user, change, key))
     const { outcome } = operation
-    cluster.note(`${what}: ${say(operation)}`)
+    cluster.note(`${what}: ${formatOutcome(operation)}`)
     client.count(`cart changes ${outcome.kind}`)
     if (outcome.kind === 'refused') {
       this.#checkRefusal(what, outcome.fault.code)
@@ -152,21 +148,21 @@ export class SimShopper {
       return
     }
     if (outcome.kind === 'unknown') {
-      if (removal !== null) this.model.linger(skus, removal.ending, operation.ended)
+      if (removal !== null) this.model.trackInFlight(skus, removal.ending, operation.ended)
       return
     }
     const { acks, wanted, cart } = outcome.value
     if (acks < wanted) client.count('under-replicated answers')
     const stamp = this.#stamp(cart, acks >= 2)
-    // An earlier attempt may have done it at a home that did not see everything; then the later one only says so.
+    // A retry may return the result of an earlier attempt, whose home server had not seen every cart entry.
     const sawAll = cart.complete && operation.sole
-    if (removal !== null) this.model.ended(removal, stamp, sawAll)
+    if (removal !== null) this.model.confirmRemoval(removal, stamp, sawAll)
     if (entry !== null) entry.stamp = stamp
-    this.#check(what, cart, { ...stamp, complete: cart.complete, askedAtMs: stamp.atMs })
+    this.#check(what, cart, { ...stamp, complete: cart.complete, requestedAtMs: stamp.atMs })
   }
 
   #checkRefusal(what: string, code: string): void {
-    const honest = [
+    const allowedCodes = [
       'not-for-sale',
       'not-found',
       'no-home',
@@ -176,21 +172,22 @@ export class SimShopper {
       'too-large',
       'disk-full',
     ]
-    if (!honest.includes(code)) this.#options.cluster.violation(`P9: ${what} was refused with ${code}`)
+    if (!allowedCodes.includes(code)) this.#options.cluster.violation(`P9: ${what} was refused with ${code}`)
   }
 
-  /** A home that heard of another one meanwhile names that one, and calls the cart incomplete. */
+  /** An incomplete cart may name another home server than the one that responded, so its stamp guarantees nothing. */
   #stamp({ epoch, home, complete }: CartView, strong: boolean): Stamp {
     const { nowMs: atMs } = this.#options.cluster
     if (!complete) return { epoch: Number.POSITIVE_INFINITY, node: home.node, atMs, strong: false }
     return { epoch, node: home.node, atMs, strong }
   }
 
-  async look(): Promise<{ cart: CartView; epoch: number; node: NodeName } | null> {
+  /** Reads the cart and checks it against the model. Returns null if the request fails. */
+  async readCart(): Promise<{ cart: CartView; epoch: number; node: NodeName } | null> {
     const { client, cluster } = this.#options
     const user = this.user as UserId
     const askedAtMs = cluster.nowMs
-    const { outcome } = await client.atHome(user, (api) => api.carts.view(user))
+    const { outcome } = await client.callHome(user, (api) => api.carts.view(user))
     client.count(`looks ${outcome.kind}`)
     if (outcome.kind !== 'done') return null
     const { value: cart } = outcome
@@ -199,12 +196,12 @@ export class SimShopper {
     if (!cart.complete) client.count('incomplete carts')
     const what = `${this.name} sees ${cart.items.map(({ sku, quantity }) => `${quantity} ${sku}`).join(', ')}`
     cluster.note(`${what} at ${node} epoch ${epoch}${cart.complete ? '' : ', incomplete'}`)
-    this.#check(what, cart, { epoch, node, complete: cart.complete, askedAtMs })
+    this.#check(what, cart, { epoch, node, complete: cart.complete, requestedAtMs: askedAtMs })
     return { cart, epoch, node }
   }
 
-  /** P5 and P6: what must be there and what must not. */
-  #check(what: string, cart: CartView, view: View): void {
+  /** Checks the prices (P7), and that each quantity is within the model's bounds (P5, P6). */
+  #check(what: string, cart: CartView, view: CartRead): void {
     const { cluster, shop } = this.#options
     const shown = new Map(cart.items.map(({ sku, quantity }) => [sku, quantity]))
     for (const { sku, unitPrice } of cart.items) {
@@ -220,8 +217,8 @@ export class SimShopper {
     }
   }
 
-  /** Everything has settled: the model must agree without any doubt about who knows what. Says where it does not. */
-  settledProblems(cart: CartView): string[] {
+  /** Returns the violations of a cart read after convergence, when every acknowledged change must be visible. */
+  findFinalViolations(cart: CartView): string[] {
     const shown = new Map(cart.items.map(({ sku, quantity }) => [sku, quantity]))
     const skus = new Set([...this.model.skus(), ...shown.keys()])
     return [...skus].flatMap((sku) => {
@@ -233,25 +230,23 @@ export class SimShopper {
     })
   }
 
-  // ---------------------------------------------------------------- orders
-
   async order(): Promise<PlacedOrder | null> {
     const { random } = this.#options
     const user = this.user as UserId
-    const seen = await this.look()
+    const seen = await this.readCart()
     if (seen === null || (seen.cart.items.length === 0 && random.chance(0.8))) return null
     const request: OrderRequest = { key: this.#key(), hash: random.chance(0.8) ? seen.cart.hash : '*' }
     if (random.chance(0.3)) request.note = `for ${this.name}`
-    // Erasing the recipient of a guest's order would end the guest.
+    // Only accounts get a contact: erasing a guest's order would also erase the guest.
     if (this.isAccount) request.contact = { email: `${request.key}@${this.name}.test` }
-    // Between looking and ordering things happen.
+    // Sometimes the cart changes between the read and the order.
     if (random.chance(0.1)) await this.change(this.#anyAddition())
     return await this.orders.place(user, request, this.model, seen.cart)
   }
 
-  /** Two devices of one shopper order the same cart at once, each with a key of its own, perhaps at two homes (P4). */
+  /** Orders the same cart from two devices at once, with different keys and possibly at two home servers (P4). */
   async #orderTwice(user: UserId): Promise<void> {
-    const views = await Promise.all([this.look(), this.look()])
+    const views = await Promise.all([this.readCart(), this.readCart()])
     const placed = views.flatMap((seen) => {
       if (seen === null || seen.cart.items.length === 0) return []
       const request: OrderRequest = { key: this.#key(), hash: seen.cart.hash }
@@ -260,43 +255,43 @@ export class SimShopper {
     await Promise.all(placed)
   }
 
-  /** Arrives, takes one thing and orders it. */
+  /** Adds one product and orders it, retrying transient failures. Returns null if no order could be sent. */
   async buySomething(): Promise<PlacedOrder | null> {
     const { cluster } = this.#options
     let oldPrices = 0
     for (let attempt = 0; attempt < buyingAttemptsMax + oldPrices; attempt += 1) {
       if (attempt > 0) await cluster.sleep(500)
-      if (this.user === null) await this.arrive()
+      if (this.user === null) await this.createGuest()
       if (this.user === null) continue
       await this.change(this.#anyAddition())
-      const seen = await this.look()
+      const seen = await this.readCart()
       if (seen === null || seen.cart.items.length === 0) continue
       const request: OrderRequest = { key: this.#key(), hash: seen.cart.hash }
       const order = await this.orders.place(this.user, request, this.model, seen.cart)
       if (order.record?.status === 'pending') {
         await cluster.sleep(1_000)
-        await this.orders.settleAll(this.model)
+        await this.orders.resolveAll(this.model)
       }
-      // The home may be about to take a full copy and shows the prices of before it meanwhile.
+      // The home server shows stale prices while it waits for a snapshot.
       const isOldPrice = order.record?.status === 'refused' && order.record.reason === 'price-changed'
-      if (!isOldPrice || oldPrices === oldPricesMax) return order
+      if (!isOldPrice || oldPrices === stalePriceRetriesMax) return order
       oldPrices += 1
     }
     return null
   }
 
-  async #settleOrders(): Promise<void> {
+  async #retryOrder(): Promise<void> {
     await this.orders.retryOne(this.user as UserId, this.model)
   }
 
-  /** Asks again for each order of which nothing is known, until all are decided. */
-  async settleAll(): Promise<void> {
+  /** Polls or resends every undecided order. */
+  async resolveOrders(): Promise<void> {
     if (this.user === null) return
-    await this.orders.settleAll(this.model)
+    await this.orders.resolveAll(this.model)
   }
 }
 
-function say({ outcome }: Operation<{ cart: CartView }>): string {
+function formatOutcome({ outcome }: Operation<{ cart: CartView }>): string {
   switch (outcome.kind) {
     case 'done':
       return `done at ${outcome.value.cart.home.node} epoch ${outcome.value.cart.epoch}`

@@ -1,31 +1,28 @@
-/**
- * Somebody who holds the cluster secret and is no member: connects to everybody, and says what would end the cluster if
- * anybody believed it.
- */
 import { requests, topics } from '../../../node/messages.ts'
-import { Fault } from '../../../node/kit/faults.ts'
-import type { ClusterId, Digest, LifeId, MemberId, Term } from '../../../node/kit/ids.ts'
-import { successionsMax } from '../../../node/network/hello.ts'
-import type { GossipMessage } from '../../../node/network/messages.ts'
-import type { Hello } from '../../../node/network/hello.ts'
-import type { MemberList } from '../../../node/cluster/messages.ts'
-import type { TransportHandlers } from '../../../node/network/port.ts'
-import type { RaftMessage } from '../../../node/raft/types.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { ClusterId, Digest, IncarnationId, MemberId, Term } from '../../../node/util/ids.ts'
+import { recoveryRecordsMax } from '../../../node/core/network/handshake.ts'
+import type { GossipMessage } from '../../../node/core/network/messages.ts'
+import type { Hello } from '../../../node/core/network/handshake.ts'
+import type { MemberList } from '../../../node/core/cluster/messages.ts'
+import type { TransportHandlers } from '../../../node/core/network/port.ts'
+import type { RaftMessage } from '../../../node/core/raft/types.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import { SimClock } from '../machines/scheduler.ts'
 import type { SimTransport } from '../machines/transport.ts'
-import type { Logger } from '../../../node/kit/clock.ts'
+import type { Logger } from '../../../node/util/clock.ts'
 
-const greatest = Number.MAX_SAFE_INTEGER
+const maxInteger = Number.MAX_SAFE_INTEGER
 const digest = 'f'.repeat(64) as Digest
-const life = 'f'.repeat(32) as LifeId
-const quiet: Logger = {
+const life = 'f'.repeat(32) as IncarnationId
+const silentLogger: Logger = {
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,
   error: () => undefined,
 }
 
+/** A non-member that holds the cluster secret, and sends forged messages that would break the cluster if accepted. */
 export class Intruder {
   readonly id: MemberId
   readonly #cluster: Cluster
@@ -33,9 +30,9 @@ export class Intruder {
   readonly #knows: Hello['knows']
   readonly #transport: SimTransport
 
-  /** `knows`: what it claims to remember of whoever listens. */
+  /** `knows` is the incarnation of each peer that the intruder claims to have seen. */
   constructor(cluster: Cluster, number: number, knows: Hello['knows'] = null) {
-    const [known] = cluster.lives().flatMap(({ life }) => life.stores.log.identity().clusterId ?? [])
+    const [known] = cluster.incarnations().flatMap(({ life }) => life.stores.log.identity().clusterId ?? [])
     if (known === undefined) throw new Error('an intruder needs a cluster')
     this.#cluster = cluster
     this.#clusterId = known
@@ -46,36 +43,36 @@ export class Intruder {
       p2p: `10.6.6.${number}:7000`,
       clock: new SimClock(cluster.scheduler),
       random: cluster.random.fork(this.id),
-      logger: quiet,
+      logger: silentLogger,
     })
-    const hello = { clusterId: known, node: 'intruder', starts: greatest, life }
-    const end = { lastTerm: greatest, lastIndex: greatest }
+    const hello = { clusterId: known, node: 'intruder', starts: maxInteger, life }
+    const end = { lastTerm: maxInteger, lastIndex: maxInteger }
     this.#transport.setHello({ ...hello, ...end, successions: this.#successions() })
   }
 
-  /** Comes in and goes on trying to get in everywhere. */
-  async come(): Promise<void> {
+  /** Connects to every node, and keeps reconnecting. */
+  async connect(): Promise<void> {
     await this.#transport.start(this.#handlers())
-    this.#transport.setPeers(this.#cluster.hosts.map(({ id, settings }) => ({ id, p2p: settings.p2p })))
+    this.#transport.setPeers(this.#cluster.hosts.map(({ id, nodeConfig }) => ({ id, p2p: nodeConfig.p2p })))
   }
 
-  /** How many listen to it. */
-  get peers(): number {
+  /** The number of nodes that accepted a connection. */
+  get rpc(): number {
     return this.#transport.connected().length
   }
 
-  leave(): void {
+  disconnect(): void {
     this.#cluster.network.crash(this.id)
   }
 
-  /** Everything that it can say, once, to everybody. */
-  speak(): void {
-    const terms = this.#cluster.lives().map(({ life }) => life.replica.parts.consensus.raft.term)
+  /** Sends every forged message once to every connected node. */
+  attack(): void {
+    const terms = this.#cluster.incarnations().map(({ life }) => life.replica.parts.raftDriver.raft.term)
     for (const { id } of this.#transport.connected())
-      for (const term of [...terms, Math.max(...terms) + 1, greatest])
+      for (const term of [...terms, Math.max(...terms) + 1, maxInteger])
         for (const message of messages(term)) this.#transport.send(id, message)
     this.#transport.publish('lease', this.#lease())
-    this.#transport.publish('presence', this.#presence())
+    this.#transport.publish('presence', this.#failureDetector())
   }
 
   #handlers(): TransportHandlers {
@@ -87,7 +84,7 @@ export class Intruder {
       raft: () => undefined,
       request: async (_from, request) => {
         if (request.kind === 'members') return this.#list() as never
-        throw new Fault('not-found', 'an intruder does no work')
+        throw new SoukError('not-found', 'an intruder does no work')
       },
       gossip: () => 'ignore',
       admit: () => undefined,
@@ -95,53 +92,53 @@ export class Intruder {
     }
   }
 
-  /** "Your cluster goes on as another one", in its own name and in a member's. */
+  /** Forges recovery records in the intruder's name and in the members' names. */
   #successions(): Hello['successions'] {
     const members = [this.id, ...this.#cluster.hosts.map(({ id }) => id)]
     const over = { from: this.#clusterId, to: 'f'.repeat(32) as ClusterId, addresses: [] }
-    return members.slice(0, successionsMax).map((by) => ({ ...over, by, signature: 'made up' }))
+    return members.slice(0, recoveryRecordsMax).map((by) => ({ ...over, by, signature: 'made up' }))
   }
 
   #list(): MemberList {
     return {
       clusterId: this.#clusterId,
       currency: 'USD',
-      membersVersion: greatest,
+      membersVersion: maxInteger,
       members: [],
       removed: this.#cluster.hosts.map(({ id }) => id),
-      term: greatest,
+      term: maxInteger,
       primary: this.id,
-      catalogVersion: greatest,
-      accountsIndex: greatest,
-      logTimeMs: greatest,
+      catalogVersion: maxInteger,
+      accountsIndex: maxInteger,
+      logTimeMs: maxInteger,
       placements: [],
     }
   }
 
   #lease(): GossipMessage<'lease'> {
     return {
-      term: greatest,
+      term: maxInteger,
       primary: this.id,
-      catalogVersion: greatest,
+      catalogVersion: maxInteger,
       catalogDigest: digest,
-      membersVersion: greatest,
-      ordersIndex: greatest,
-      accountsIndex: greatest,
-      preferencesIndex: greatest,
+      membersVersion: maxInteger,
+      ordersIndex: maxInteger,
+      accountsIndex: maxInteger,
+      preferencesIndex: maxInteger,
       voters: [this.id],
       learners: [],
-      configIndex: greatest,
-      logTimeMs: greatest,
+      configIndex: maxInteger,
+      logTimeMs: maxInteger,
     }
   }
 
-  #presence(): GossipMessage<'presence'> {
+  #failureDetector(): GossipMessage<'presence'> {
     return {
       member: this.id,
       starts: 1,
       life,
-      age: greatest,
-      sequence: greatest,
+      age: maxInteger,
+      sequence: maxInteger,
       draining: false,
       users: 0,
       carts: 0,
@@ -150,9 +147,9 @@ export class Intruder {
       placedVersion: 0,
       settledVersion: 0,
       loadPercent: 0,
-      catalogVersion: greatest,
+      catalogVersion: maxInteger,
       catalogDigest: digest,
-      membersVersion: greatest,
+      membersVersion: maxInteger,
       stopping: false,
     }
   }
@@ -160,14 +157,14 @@ export class Intruder {
 
 function messages(term: Term): RaftMessage[] {
   const entries = [{ index: 1, term, kind: 'noop', data: '' }] as const
-  const end = { lastIndex: greatest, lastTerm: term }
+  const end = { lastIndex: maxInteger, lastTerm: term }
   return [
     { kind: 'heartbeat', term, commitIndex: 1, round: 1 },
     { kind: 'append', term, previousIndex: 0, previousTerm: 0, entries, commitIndex: 1, round: 1 },
     { kind: 'pre-vote', term, ...end },
     { kind: 'vote', term, ...end, transfer: true },
     { kind: 'vote-reply', term, granted: true },
-    { kind: 'heartbeat-reply', term, round: 1, lastIndex: greatest },
+    { kind: 'heartbeat-reply', term, round: 1, lastIndex: maxInteger },
     { kind: 'timeout-now', term },
   ]
 }

@@ -1,10 +1,10 @@
-/** The simulator's operators look before they destroy a disk (test/sim/faults/losses.ts): what they count as a copy. */
+/** Tests which replicas the simulated operators count before they destroy a disk. */
 import { afterEach, expect, test } from 'vitest'
 import { CartDocument, newLineage } from '../../../crdt/cart.ts'
-import type { Sku, UserId } from '../../../node/kit/ids.ts'
+import type { Sku, UserId } from '../../../node/util/ids.ts'
 import { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
-import { soleCopies } from './losses.ts'
+import { findSoleReplicas } from './losses.ts'
 
 const user = 'g20454-000000000000000000000001' as UserId
 const bootLimitMs = 30_000
@@ -19,19 +19,19 @@ function put(host: Host): void {
   host.life?.stores.local.carts.put({ ...row, state: document.encode(), hash: document.contentHash() })
 }
 
-test('only a copy of another member of the set is one that stays', async () => {
+test('only a replica on another member of the server set counts as surviving', async () => {
   cluster = new Cluster({ seed: 1, nodes: 4, eligible: 4, trace: false })
   expect(await cluster.boot(bootLimitMs)).toBe(true)
-  const ids = cluster.lives()[0]?.life.replica.parts.homes.serverSet(user) ?? []
+  const ids = cluster.incarnations()[0]?.life.replica.parts.homes.serverSet(user) ?? []
   const [home, second] = cluster.hosts.filter(({ id }) => ids.includes(id)) as [Host, Host]
   const [outside] = cluster.hosts.filter(({ id }) => !ids.includes(id)) as [Host]
-  expect(soleCopies(cluster, home, [user])).toEqual([])
+  expect(findSoleReplicas(cluster, home, [user])).toEqual([])
   put(home)
   put(outside)
-  // It forgets its copy once it believes that the set has the cart.
-  expect(soleCopies(cluster, home, [user])).toEqual([user])
+  // A host outside the server set drops its replica once it believes that the set has the cart.
+  expect(findSoleReplicas(cluster, home, [user])).toEqual([user])
   put(second)
-  expect(soleCopies(cluster, home, [user])).toEqual([])
+  expect(findSoleReplicas(cluster, home, [user])).toEqual([])
   second.isRemoved = true
-  expect(soleCopies(cluster, home, [user])).toEqual([user])
+  expect(findSoleReplicas(cluster, home, [user])).toEqual([user])
 })

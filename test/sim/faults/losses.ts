@@ -1,58 +1,58 @@
 /**
- * The permanent losses that the cluster can afford. The promises are about disks that come back, or about one that does not:
- * a majority of the voters' disks, or the last copy of a cart, may not go.
+ * Decides which permanent disk losses are within the guarantees: a majority of voters and one replica of each cart must
+ * survive.
  */
 import type { CartDocument } from '../../../crdt/cart.ts'
-import type { MemberRecord } from '../../../node/cluster/member.ts'
-import { serverSet } from '../../../node/homes/placement.ts'
-import type { RaftConfig } from '../../../node/raft/types.ts'
-import type { MemberId, UserId } from '../../../node/kit/ids.ts'
-import type { PictureName } from '../../../node/pictures/picture.ts'
-import type { Stores } from '../../../node/state/databases.ts'
+import type { MemberRecord } from '../../../node/core/cluster/member.ts'
+import { serverSet } from '../../../node/core/homes/placement.ts'
+import type { RaftConfig } from '../../../node/core/raft/types.ts'
+import type { MemberId, UserId } from '../../../node/util/ids.ts'
+import type { ImageName } from '../../../node/shop/images/image.ts'
+import type { Stores } from '../../../node/core/state/databases.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
-import { storedCart } from '../../worlds/stored-cart.ts'
+import { storedCart } from '../../fixtures/stored-cart.ts'
 
-/** Entries are read in one go: the logs here are short. */
+/** Large enough to read any simulated log in one call. */
 const entriesBytesMax = 64 * 1024 * 1024
 
-/** The configuration in force by this disk: the newest in its log, committed or not. */
-function configOf({ log }: Stores): RaftConfig {
+/** Returns the latest configuration in the log, committed or not. */
+function readLatestConfig({ log }: Stores): RaftConfig {
   const entries = log.entries(log.snapshotIndex() + 1, log.lastIndex(), entriesBytesMax)
   const newest = entries.findLast(({ kind }) => kind === 'config')
   return newest === undefined ? log.snapshotConfig() : (JSON.parse(newest.data) as RaftConfig)
 }
 
-/** Those whose disks count: removed ones, and copies that will be refused, are as good as gone. */
-function staying(cluster: Cluster): Host[] {
-  return cluster.inService.filter(({ isRemoved, isOldCopy }) => !isRemoved && !isOldCopy)
+/** Returns the hosts whose disks will survive: not being removed, and not rolled back to a stale copy. */
+function findSurvivors(cluster: Cluster): Host[] {
+  return cluster.inService.filter(({ isRemoved, isRolledBack: isOldCopy }) => !isRemoved && !isOldCopy)
 }
 
-/** The voters of a configuration, and those that there will be when its learners, one or two, have caught up. */
-function electorates({ voters, learners }: RaftConfig): (readonly MemberId[])[] {
+/** Returns the current voter set, and each voter set that promoting its one or two learners can produce. */
+function listVoterSets({ voters, learners }: RaftConfig): (readonly MemberId[])[] {
   return [voters, ...learners.map((learner) => [...voters, learner]), [...voters, ...learners]]
 }
 
-/** Would the voters of some configuration have no majority any more, for ever, without this machine's disk? */
+/** Returns whether losing the host's disk would permanently cost some configuration its quorum. */
 export function breaksMajority(cluster: Cluster, host: Host): boolean {
   const left = new Set(
-    staying(cluster)
+    findSurvivors(cluster)
       .filter((other) => other !== host)
       .map(({ id }) => id),
   )
   return cluster.inService.some(
     (other) =>
       other.hasData &&
-      other.stores.shop.feed() === 'log' &&
-      electorates(configOf(other.stores)).some(
+      other.stores.shop.replicationMode() === 'log' &&
+      listVoterSets(readLatestConfig(other.stores)).some(
         (ids) => ids.includes(host.id) && ids.filter((id) => left.has(id)).length <= ids.length / 2,
       ),
   )
 }
 
-/** The newest list that anybody has. */
+/** Returns the most recent member list of any running node. */
 export function newestMembers(cluster: Cluster): readonly MemberRecord[] {
-  const lists = cluster.lives().map(({ life }) => life.replica.parts.members)
+  const lists = cluster.incarnations().map(({ life }) => life.replica.parts.members)
   const newest = lists.reduce<(typeof lists)[number] | null>(
     (best, list) => (best === null || list.version() > best.version() ? list : best),
     null,
@@ -61,19 +61,18 @@ export function newestMembers(cluster: Cluster): readonly MemberRecord[] {
 }
 
 /**
- * Users of whose cart this disk holds something that no other member of their set holds. A copy elsewhere (at a
- * member that has left the set) goes as soon as its holder believes that the set has the cart, and whoever
- * it believes that of may be the one who is lost here.
+ * Returns the users whose cart has changes on `host` that no other member of its server set has. Replicas outside the set
+ * do not count: they are dropped as soon as a member of the set, possibly `host`, has acknowledged them.
  */
-export function soleCopies(cluster: Cluster, host: Host, users: readonly UserId[]): UserId[] {
+export function findSoleReplicas(cluster: Cluster, host: Host, users: readonly UserId[]): UserId[] {
   const members = newestMembers(cluster)
-  const left = staying(cluster).filter((other) => other !== host)
+  const left = findSurvivors(cluster).filter((other) => other !== host)
   return users.filter((user) => {
-    const own = copyOf(host, user)
+    const own = readReplica(host, user)
     if (own === null) return false
-    const set = serverSet(user, members, host.settings.serverSetSize)
+    const set = serverSet(user, members, host.nodeConfig.serverSetSize)
     const others = left.filter(({ id }) => set.includes(id))
-    const copies = others.map((other) => copyOf(other, user)).filter((copy) => copy !== null)
+    const copies = others.map((other) => readReplica(other, user)).filter((copy) => copy !== null)
     if (copies.some((copy) => copy.contentHash() === own.contentHash())) return false
     const [union, ...rest] = copies
     if (union === undefined) return true
@@ -85,15 +84,15 @@ export function soleCopies(cluster: Cluster, host: Host, users: readonly UserId[
 }
 
 /** Returns true if a machine that stays in the cluster, other than `lost`, has the image on its disk. */
-export function isImageKept(cluster: Cluster, name: PictureName, lost: Host | null = null): boolean {
-  return staying(cluster).some((host) => host !== lost && host.pictures.files.has(name))
+export function hasImageReplica(cluster: Cluster, name: ImageName, lost: Host | null = null): boolean {
+  return findSurvivors(cluster).some((host) => host !== lost && host.images.files.has(name))
 }
 
 /** Makes each write of an image at this machine take `durationMs`. */
 export function slowDownImages(host: Host, durationMs: number): void {
-  host.pictures.writing = () => new Promise((resolve) => void host.life?.clock.timer(durationMs, resolve))
+  host.images.writing = () => new Promise((resolve) => void host.life?.clock.timer(durationMs, resolve))
 }
 
-function copyOf(host: Host, user: UserId): CartDocument | null {
+function readReplica(host: Host, user: UserId): CartDocument | null {
   return host.hasData ? storedCart(host.stores.local, user) : null
 }

@@ -1,17 +1,17 @@
-/** The seed chooses the faults: each world has its own mix of faults and operations. Everything heals in the end. */
 import type { Tally } from '../clients/client.ts'
 import type { Host } from '../machines/host.ts'
 import { networkFaults } from './network-faults.ts'
-import { calmNetwork } from '../machines/network.ts'
+import { healthyNetwork } from '../machines/network.ts'
 import { Operators } from './operators.ts'
 import { processFaults } from './process-faults.ts'
 import type { Action, Scene } from './scene.ts'
 import { secretFaults } from './secret-faults.ts'
 
-/** Pauses between two faults, so that several overlap at times. */
+/** The pause between faults, short enough that they sometimes overlap. */
 const quietMinMs = 200
 const quietMaxMs = 3_000
 
+/** Injects random faults and operator actions until the run heals. */
 export class Nemesis {
   readonly #scene: Scene
   readonly operators: Operators
@@ -29,7 +29,7 @@ export class Nemesis {
       ...secretFaults(scene),
       ...this.operators.actions(),
     ]
-    // Each world has its own mix: some faults often, some never.
+    // Swarm testing: each seed weights the faults differently, and disables some.
     const mixed = all.map((action) => ({
       ...action,
       weight: action.weight * scene.random.pick([0, 0.5, 1, 1, 3]),
@@ -37,11 +37,11 @@ export class Nemesis {
     this.#actions = mixed.every(({ weight }) => weight === 0) ? all : mixed
   }
 
-  async haunt(goesOn: () => boolean): Promise<void> {
+  async run(shouldContinue: () => boolean): Promise<void> {
     const { cluster, random } = this.#scene
-    while (goesOn()) {
+    while (shouldContinue()) {
       await cluster.sleep(random.between(quietMinMs, quietMaxMs))
-      if (!goesOn()) return
+      if (!shouldContinue()) return
       if (cluster.nowMs < this.#scene.quietUntilMs) continue
       const { name, perform } = this.#pick()
       if (!perform()) continue
@@ -50,24 +50,24 @@ export class Nemesis {
     }
   }
 
-  /** Everything that was broken is mended: all nodes up (but one that stays dead), the network calm and whole. */
+  /** Ends all faults and starts every node. `dead`, if given, is killed and stays down. */
   heal(dead: Host | null = null): void {
     const { cluster } = this.#scene
     this.#scene.isOver = true
     dead?.kill()
     cluster.network.heal()
-    cluster.network.settings = { ...calmNetwork }
+    cluster.network.nodeConfig = { ...healthyNetwork }
     for (const host of cluster.inService) {
       host.setClock(0)
       cluster.network.resume(host.id)
-      host.life?.disk.spare()
+      host.life?.disk.clearFaults()
       host.life?.disk.fill([])
       if (host.life !== null) host.life.disk.isSlow = false
       if (host !== dead) host.start()
     }
   }
 
-  /** Names of everything that may go wrong. */
+  /** The names of all faults. */
   get names(): string[] {
     return this.#actions.map(({ name }) => name)
   }

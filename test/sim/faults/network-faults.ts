@@ -1,24 +1,24 @@
-/** Faults between machines: splits of any shape, cuts in one direction, links that come and go, loss, slowness. */
-import type { MemberId } from '../../../node/kit/ids.ts'
+import type { MemberId } from '../../../node/util/ids.ts'
 import type { Host } from '../machines/host.ts'
-import { calmNetwork } from '../machines/network.ts'
+import { healthyNetwork } from '../machines/network.ts'
 import type { NetworkSettings } from '../machines/network.ts'
 import type { Action, Scene } from './scene.ts'
 
-/** From a blink to longer than connections live without an answer (`silentCloseMs`). */
+/** From a brief cut to one that can outlast the idle timeout of connections (`silentCloseMs`). */
 const cutMinMs = 500
 const cutMaxMs = 12_000
 const flapsMax = 12
 
+/** Returns the network faults: partitions, one-way cuts, flapping links, message loss and latency. */
 export function networkFaults(scene: Scene): Action[] {
-  const disturbs = (name: string, weight: number, settings: Partial<NetworkSettings>): Action => ({
+  const disturbs = (name: string, weight: number, nodeConfig: Partial<NetworkSettings>): Action => ({
     name,
     weight,
-    perform: () => disturb(scene, settings),
+    perform: () => disturb(scene, nodeConfig),
   })
   return [
     { name: 'split in two', weight: 2, perform: () => split(scene) },
-    { name: 'cut one off', weight: 2, perform: () => cutOff(scene, scene.somebody()) },
+    { name: 'cut one off', weight: 2, perform: () => cutOff(scene, scene.pickTarget()) },
     { name: 'cut one way', weight: 2, perform: () => cutBetween(scene, false) },
     { name: 'cut a pair', weight: 1.5, perform: () => cutBetween(scene, true) },
     { name: 'one cut link', weight: 2, perform: () => cutLinkForAWhile(scene) },
@@ -61,7 +61,7 @@ function cutOff(scene: Scene, host: Host | null): boolean {
   return true
 }
 
-/** Two that don't hear each other, in one direction or both, not even through a relay, while everybody else hears both. */
+/** Blocks traffic between two nodes, relayed traffic included, in one direction or both. Other pairs are unaffected. */
 function cutBetween(scene: Scene, bothWays: boolean): boolean {
   const [one, other] = pair(scene)
   const cuts = bothWays
@@ -106,7 +106,7 @@ function pair(scene: Scene): [Host, Host] {
   return primary !== null && primary !== other && scene.random.chance(0.5) ? [primary, other] : [one, other]
 }
 
-/** A link that goes and comes back again and again, fast enough to break elections off and start new ones. */
+/** Cuts and restores a link repeatedly, fast enough to interrupt elections and trigger new ones. */
 function flap(scene: Scene): boolean {
   const [one, other] = pair(scene)
   const { network } = scene.cluster
@@ -115,9 +115,9 @@ function flap(scene: Scene): boolean {
   const cut = (): void => {
     network.block(one.id, other.id)
     network.block(other.id, one.id)
-    scene.later(50, 900, mend)
+    scene.later(50, 900, restore)
   }
-  const mend = (): void => {
+  const restore = (): void => {
     network.unblock(one.id, other.id)
     network.unblock(other.id, one.id)
     left -= 1
@@ -127,12 +127,12 @@ function flap(scene: Scene): boolean {
   return true
 }
 
-function disturb(scene: Scene, settings: Partial<NetworkSettings>): boolean {
+function disturb(scene: Scene, nodeConfig: Partial<NetworkSettings>): boolean {
   const { network } = scene.cluster
-  scene.note(`disturbs the network: ${JSON.stringify(settings)}`)
-  network.settings = { ...calmNetwork, ...settings }
+  scene.note(`disturbs the network: ${JSON.stringify(nodeConfig)}`)
+  network.nodeConfig = { ...healthyNetwork, ...nodeConfig }
   scene.later(500, 6_000, () => {
-    network.settings = { ...calmNetwork }
+    network.nodeConfig = { ...healthyNetwork }
   })
   return true
 }

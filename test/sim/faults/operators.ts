@@ -1,72 +1,72 @@
-/**
- * Operators act on a running cluster: hand-over, drain, eligibility, new machines, removals, disks replaced. They look
- * before they act (a majority stays, no cart is lost), and ask again until they know what became of it.
- */
-import { isFault } from '../../../node/kit/faults.ts'
-import type { MemberRecord } from '../../../node/cluster/member.ts'
-import type { Life as LogLife } from '../../../node/log/lives.ts'
-import type { MemberId, NodeName, UserId } from '../../../node/kit/ids.ts'
-import type { StoreImages } from '../../../node/state/databases.ts'
-import type { Host, Life } from '../machines/host.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { MemberRecord } from '../../../node/core/cluster/member.ts'
+import type { Incarnation as LogLife } from '../../../node/core/log/incarnations.ts'
+import type { MemberId, NodeName, UserId } from '../../../node/util/ids.ts'
+import type { StoreImages } from '../../../node/core/state/databases.ts'
+import type { Host, SimIncarnation } from '../machines/host.ts'
 import { watchRemoval } from '../checkers/image-checks.ts'
-import { breaksMajority, isImageKept, newestMembers, slowDownImages, soleCopies } from './losses.ts'
+import { breaksMajority, hasImageReplica, newestMembers, slowDownImages, findSoleReplicas } from './losses.ts'
 import type { Action, Scene } from './scene.ts'
 
-/** Machines in service at once (the issue: 3 to 7), and over a whole world. */
+/** The most hosts in service at once, and in a whole run. */
 const nodesMax = 7
 const machinesMax = 9
-/** Two voters would wait for each other in most of a world's trouble. */
+/** With only two voters, almost any fault would cost the quorum. */
 const eligibleMin = 3
-const askAgainMs = 500
-/** How often the operator looks whether a copy can be put back, and for how long that takes at most. */
-const copyLooks = 30
-/** An operator looks whether the node was let in, and else does it again. */
+const retryDelayMs = 500
+/** How many times to check whether a stale copy of a disk can be restored. */
+const rollbackAttemptsMax = 30
+/** How long to wait for a replacement node to join before allowing it again. */
 const allowAgainMs = 5_000
-/** Hellos go through in this time, or the copy is refused. */
-const copyQuietMs = 1_500
+/** A fault-free period in which the handshakes that detect a rollback can complete. */
+const rollbackQuietMs = 1_500
 
-type Copy = {
+type DiskCopy = {
   readonly host: Host
-  /** Of the disk that was copied. */
+  /** The member id on the copied disk. */
   readonly id: MemberId
   readonly images: StoreImages
   readonly life: LogLife
   readonly members: ReadonlySet<MemberId>
 }
 
+/**
+ * Performs operator actions: primary transfers, drains, eligibility changes, joins, removals and disk replacements. Checks
+ * first that the quorum and every cart survive, and retries until the outcome is known.
+ */
 export class Operators {
   readonly #scene: Scene
-  /** Removals of which it is not known yet whether they happened, or whose machine still runs; disks replaced without leave. */
+  /** The number of removals and disk replacements in progress. */
   pending = 0
 
   constructor(scene: Scene) {
     this.#scene = scene
-    scene.cluster.onGivenUp = (host) => this.#empty(host)
+    scene.cluster.onStaleDirectory = (host) => this.#wipeStale(host)
   }
 
   actions(): Action[] {
     return [
-      { name: 'hand over', weight: 0.7, perform: () => this.#handOver() },
+      { name: 'hand over', weight: 0.7, perform: () => this.#transferPrimary() },
       { name: 'drain', weight: 0.7, perform: () => this.#drain() },
       { name: 'change eligibility', weight: 0.7, perform: () => this.#changeEligibility() },
       { name: 'a machine joins', weight: 0.7, perform: () => this.#join() },
       { name: 'a member is removed', weight: 0.8, perform: () => this.#remove() },
       { name: 'a move with images', weight: 1, perform: () => this.#move() },
       { name: 'a disk is wiped', weight: 1.2, perform: () => this.#wipe() },
-      { name: 'a restored copy', weight: 1.2, perform: () => this.#copy() },
+      { name: 'a restored copy', weight: 1.2, perform: () => this.#copyDisk() },
     ]
   }
 
-  #handOver(): boolean {
+  #transferPrimary(): boolean {
     const primary = this.#scene.primary()
     this.#scene.note(`hands over the lease of ${primary?.name ?? 'nobody'}`)
-    // Refusals are an operator's business, and whatever else is wrong shows in what follows.
+    // The transfer may be refused. The checkers catch any other problem.
     primary?.life?.api.cluster.handOver(null).catch(() => undefined)
     return primary !== null
   }
 
   #drain(): boolean {
-    const host = this.#scene.anybody()
+    const host = this.#scene.pickHost()
     if (host === null) return false
     this.#scene.note(`drains ${host.name}`)
     this.#patch(host.name, { draining: true })
@@ -79,7 +79,7 @@ export class Operators {
 
   #patch(node: NodeName, patch: { draining?: boolean; eligible?: boolean }): void {
     this.#scene
-      .anybody()
+      .pickHost()
       ?.life?.api.cluster.patchMember(node, patch)
       .catch(() => this.#scene.note(`the patch of ${node} was refused`))
   }
@@ -88,15 +88,16 @@ export class Operators {
     return newestMembers(this.#scene.cluster)
   }
 
-  #maySpare(host: Host): boolean {
+  #hasEnoughEligibleWithout(host: Host): boolean {
     const eligible = this.#members().filter((member) => member.eligible)
     return eligible.length > eligibleMin || eligible.every(({ node }) => node !== host.name)
   }
 
   #changeEligibility(): boolean {
-    const host = this.#scene.anybody()
+    const host = this.#scene.pickHost()
     const own = this.#members().find(({ node }) => node === host?.name)
-    if (host === null || own === undefined || (own.eligible && !this.#maySpare(host))) return false
+    if (host === null || own === undefined || (own.eligible && !this.#hasEnoughEligibleWithout(host)))
+      return false
     this.#scene.note(`makes ${host.name} ${own.eligible ? 'not ' : ''}eligible`)
     this.#patch(host.name, { eligible: !own.eligible })
     return true
@@ -123,15 +124,13 @@ export class Operators {
     return true
   }
 
-  // ---------------------------------------------------------------- losses
-
   #users(): UserId[] {
     return this.#scene.shoppers.flatMap(({ users }) => users)
   }
 
   /**
-   * A machine whose new disk was not let in yet: removed by name, it would go by its old entry and come in after it; and
-   * wiped again, the join that is under way for this disk might come in after that of the next, in whose place it would be.
+   * Whether the host's current disk has joined. Until then, a removal by name would hit its old member, and a second wipe
+   * could let the pending join overtake that of the next disk.
    */
   #isListed(host: Host): boolean {
     return this.#members().some(({ id }) => id === host.id)
@@ -140,8 +139,8 @@ export class Operators {
   #canLose(host: Host): boolean {
     const { cluster } = this.#scene
     if (host.isRemoved || !host.hasData || breaksMajority(cluster, host)) return false
-    if (![...this.#scene.images].every((name) => isImageKept(cluster, name, host))) return false
-    return soleCopies(cluster, host, this.#users()).length === 0
+    if (![...this.#scene.images].every((name) => hasImageReplica(cluster, name, host))) return false
+    return findSoleReplicas(cluster, host, this.#users()).length === 0
   }
 
   #wipe(): boolean {
@@ -157,15 +156,15 @@ export class Operators {
   }
 
   #replaceDisk(host: Host): void {
-    host.wipe(this.#scene.cluster.addressesBut(host))
+    host.wipe(this.#scene.cluster.addressesExcept(host))
     this.pending += 1
-    void this.#allowSuccessor(host).finally(() => {
+    void this.#allowReplacement(host).finally(() => {
       this.pending -= 1
     })
   }
 
-  /** A back-up of a directory is made, and put back later, which nobody should do. */
-  #copy(): boolean {
+  /** Copies a data directory and later rolls the host back to the copy, which nodes must detect. */
+  #copyDisk(): boolean {
     const { cluster, random } = this.#scene
     const host = random
       .shuffle(cluster.inService)
@@ -173,63 +172,61 @@ export class Operators {
     if (host === undefined || !host.hasData) return false
     this.#scene.note(`copies the disk of ${host.name}`)
     const members = new Set(host.stores.shop.members.all().map(({ id }) => id))
-    const copy = { host, id: host.id, images: host.image(), life: host.stores.log.life(), members }
-    this.#putBack(copy, copyLooks)
+    const copy = { host, id: host.id, images: host.image(), life: host.stores.log.incarnation(), members }
+    this.#rollBack(copy, rollbackAttemptsMax)
     return true
   }
 
-  #putBack(copy: Copy, looks: number): void {
+  #rollBack(copy: DiskCopy, attemptsLeft: number): void {
     const { host, images } = copy
     this.#scene.later(500, 1_500, () => {
-      if (host.id !== copy.id || host.isRemoved || host.isRetired || looks === 0) return
-      if (!this.#willBeRefused(copy) || !this.#canLose(host)) return this.#putBack(copy, looks - 1)
+      if (host.id !== copy.id || host.isRemoved || host.isRetired || attemptsLeft === 0) return
+      if (!this.#willBeRefused(copy) || !this.#canLose(host)) return this.#rollBack(copy, attemptsLeft - 1)
       this.#scene.note(`puts the copy back at ${host.name}`)
-      this.#scene.quietUntilMs = this.#scene.cluster.nowMs + copyQuietMs
+      this.#scene.quietUntilMs = this.#scene.cluster.nowMs + rollbackQuietMs
       host.kill()
-      // It had just given up an earlier copy, and was emptied.
+      // The kill revealed an earlier rollback, and the host was wiped.
       if (host.id !== copy.id) return
       host.restore(images)
       host.start()
     })
   }
 
-  /**
-   * All others remember something newer, and it is calm. A copy that meets nobody who knows better is one that nobody can
-   * find out.
-   */
-  #willBeRefused({ host, life, members }: Copy): boolean {
+  /** Whether the rollback is detectable: the network is healthy, and every other node has seen a later incarnation. */
+  #willBeRefused({ host, life, members }: DiskCopy): boolean {
     const { cluster } = this.#scene
     const others = cluster.inService.filter((other) => other !== host)
     return (
-      cluster.network.isCalm &&
-      // The copy believes only members that it knows.
+      cluster.network.isHealthy &&
+      // The restored node trusts only members in its own list.
       others.some(({ id }) => members.has(id)) &&
       others.every((other) => {
-        const known = other.hasData ? other.stores.log.knownLife(host.id) : null
+        const known = other.hasData ? other.stores.log.peerIncarnation(host.id) : null
         const isNewer =
           known !== null && (known.starts === life.starts ? known.age > life.age : known.starts > life.starts)
-        return isNewer && other.isUp && !other.isPaused && !other.isOldCopy
+        return isNewer && other.isUp && !other.isPaused && !other.isRolledBack
       })
     )
   }
 
-  /** The operator does as the message of a node says that gave its directory up. */
-  #empty(host: Host): void {
+  /** Wipes and restarts a node that found its data directory stale, as its error message instructs. */
+  #wipeStale(host: Host): void {
     const { cluster } = this.#scene
     this.#scene.note(`empties ${host.name}`)
     this.#replaceDisk(host)
-    cluster.scheduler.after(askAgainMs, () => void host.start())
+    cluster.scheduler.after(retryDelayMs, () => void host.start())
   }
 
-  /** Before or after the emptied machine knocks: until it is let in under its old name. */
-  async #allowSuccessor(host: Host): Promise<void> {
+  /** Marks the host's old member as replaceable, repeatedly, until the wiped host has joined under the same name. */
+  async #allowReplacement(host: Host): Promise<void> {
     const { cluster } = this.#scene
-    // A machine that is being removed was let in meanwhile.
+    // If the host is being removed, it has joined in the meantime.
     while (!this.#isListed(host) && !host.isRemoved) {
-      const asked = this.#scene.anybody()
-      const isAllowed = asked === null || asked === host ? false : await this.#allow(asked, host)
-      // An earlier request of the lost node may still take the permission back.
-      await cluster.sleep(isAllowed ? allowAgainMs : askAgainMs)
+      const coordinator = this.#scene.pickHost()
+      const isAllowed =
+        coordinator === null || coordinator === host ? false : await this.#allow(coordinator, host)
+      // A delayed request from the old member can still revoke the permission.
+      await cluster.sleep(isAllowed ? allowAgainMs : retryDelayMs)
     }
   }
 
@@ -251,46 +248,46 @@ export class Operators {
     if (staying.length <= 3) return false
     const host = random
       .shuffle(staying.filter((other) => among.includes(other)))
-      .find((other) => this.#isListed(other) && this.#maySpare(other) && this.#canLose(other))
+      .find((other) => this.#isListed(other) && this.#hasEnoughEligibleWithout(other) && this.#canLose(other))
     if (host === undefined) return false
     this.#scene.note(`removes ${host.name}`)
     host.isRemoved = true
     this.pending += 1
-    void this.#carryOut(host).finally(() => {
+    void this.#decommission(host).finally(() => {
       this.pending -= 1
     })
     return true
   }
 
-  async #carryOut(host: Host): Promise<void> {
+  async #decommission(host: Host): Promise<void> {
     const { cluster, random } = this.#scene
-    if (!(await this.#askUntilRemoved(host))) {
+    if (!(await this.#removeWithRetry(host))) {
       host.isRemoved = false
       return
     }
     this.#scene.note(`${host.name} is removed`)
     await cluster.sleep(random.between(0, 6_000))
-    // However long it takes until it is in touch with the set and has handed over what it holds: it may have been cut off
-    // when it was removed, and have taken changes together with another one that was, which are promised (P5).
-    while (soleCopies(cluster, host, this.#users()).length > 0) await cluster.sleep(askAgainMs)
+    // Waits until the host has handed off its carts. While partitioned it may have acknowledged changes together with
+    // another removed member, and guarantee P5 covers those.
+    while (findSoleReplicas(cluster, host, this.#users()).length > 0) await cluster.sleep(retryDelayMs)
     this.#scene.note(`shuts ${host.name} down for good`)
     host.kill()
     host.isRetired = true
     if (random.chance(0.6)) this.#setUpAgain(host)
   }
 
-  /** False when the cluster would not do it. */
-  async #askUntilRemoved(host: Host): Promise<boolean> {
+  /** Retries the removal until it succeeds. Returns false if the cluster refuses it. */
+  async #removeWithRetry(host: Host): Promise<boolean> {
     const { cluster } = this.#scene
     for (;;) {
-      const life = this.#scene.anybody()?.life ?? null
-      const answer = life === null ? 'again' : await this.#ask(life, host)
-      if (answer !== 'again') return answer === 'done'
-      await cluster.sleep(askAgainMs)
+      const life = this.#scene.pickHost()?.life ?? null
+      const result = life === null ? 'again' : await this.#requestRemoval(life, host)
+      if (result !== 'again') return result === 'done'
+      await cluster.sleep(retryDelayMs)
     }
   }
 
-  #ask(life: Life, host: Host): Promise<'done' | 'refused' | 'again'> {
+  #requestRemoval(life: SimIncarnation, host: Host): Promise<'done' | 'refused' | 'again'> {
     return new Promise((resolve) => {
       life.onEnd(() => resolve('again'))
       life.clock.run(() => {
@@ -301,8 +298,8 @@ export class Operators {
             resolve('done')
           },
           (error: unknown) => {
-            if (!isFault(error) || 'awaitedBy' in error.data) return resolve('again')
-            // An earlier attempt may have done it; a node that is behind may not know the member yet.
+            if (!isSoukError(error) || 'awaitedBy' in error.data) return resolve('again')
+            // Either an earlier attempt succeeded, or a lagging node does not know the member yet.
             const isListed = this.#members().some(({ id }) => id === host.id)
             if (error.code === 'not-found') return resolve(isListed ? 'again' : 'done')
             const isRefused = error.code === 'conflict' || error.code === 'needs-confirmation'
@@ -318,7 +315,7 @@ export class Operators {
     this.#scene.later(500, 8_000, () => {
       if (cluster.inService.length >= nodesMax) return
       this.#scene.note(`sets ${host.name} up again, empty`)
-      host.wipe(cluster.addressesBut(host))
+      host.wipe(cluster.addressesExcept(host))
       host.isRetired = false
       host.start()
     })

@@ -1,14 +1,14 @@
-/** Faults of single machines: their processes are killed, stopped or held up, their disks fail or fill. */
-import { dayMs } from '../../../node/kit/ids.ts'
-import type { Blow, StoreName } from '../machines/disk.ts'
+import { dayMs } from '../../../node/util/ids.ts'
+import type { WriteFault, StoreName } from '../machines/disk.ts'
 import type { Host } from '../machines/host.ts'
 import type { Action, Scene } from './scene.ts'
 
-/** A node that is killed or whose disk fails is struck at one of so many writes from now: any point of any protocol. */
+/** A crash or disk failure hits one of the next `writesMax` writes, so it can land at any step of a protocol. */
 const writesMax = 30
-/** Within what is tolerated, and beyond every age at which something expires. */
+/** One hour is tolerated. The larger errors exceed every expiry time. */
 const clockErrorsMs = [3_600_000, 40 * dayMs, 1_000 * dayMs]
 
+/** Returns the faults of single hosts: crashes, power cuts, pauses, restarts, disk faults and clock skew. */
 export function processFaults(scene: Scene): Action[] {
   const kills = (name: string, weight: number, targets: () => (Host | null)[]): Action => ({
     name,
@@ -19,15 +19,15 @@ export function processFaults(scene: Scene): Action[] {
     },
   })
   return [
-    kills('kill anybody', 2, () => [scene.anybody()]),
+    kills('kill anybody', 2, () => [scene.pickHost()]),
     kills('kill the primary', 2, () => [scene.primary()]),
     kills('kill a home', 2, () => [scene.home()]),
     kills('kill home and primary', 1, () => [scene.home(), scene.primary()]),
     kills('kill everybody', 0.4, () => scene.cluster.inService),
-    { name: 'kill at a write', weight: 3, perform: () => strike(scene, 'kill') },
-    { name: 'power cut in a flush', weight: 1.5, perform: () => strike(scene, 'cut') },
-    { name: 'disk fails', weight: 1.5, perform: () => strike(scene, 'fail') },
-    { name: 'files are deleted', weight: 0.7, perform: () => deleteFiles(scene, [scene.somebody()]) },
+    { name: 'kill at a write', weight: 3, perform: () => failAtWrite(scene, 'kill') },
+    { name: 'power cut in a flush', weight: 1.5, perform: () => failAtWrite(scene, 'cut') },
+    { name: 'disk fails', weight: 1.5, perform: () => failAtWrite(scene, 'fail') },
+    { name: 'files are deleted', weight: 0.7, perform: () => deleteFiles(scene, [scene.pickTarget()]) },
     {
       name: 'all files are deleted',
       weight: 0.3,
@@ -36,8 +36,8 @@ export function processFaults(scene: Scene): Action[] {
     { name: 'disk full', weight: 1.5, perform: () => fill(scene) },
     { name: 'disk slow', weight: 1, perform: () => slowDown(scene) },
     { name: 'pause', weight: 2, perform: () => pause(scene) },
-    { name: 'restart in order', weight: 1, perform: () => restartInOrder(scene) },
-    { name: 'set a clock wrong', weight: 0.5, perform: () => setClocks(scene, [scene.somebody()]) },
+    { name: 'restart in order', weight: 1, perform: () => restartGracefully(scene) },
+    { name: 'set a clock wrong', weight: 0.5, perform: () => setClocks(scene, [scene.pickTarget()]) },
     { name: 'set all clocks wrong', weight: 0.5, perform: () => setClocks(scene, scene.cluster.hosts) },
   ]
 }
@@ -50,12 +50,12 @@ function kill(scene: Scene, host: Host | null, dark: boolean): boolean {
   return true
 }
 
-function strike(scene: Scene, kind: Blow['kind']): boolean {
-  const host = scene.somebody()
+function failAtWrite(scene: Scene, kind: WriteFault['kind']): boolean {
+  const host = scene.pickTarget()
   const life = host?.life ?? null
   if (host === null || life === null) return false
   const count = scene.random.below(writesMax) + 1
-  // Before it there is nothing that a power cut could take back.
+  // A power cut before the write would have nothing to undo.
   const after = kind === 'cut' || scene.random.chance(0.5)
   const what = {
     kill: `kill ${host.name}`,
@@ -63,7 +63,7 @@ function strike(scene: Scene, kind: Blow['kind']): boolean {
     fail: `let the disk of ${host.name} fail`,
   }[kind]
   scene.note(`will ${what} ${after ? 'after' : 'before'} write ${count}`)
-  life.disk.strikeAtWrite(count, { kind, after })
+  life.disk.failAtWrite(count, { kind, after })
   life.onEnd(() => {
     if (scene.isOver) return
     scene.note(`${host.name} is dead`)
@@ -89,7 +89,7 @@ function deleteFiles(scene: Scene, hosts: readonly (Host | null)[]): boolean {
 }
 
 function fill(scene: Scene): boolean {
-  const host = scene.somebody()
+  const host = scene.pickTarget()
   const life = host?.life ?? null
   if (host === null || life === null || life.disk.isFull) return false
   const choices: readonly StoreName[][] = [['log'], ['shop'], ['local'], ['log', 'shop', 'local']]
@@ -105,7 +105,7 @@ function fill(scene: Scene): boolean {
 }
 
 function slowDown(scene: Scene): boolean {
-  const host = scene.somebody()
+  const host = scene.pickTarget()
   const life = host?.life ?? null
   if (host === null || life === null) return false
   scene.note(`slows the disk of ${host.name} down`)
@@ -119,7 +119,7 @@ function slowDown(scene: Scene): boolean {
 }
 
 function pause(scene: Scene): boolean {
-  const host = scene.somebody()
+  const host = scene.pickTarget()
   const life = host?.life ?? null
   if (host === null || life === null || host.isPaused) return false
   const { network } = scene.cluster
@@ -130,7 +130,7 @@ function pause(scene: Scene): boolean {
     [1_500, 6_000],
     [10_000, 20_000],
   ] as const
-  scene.laterOrMuchLater(times, () => {
+  scene.laterInAnyRange(times, () => {
     if (host.life !== life) return
     scene.note(`resumes ${host.name}`)
     network.resume(host.id)
@@ -138,8 +138,8 @@ function pause(scene: Scene): boolean {
   return true
 }
 
-function restartInOrder(scene: Scene): boolean {
-  const host = scene.anybody()
+function restartGracefully(scene: Scene): boolean {
+  const host = scene.pickHost()
   if (host === null || host.isPaused) return false
   const { life } = host
   scene.note(`stops ${host.name} in order`)
@@ -150,7 +150,7 @@ function restartInOrder(scene: Scene): boolean {
   return true
 }
 
-/** Also of machines that are down: they boot with it. */
+/** Skews the wall clocks of `hosts` for a while. A host that is down boots with the skew. */
 function setClocks(scene: Scene, hosts: readonly (Host | null)[]): boolean {
   const { random } = scene
   const aheadMs = random.pick(clockErrorsMs) * random.pick([-1, 1])

@@ -1,22 +1,22 @@
-/** Where the nemesis acts: the cluster, its own chance, and whom it may strike. */
-import type { PictureName } from '../../../node/pictures/picture.ts'
+import type { ImageName } from '../../../node/shop/images/image.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 
-/** One thing that may go wrong. `perform` says whether it was possible at this moment. */
+/** A fault or operator action. `perform` returns false if it is not possible right now. */
 export type Action = { readonly name: string; readonly weight: number; readonly perform: () => boolean }
 
+/** The context of fault injection: the cluster, a random stream, and helpers that pick targets and schedule repairs. */
 export class Scene {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly shoppers: readonly SimShopper[]
   /** The images whose upload was acknowledged. */
-  images: ReadonlySet<PictureName> = new Set()
-  /** Everything heals from now on: what was planned for later does not happen any more. */
+  images: ReadonlySet<ImageName> = new Set()
+  /** Set when healing begins. Cancels everything scheduled with `later`. */
   isOver = false
-  /** Nothing new goes wrong until then. */
+  /** No new fault is injected before this time. */
   quietUntilMs = 0
 
   constructor(cluster: Cluster, random: SeededRandom, shoppers: readonly SimShopper[]) {
@@ -29,26 +29,26 @@ export class Scene {
     this.cluster.note(`NEMESIS ${text}`)
   }
 
-  /** Later, unless everything has healed by then. */
+  /** Runs `work` after a random delay, unless healing has begun by then. */
   later(minMs: number, maxMs: number, work: () => void): void {
     this.cluster.scheduler.after(this.random.between(minMs, maxMs), () => {
       if (!this.isOver) work()
     })
   }
 
-  /** After a short, a middling or a long time, since each finds other bugs. */
-  laterOrMuchLater(times: readonly (readonly [number, number])[], work: () => void): void {
+  /** Runs `work` after a delay from one of several ranges, because short and long outages find different bugs. */
+  laterInAnyRange(times: readonly (readonly [number, number])[], work: () => void): void {
     const [minMs, maxMs] = this.random.pick(times)
     this.later(minMs, maxMs, work)
   }
 
-  anybody(): Host | null {
+  pickHost(): Host | null {
     const up = this.cluster.inService.filter((host) => host.isUp)
     return up.length === 0 ? null : this.random.pick(up)
   }
 
   primary(): Host | null {
-    return this.cluster.hosts.find((host) => host.life?.replica.parts.consensus.isPrimary() === true) ?? null
+    return this.cluster.hosts.find((host) => host.life?.replica.parts.raftDriver.isPrimary() === true) ?? null
   }
 
   home(): Host | null {
@@ -58,9 +58,9 @@ export class Scene {
     return this.cluster.hosts.find((host) => host.life?.replica.parts.homes.isHome(user) === true) ?? null
   }
 
-  /** Anybody, but more often one that matters. */
-  somebody(): Host | null {
-    return this.random.pick([this.anybody(), this.primary(), this.home()])
+  /** Picks a running host, biased toward the primary and home servers. */
+  pickTarget(): Host | null {
+    return this.random.pick([this.pickHost(), this.primary(), this.home()])
   }
 
   restartLater(host: Host): void {
@@ -69,7 +69,7 @@ export class Scene {
       [500, 4_000],
       [4_000, 15_000],
     ] as const
-    this.laterOrMuchLater(times, () => {
+    this.laterInAnyRange(times, () => {
       if (host.isRetired) return
       this.note(`starts ${host.name}`)
       host.start()

@@ -1,10 +1,12 @@
-/** An operator restores twice, on machines that never meet and whose clocks are equal and set back. All three shops go on selling. */
-import type { ShopEvent } from '../../../node/feed/event.ts'
-import { isFault } from '../../../node/kit/faults.ts'
-import { bootFromBackup } from '../../worlds/back-ups.ts'
-import { newCluster } from '../../worlds/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../worlds/simulated-cluster.ts'
-import { replace, variant } from '../../worlds/store-world.ts'
+/**
+ * Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13).
+ */
+import type { ShopEvent } from '../../../node/shop/events/event.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { bootFromBackup } from '../../fixtures/backups.ts'
+import { newCluster } from '../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../fixtures/simulated-cluster.ts'
+import { replace, variant } from '../../fixtures/stores.ts'
 import { checkTimelines, recordTimelines } from '../checkers/timelines.ts'
 import type { FeedEntry, FeedResponse, TimelineProbe } from '../checkers/timelines.ts'
 import type { Cluster } from '../machines/cluster.ts'
@@ -27,7 +29,7 @@ async function readFeed(cluster: Cluster, cursor: string | null): Promise<FeedRe
       if (page.isEnd) return { events }
       after = page.next
     } catch (error) {
-      if (!isFault(error)) throw error
+      if (!isSoukError(error)) throw error
       const { fork } = error.data as { fork?: number | null }
       if (error.code === 'other-timeline') return { fork: fork?.toString() ?? null }
       await cluster.sleep(retryPauseMs)
@@ -35,7 +37,7 @@ async function readFeed(cluster: Cluster, cursor: string | null): Promise<FeedRe
   }
 }
 
-/** Reads the feed of a simulated cluster, and lets its time pass meanwhile. */
+/** Returns a probe that reads the cluster's event feed, advancing virtual time as needed. */
 export function probeCluster(name: string, cluster: Cluster): TimelineProbe {
   const read = async (after: string | null): Promise<FeedResponse> => {
     const response = await cluster.finish(readFeed(cluster, after), readLimitMs)
@@ -53,7 +55,7 @@ export async function sellLamp(cluster: SimulatedCluster): Promise<string | null
   return (await cluster.run(host.api.orders.place(guest, { key: 'lamp', hash: '*' }))).order.number
 }
 
-/** Restores each file into a cluster of its own, and reports violations to `original`. The files may be one and the same. */
+/** Restores each file into its own cluster, and reports violations to `original`. The two files may be identical. */
 export async function restoreTwice(original: Cluster, files: readonly [Buffer, Buffer]): Promise<void> {
   const random = original.random.fork('second restore')
   const restored = files.map((file) => ({

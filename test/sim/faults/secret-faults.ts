@@ -1,13 +1,13 @@
-/** Faults around the cluster secret: it changes one node at a time, and somebody who is not a member has it. */
 import { Intruder } from './intruder.ts'
 import type { Action, Scene } from './scene.ts'
 
-const wordIntervalMs = 400
-const wordsMax = 15
-/** Between two nodes. */
+const attackIntervalMs = 400
+const attacksMax = 15
+/** The delay between updating two nodes. */
 const stepMinMs = 100
 const stepMaxMs = 600
 
+/** Returns the faults that involve the cluster secret: a rolling rotation, and an intruder who holds it. */
 export function secretFaults(scene: Scene): Action[] {
   const rotation = new Rotation(scene)
   let intruders = 0
@@ -19,22 +19,22 @@ export function secretFaults(scene: Scene): Action[] {
 
 function intrude(scene: Scene, number: number): boolean {
   const { cluster } = scene
-  if (cluster.lives().every(({ life }) => life.stores.log.identity().clusterId === null)) return false
+  if (cluster.incarnations().every(({ life }) => life.stores.log.identity().clusterId === null)) return false
   scene.note('lets a stranger in who has the secret')
   const intruder = new Intruder(cluster, number)
-  void intruder.come()
-  let left = 1 + scene.random.below(wordsMax)
-  const speak = (): void => {
+  void intruder.connect()
+  let left = 1 + scene.random.below(attacksMax)
+  const attack = (): void => {
     left -= 1
-    if (left < 0 || scene.isOver) return intruder.leave()
-    intruder.speak()
-    cluster.scheduler.after(wordIntervalMs, speak)
+    if (left < 0 || scene.isOver) return intruder.disconnect()
+    intruder.attack()
+    cluster.scheduler.after(attackIntervalMs, attack)
   }
-  cluster.scheduler.after(wordIntervalMs, speak)
+  cluster.scheduler.after(attackIntervalMs, attack)
   return true
 }
 
-/** The new key is added to each node's file, one after the other; then the old key is removed so. Each reads its file at once. */
+/** Rotates the secret in two rolling passes: adds the new key on every node, then removes the old one. */
 class Rotation {
   readonly #scene: Scene
   #number = 1
@@ -52,8 +52,8 @@ class Rotation {
     const next = `key ${this.#number}`
     const before = cluster.keys
     this.#scene.note(`rotates the secret to ${next}`)
-    this.#everywhere(random.chance(0.5) ? [next, ...before] : [...before, next], () =>
-      this.#everywhere([next], () => {
+    this.#rollOut(random.chance(0.5) ? [next, ...before] : [...before, next], () =>
+      this.#rollOut([next], () => {
         this.#isRunning = false
         this.#scene.note(`has rotated the secret to ${next}`)
         cluster.count('secrets rotated')
@@ -62,12 +62,12 @@ class Rotation {
     return true
   }
 
-  /** Also at machines that are out of service and still run: they have something to hand over. */
-  #everywhere(keys: readonly string[], done: () => void): void {
+  /** Sets the keys on one host at a time. Includes removed hosts, which may still have carts to hand off. */
+  #rollOut(keys: readonly string[], done: () => void): void {
     const { cluster, random } = this.#scene
     cluster.keys = keys
     const step = (): void => {
-      // A paused process reads its file when it goes on.
+      // A paused process cannot reload its secret file until it resumes.
       const host = random.shuffle(cluster.hosts).find((other) => other.keys !== keys && !other.isPaused)
       if (host !== undefined) {
         this.#scene.note(`gives ${host.name} the keys ${keys.join(' and ')}`)

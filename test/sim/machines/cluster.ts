@@ -1,21 +1,20 @@
-/** A whole cluster in one process: N machines over one simulated network in virtual time. */
-import type { NodeName, UserId } from '../../../node/kit/ids.ts'
-import type { SessionRow } from '../../../node/homes/records-table.ts'
-import type { Settings } from '../../../node/kit/settings.ts'
-import { productionBounds } from '../../../node/log/bounds.ts'
-import type { Bounds } from '../../../node/log/bounds.ts'
-import { counterHelp } from '../../../node/kit/counters.ts'
-import type { CounterName } from '../../../node/kit/counters.ts'
+import type { NodeName, UserId } from '../../../node/util/ids.ts'
+import type { AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
+import type { NodeConfig } from '../../../node/util/node-config.ts'
+import { productionLimits } from '../../../node/core/log/limits.ts'
+import type { Limits } from '../../../node/core/log/limits.ts'
+import { counterHelp } from '../../../node/util/counters.ts'
+import type { CounterName } from '../../../node/util/counters.ts'
 import type { Tally } from '../clients/client.ts'
 import type { LogWrite } from './disk.ts'
 import { Host } from './host.ts'
-import type { HostEvents, Life } from './host.ts'
+import type { HostEvents, SimIncarnation } from './host.ts'
 import { SimNetwork, firstKeys } from './network.ts'
 import { seededRandom } from './random.ts'
 import type { SeededRandom } from './random.ts'
 import { Scheduler } from './scheduler.ts'
 
-/** As production's defaults. */
+/** The production defaults. */
 const times = {
   idleAfterMs: 600_000,
   replaceVoterAfterMs: 20_000,
@@ -26,13 +25,14 @@ const times = {
   electionTimeoutMaxMs: 1_000,
 }
 
-/** Between two looks at whether all have joined. */
-const bootLookMs = 50
+/** How often `boot` checks whether all nodes have joined. */
+const bootPollMs = 50
 
+/** Receives the events of all hosts, to check invariants. */
 export type Observer = {
-  /** After every event of the simulation: cheap checks only. */
-  look(): void
-  started(host: Host, life: Life): void
+  /** Runs after every simulation event, so it must be cheap. */
+  afterEvent(): void
+  started(host: Host, life: SimIncarnation): void
   wiped?(host: Host): void
   lostPower?(host: Host): void
   logWritten(host: Host, write: LogWrite, isFlushed: boolean): void
@@ -46,40 +46,41 @@ export type Observer = {
 export type ClusterOptions = {
   seed: number
   nodes: number
-  /** Nodes from this number on are not eligible. */
+  /** The first `eligible` nodes may become voters. */
   eligible: number
-  /** Of every node; by default production's. */
-  settings?: Partial<Settings>
-  /** By default production's, and a steady clock. */
-  bounds?: Bounds
+  /** Overrides the production defaults on every node. */
+  nodeConfig?: Partial<NodeConfig>
+  /** Defaults to the production limits. */
+  bounds?: Limits
   catalogVersionsMax?: number
   drift?: number
-  /** For tests that count on a moment. */
+  /** Makes fsync instantaneous, for tests that depend on exact timing. */
   flushesAtOnce?: boolean
   trace: boolean
   endsAtViolation?: boolean
 }
 
+/** A cluster of simulated hosts in one process, on a simulated network and in virtual time. */
 export class Cluster {
   readonly options: ClusterOptions
   readonly scheduler = new Scheduler()
   readonly random: SeededRandom
   readonly network: SimNetwork
   readonly hosts: Host[] = []
-  /** The secret file that a new machine is given. */
+  /** The keys of the cluster secret that a new host gets. */
   keys: readonly string[] = firstKeys
   readonly violations: string[] = []
   readonly events: string[] = []
-  /** Of the machines themselves. */
+  /** Counts of host events, for coverage. */
   readonly tally: Tally = {}
-  /** When the first disk held a home record: `user epoch home` → virtual milliseconds. */
-  readonly #recordsBegan = new Map<string, number>()
+  /** Maps `"user epoch home"` to the virtual time at which that home assignment was first stored. */
+  readonly #assignmentTimes = new Map<string, number>()
   readonly #totals = new Map<CounterName, number>()
   observer: Observer | null = null
   /** Matches the error message that a scenario provokes on purpose. Logging it is not a violation. */
   expectedError: RegExp | null = null
-  /** A node found out that its directory must not be used any more, and ended. */
-  onGivenUp: (host: Host) => void = () => undefined
+  /** Called when a node exits because its data directory is stale. */
+  onStaleDirectory: (host: Host) => void = () => undefined
 
   constructor(options: ClusterOptions) {
     this.options = options
@@ -92,14 +93,12 @@ export class Cluster {
     return this.scheduler.nowMs
   }
 
-  /** A line for the trace: what happened, in the order in which it did. */
+  /** Appends a line to the trace, if tracing is on. */
   note(text: string): void {
     if (this.options.trace) this.events.push(`${(this.nowMs / 1_000).toFixed(3)} ${text}`)
   }
 
-  /**
-   * A promise was broken. The run goes to its end nevertheless, for the rest of the picture, unless that is not wanted.
-   */
+  /** Records a violated guarantee. The run continues unless `endsAtViolation` is set. */
   violation(text: string): void {
     this.note(`VIOLATION ${text}`)
     if (this.violations.length < 20) this.violations.push(`at ${(this.nowMs / 1_000).toFixed(3)} s: ${text}`)
@@ -112,7 +111,7 @@ export class Cluster {
     return found
   }
 
-  /** The machines that belong to the cluster, or will. */
+  /** The hosts that are members or about to join. */
   get inService(): Host[] {
     return this.hosts.filter(({ isRetired }) => !isRetired)
   }
@@ -121,7 +120,7 @@ export class Cluster {
     this.tally[what] = (this.tally[what] ?? 0) + 1
   }
 
-  lives(): { host: Host; life: Life }[] {
+  incarnations(): { host: Host; life: SimIncarnation }[] {
     return this.hosts.flatMap((host) => (host.life === null ? [] : [{ host, life: host.life }]))
   }
 
@@ -129,10 +128,10 @@ export class Cluster {
     return new Promise((resolve) => void this.scheduler.after(delayMs, resolve))
   }
 
-  /** Runs until the condition holds, looking at every event. */
+  /** Runs until `condition` holds, checking it after every event. Returns false if `limitMs` of virtual time pass first. */
   async until(condition: () => boolean, limitMs: number): Promise<boolean> {
     return await this.scheduler.runUntil(() => {
-      this.observer?.look()
+      this.observer?.afterEvent()
       return condition()
     }, limitMs)
   }
@@ -150,42 +149,42 @@ export class Cluster {
     return (result as { value: T } | null)?.value ?? null
   }
 
-  /** First moment at which a disk held this record of a home; null when none did. */
-  recordBeganMs(user: UserId, epoch: number, home: NodeName): number | null {
-    return this.#recordsBegan.get(`${user} ${epoch} ${home}`) ?? null
+  /** Returns the virtual time at which a home assignment was first stored, or null if it never was. */
+  assignedAtMs(user: UserId, epoch: number, home: NodeName): number | null {
+    return this.#assignmentTimes.get(`${user} ${epoch} ${home}`) ?? null
   }
 
-  /** Starts all at once; true when they have begun one cluster, all are members and there is a primary. */
+  /** Starts all hosts. Returns true once they have formed one cluster with a primary, or false after `limitMs`. */
   async boot(limitMs: number): Promise<boolean> {
     for (const host of this.hosts) host.start()
     let dueMs = 0
     return await this.until(() => {
       if (this.nowMs < dueMs) return false
-      dueMs = this.nowMs + bootLookMs
-      const lives = this.lives()
-      return lives.every(({ life }) => {
+      dueMs = this.nowMs + bootPollMs
+      const incarnations = this.incarnations()
+      return incarnations.every(({ life }) => {
         const view = life.api.cluster.view()
         return view.members.length === this.hosts.length && view.primary !== null
       })
     }, limitMs)
   }
 
-  /** A new machine, which joins through any of those that are there. */
+  /** Adds a stopped host that will join through the existing ones. */
   addHost(): Host {
     const host = this.#host(this.hosts.length + 1)
-    host.settings = { ...host.settings, eligible: true, join: this.addressesBut(host) }
+    host.nodeConfig = { ...host.nodeConfig, eligible: true, join: this.addressesExcept(host) }
     this.hosts.push(host)
     return host
   }
 
-  addressesBut(host: Host): string[] {
-    return this.inService.filter((other) => other !== host).map(({ settings }) => settings.p2p)
+  addressesExcept(host: Host): string[] {
+    return this.inService.filter((other) => other !== host).map(({ nodeConfig }) => nodeConfig.p2p)
   }
 
-  /** The counters so far, summed over all lives of all nodes. */
+  /** Returns the metrics summed over all incarnations of all nodes. */
   totals(): Map<CounterName, number> {
     const sums = new Map(this.#totals)
-    for (const { life } of this.lives()) addCounters(sums, life)
+    for (const { life } of this.incarnations()) addCounters(sums, life)
     return sums
   }
 
@@ -196,7 +195,7 @@ export class Cluster {
   #host(number: number): Host {
     const { nodes, eligible } = this.options
     const {
-      bounds = productionBounds,
+      bounds = productionLimits,
       catalogVersionsMax = 2_000,
       drift = 0.03,
       flushesAtOnce = false,
@@ -204,7 +203,7 @@ export class Cluster {
     const name = `n${number}`
     const join = Array.from({ length: nodes }, (_, index) => `10.0.0.${index + 1}:7000`)
     const p2p = `10.0.0.${number}:7000`
-    const settings: Settings = {
+    const nodeConfig: NodeConfig = {
       node: name as NodeName,
       nodeUrl: `http://${name}.test`,
       p2p,
@@ -218,12 +217,12 @@ export class Cluster {
       cartAcks: 2,
       guestCartDays: 30,
       ...times,
-      ...this.options.settings,
+      ...this.options.nodeConfig,
     }
     const host: Host = new Host({
       name,
       keys: this.keys,
-      settings,
+      nodeConfig,
       bounds,
       catalogVersionsMax,
       drift,
@@ -252,13 +251,13 @@ export class Cluster {
       logCut: () => this.observer?.logCut?.(host()),
       shopWritten: () => this.observer?.shopWritten?.(host()),
       snapshotInstalled: (kind) => this.observer?.snapshotInstalled?.(host(), kind),
-      sessionWritten: (row) => this.#sessionWritten(row),
+      sessionWritten: (row) => this.#recordAssignment(row),
       refused: () => this.count('writes refused for want of space'),
       diskFailed: () => this.count('nodes ended by a failed disk'),
       superseded: (reason) => {
         this.note(`${host().name} must not be used any more: ${reason}`)
         this.count('directories given up')
-        this.onGivenUp(host())
+        this.onStaleDirectory(host())
       },
       lostPower: () => this.observer?.lostPower?.(host()),
       wiped: () => this.observer?.wiped?.(host()),
@@ -266,7 +265,7 @@ export class Cluster {
         if (this.options.trace && level !== 'debug')
           this.note(`${host().name} ${level}: ${message} ${describe(data)}`)
         if (level !== 'error') return
-        // An error in the log of a node is a bug, or something that an operator must see; neither belongs here.
+        // An error log means a bug or a need for an operator, and a simulation should cause neither.
         const text = `${message} ${describe(data)}`
         if (this.expectedError?.test(text) === true) return
         if (!isExpected(host(), text)) this.violation(`P9: ${host().name} logged: ${text}`)
@@ -274,21 +273,21 @@ export class Cluster {
     }
   }
 
-  #sessionWritten({ user, record }: SessionRow): void {
+  #recordAssignment({ user, record }: AssignmentRow): void {
     const home = this.hosts.find(({ ids }) => ids.includes(record.home))?.name
     const name = `${user} ${record.epoch} ${home}`
-    if (!this.#recordsBegan.has(name)) this.#recordsBegan.set(name, this.nowMs)
+    if (!this.#assignmentTimes.has(name)) this.#assignmentTimes.set(name, this.nowMs)
   }
 }
 
-/** An operator must see these messages, and the simulation itself caused them. */
+/** Whether the logged error is the correct reaction to a fault that the simulation injected. */
 function isExpected(host: Host, text: string): boolean {
   if (text.startsWith('Orders are waiting')) return true
   if (/the disk (of this node )?is full/.test(text)) return host.life?.disk.wasFull === true
   return host.isRemoved && text.startsWith('this node was removed from the cluster')
 }
 
-function addCounters(sums: Map<CounterName, number>, life: Life): void {
+function addCounters(sums: Map<CounterName, number>, life: SimIncarnation): void {
   for (const name of Object.keys(counterHelp) as CounterName[])
     sums.set(name, (sums.get(name) ?? 0) + life.replica.parts.counters.value(name))
 }

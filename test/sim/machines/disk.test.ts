@@ -1,16 +1,16 @@
-/** The simulated disk stands between every write and the databases, whichever method of a store makes it. */
+/** Tests that the simulated disk intercepts every write, whichever store method makes it. */
 import { describe, expect, test } from 'vitest'
-import { StoreFailure } from '../../../node/kit/faults.ts'
-import { clusterId, memoryStores } from '../../worlds/store-world.ts'
+import { StorageError } from '../../../node/util/errors.ts'
+import { clusterId, memoryStores } from '../../fixtures/stores.ts'
 import type { DiskHooks } from './disk.ts'
 import { FaultyDisk, Killed } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
 import { seededRandom } from './random.ts'
 import { Scheduler, SimClock } from './scheduler.ts'
 
-function faultyDisk(): { disk: FaultyDisk; told: string[] } {
-  const told: string[] = []
-  const hooks = new Proxy({} as DiskHooks, { get: (_, name) => () => void told.push(String(name)) })
+function faultyDisk(): { disk: FaultyDisk; calls: string[] } {
+  const calls: string[] = []
+  const hooks = new Proxy({} as DiskHooks, { get: (_, name) => () => void calls.push(String(name)) })
   const clock = new SimClock(new Scheduler())
   const flushTimes = new FlushTimes(seededRandom(1))
   return {
@@ -20,7 +20,7 @@ function faultyDisk(): { disk: FaultyDisk; told: string[] } {
       flushTimes,
       flushed: new Map(),
     }),
-    told,
+    calls,
   }
 }
 
@@ -37,8 +37,8 @@ const writes: [string, (stores: Stores) => unknown][] = [
 ]
 
 describe.each(writes)('%s', (_name, write) => {
-  test('is not written by a dead process, and not on a full disk', () => {
-    const { disk, told } = faultyDisk()
+  test('fails in a killed process and on a full disk', () => {
+    const { disk, calls: told } = faultyDisk()
     disk.fill(['log', 'shop', 'local'])
     expect(() => write(disk.stores)).toThrow('the disk of this node is full')
     disk.fill([])
@@ -48,18 +48,18 @@ describe.each(writes)('%s', (_name, write) => {
     expect(told).toContain('refused')
   })
 
-  test('is struck before it is on the disk, or after', () => {
+  test('can fail before or after it reaches the disk', () => {
     for (const after of [false, true]) {
-      const { disk, told } = faultyDisk()
-      disk.strikeAtWrite(1, { kind: 'fail', after })
-      expect(() => write(disk.stores)).toThrow(StoreFailure)
+      const { disk, calls: told } = faultyDisk()
+      disk.failAtWrite(1, { kind: 'fail', after })
+      expect(() => write(disk.stores)).toThrow(StorageError)
       expect(told.at(-1)).toBe('failed')
       write(disk.stores)
     }
   })
 })
 
-test('what a transaction wrote is gone when its end finds no space', () => {
+test('a transaction rolls back when the disk is full at commit', () => {
   const { disk } = faultyDisk()
   disk.fill(['shop'])
   const { shop } = disk.stores

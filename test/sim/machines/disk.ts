@@ -1,33 +1,33 @@
 /**
- * A node's disk as the nemesis sees it: the real stores in memory, with a kill or a failure possible just before or just
- * after any write, space that runs out, power that goes, and a copy of the log's entries for the checkers. After a kill
- * nothing reaches the disk any more.
+ * Fault injection for storage: wraps the real in-memory stores with crashes and I/O errors around any write, a full disk,
+ * and power cuts that drop unsynced writes.
  */
-import type { LogEntry, HardState } from '../../../node/raft/types.ts'
-import { Fault, LostFile, StoreFailure } from '../../../node/kit/faults.ts'
-import type { CatalogVersion, LogIndex } from '../../../node/kit/ids.ts'
-import { VersionTable } from '../../../node/catalog/versions-table.ts'
-import { RecordTable } from '../../../node/homes/records-table.ts'
-import type { SessionRow } from '../../../node/homes/records-table.ts'
-import type { SnapshotSink } from '../../../node/state/snapshots/sink.ts'
-import { Signal } from '../../../node/kit/signal.ts'
-import { pause } from '../../../node/kit/waits.ts'
-import type { Clock } from '../../../node/kit/clock.ts'
-import { Connection } from '../../../node/sqlite/connection.ts'
-import type { Durability } from '../../../node/sqlite/connection.ts'
-import { Meta } from '../../../node/sqlite/meta.ts'
-import { openMemory } from '../../../node/sqlite/open.ts'
-import type { OpenedStores, Stores } from '../../../node/state/databases.ts'
-import { LogStore, logSchema } from '../../../node/log/store.ts'
-import { localSchema } from '../../../node/state/local-schema.ts'
-import { shopSchema } from '../../../node/state/shop-schema.ts'
+import type { LogEntry, HardState } from '../../../node/core/raft/types.ts'
+import { SoukError, UnlinkedFileError, StorageError } from '../../../node/util/errors.ts'
+import type { CatalogVersion, LogIndex } from '../../../node/util/ids.ts'
+import { VersionTable } from '../../../node/shop/catalog/versions-table.ts'
+import { AssignmentTable } from '../../../node/core/homes/assignments-table.ts'
+import type { AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
+import type { SnapshotSink } from '../../../node/core/state/snapshots/sink.ts'
+import { Emitter } from '../../../node/util/emitter.ts'
+import { pause } from '../../../node/util/timing.ts'
+import type { Clock } from '../../../node/util/clock.ts'
+import { Connection } from '../../../node/core/sqlite/connection.ts'
+import type { Durability } from '../../../node/core/sqlite/connection.ts'
+import { Meta } from '../../../node/core/sqlite/meta.ts'
+import { openMemory } from '../../../node/core/sqlite/open.ts'
+import type { OpenedStores, Stores } from '../../../node/core/state/databases.ts'
+import { LogStore, logSchema } from '../../../node/core/log/store.ts'
+import { localSchema } from '../../../node/core/state/local-schema.ts'
+import { shopSchema } from '../../../node/core/state/shop-schema.ts'
 import type { FlushTimes } from './flush-times.ts'
 
-/** Stops the code of a killed process, which must not go on. */
+/** Thrown to unwind the code of a killed process. */
 export class Killed extends Error {
   override readonly name = 'Killed'
 }
 
+/** One write to the Raft log store. */
 export type LogWrite = {
   hardState: HardState | null
   truncateFrom: number | null
@@ -35,71 +35,71 @@ export type LogWrite = {
 }
 export type StoreName = keyof Stores
 
-/**
- * `kill`: the process is gone. `cut`: the whole machine has no power. `fail`: the disk answers with an I/O error, after which
- * it can't be trusted.
- */
-export type Blow = { kind: 'kill' | 'cut' | 'fail'; after: boolean }
+/** A fault just before or after a write: a process crash (`kill`), a power cut (`cut`), or an I/O error (`fail`). */
+export type WriteFault = { kind: 'kill' | 'cut' | 'fail'; after: boolean }
 
+/** The events that a disk reports to its host. */
 export type DiskHooks = {
-  /** The process is dead from here on; `dark`: its machine, too. */
+  /** Kills the process. `dark` means that the machine also loses power. */
   killed: (options: { dark: boolean }) => void
-  /** As `OpenOptions.onFailure` of the real stores: the process ends itself. */
-  failed: (failure: StoreFailure) => void
-  /** A write found no space. */
+  /** Reports an I/O error, on which the process exits, like `OpenOptions.onFailure` of the real stores. */
+  failed: (failure: StorageError) => void
+  /** A write failed because the disk is full. */
   refused: () => void
-  /** Until it is flushed, a power cut takes it back. */
+  /** A power cut undoes the write unless `isFlushed` is true or `logFlushed` follows. */
   logWritten: (write: LogWrite, isFlushed: boolean) => void
   logFlushed: () => void
   logReset: (index: number) => void
   logCut: () => void
   shopWritten: () => void
   snapshotInstalled: (kind: 'full' | 'catalog') => void
-  sessionWritten: (row: SessionRow) => void
+  sessionWritten: (row: AssignmentRow) => void
 }
 
 type DiskOptions = {
-  /** A production disk keeps 2,000 versions of the catalog for those that lag (catalog/versions-table.ts). */
+  /** How many catalog versions lagging members can pull. Production retains 2,000. */
   readonly catalogVersionsMax: number
-  /** Of the process: what it waits for never comes when it is killed. */
+  /** The process's clock, whose timers never fire after a kill. */
   readonly clock: Clock
-  /** Null: flushes take no time. */
+  /** Null makes fsync instantaneous. */
   readonly flushTimes: FlushTimes | null
-  /** The unflushed writes of the previous process are still in the memory of the machine. */
+  /** The durable state of stores whose unsynced writes from the previous process are still in the page cache. */
   readonly flushed: FlushedStores
 }
 
-/** A database as a power cut leaves it. */
-type Flushed = { readonly image: Buffer; readonly appliedIndex: LogIndex }
+/** A database as of its last fsync. */
+type DurableImage = { readonly image: Buffer; readonly appliedIndex: LogIndex }
 
-export type FlushedStores = ReadonlyMap<StoreName, Flushed>
+/** The durable state of each store that has unsynced writes. */
+export type FlushedStores = ReadonlyMap<StoreName, DurableImage>
 
 const schemas = { log: logSchema, shop: shopSchema, local: localSchema }
 
 type Method = (...values: unknown[]) => unknown
 type Statement = (sql: string, ...values: unknown[]) => never
-/** Anything else may write. */
+/** Statements that never write. */
 const reads = /^\s*(SELECT|PRAGMA)\b/i
 
+/** The stores of one process, with fault injection on every write. */
 export class FaultyDisk {
   readonly stores: Stores
   readonly #hooks: DiskHooks
   #frozen = false
-  /** Of a transaction that is open: what is written in it is on disk when it ends. */
+  /** The nesting depth of writes. Only the outermost one commits. */
   #depth = 0
-  /** Written since the stores were told last. */
-  #news = new Set<StoreName>()
-  /** The blow falls when the store knows what is on its disk: checkers still ask it. */
+  /** The stores with writes that the hooks have not been told about. */
+  #dirty = new Set<StoreName>()
+  /** The store with a pending fault. It fires after the store method returns, because the checkers still read the store. */
   #due: StoreName | null = null
   #writesLeft: number | null = null
-  #blow: Blow = { kind: 'kill', after: false }
+  #fault: WriteFault = { kind: 'kill', after: false }
   #full: ReadonlySet<StoreName> = new Set()
   #onLoss: (() => void) | null = null
   readonly #real: OpenedStores
-  /** Each database as it was flushed last, unless all of it is. */
-  readonly #flushed: Map<StoreName, Flushed>
+  /** The durable state of each store that has unsynced writes. */
+  readonly #flushed: Map<StoreName, DurableImage>
   readonly #options: DiskOptions
-  /** There was a time in this life without space. */
+  /** Whether the disk was ever full during this process. */
   wasFull = false
   written = 0
 
@@ -107,7 +107,7 @@ export class FaultyDisk {
     this.#hooks = hooks
     this.#real = stores
     this.#options = options
-    // A life that begins has flushed its log.
+    // A node fsyncs its log at startup.
     this.#flushed = new Map([...options.flushed].filter(([name]) => name !== 'log'))
     for (const name of ['log', 'shop', 'local'] as const) this.#intercept(name, stores.connections[name])
     this.stores = {
@@ -117,30 +117,31 @@ export class FaultyDisk {
     }
   }
 
-  /** Strikes at the `count`-th write from now: before it happens, or when it is on disk and nobody was told. */
-  strikeAtWrite(count: number, blow: Blow): void {
+  /** Injects a fault at the `count`-th write from now: before it, or after it is stored but before the caller returns. */
+  failAtWrite(count: number, writeFault: WriteFault): void {
     this.#writesLeft = count
-    this.#blow = blow
+    this.#fault = writeFault
   }
 
-  /** Deletes the files. `notice` is called at the next flush, which fails, or within a second, as in a real process. */
+  /** Simulates deleting the files. As in a real process, `notice` is called at the next fsync or within a second. */
   deleteFiles(notice: () => void): void {
     this.#onLoss = notice
     this.#options.clock.timer(1_000, () => this.#onLoss?.())
   }
 
-  spare(): void {
+  /** Cancels the pending write fault and file deletion. */
+  clearFaults(): void {
     this.#onLoss = null
     this.#writesLeft = null
   }
 
-  /** From now on these files can't grow; none when there is space again. */
+  /** Makes writes to the named stores fail with `disk-full`. An empty list frees the space. */
   fill(names: readonly StoreName[]): void {
     this.#full = new Set(names)
     this.wasFull ||= names.length > 0
   }
 
-  /** Until it is told otherwise, each flush takes long. */
+  /** Makes every fsync slow while true. */
   set isSlow(isSlow: boolean) {
     if (this.#options.flushTimes !== null) this.#options.flushTimes.isSlow = isSlow
   }
@@ -149,12 +150,12 @@ export class FaultyDisk {
     return this.#full.size > 0
   }
 
-  /** The process is dead: whatever still runs of it changes nothing. */
+  /** Makes all further writes throw {@link Killed}. */
   freeze(): void {
     this.#frozen = true
   }
 
-  /** Only after `freeze`. Drops unflushed writes and returns the remaining stores. */
+  /** Drops unsynced writes and returns the surviving stores. Call `freeze` first. */
   losePower(): OpenedStores {
     const { connections } = this.#real
     for (const [name, { image }] of this.#flushed) {
@@ -169,12 +170,12 @@ export class FaultyDisk {
     return this.#flushed
   }
 
-  /** The rows of `shop.db` survive a power cut as far as they come of the log through this index. */
+  /** The applied index of `shop.db` that would survive a power cut. */
   get flushedIndex(): LogIndex {
     return this.#flushed.get('shop')?.appliedIndex ?? this.#real.shop.applied().index
   }
 
-  /** A store or one of its tables. Not a Proxy: these are called tens of thousands of times in each world. */
+  /** Wraps the methods of a store or table. A Proxy would be too slow for tens of thousands of calls per run. */
   #wrap<T extends object>(store: StoreName, real: T): T {
     const wrapped: { [name: string]: unknown } = {}
     for (const [name, value] of Object.entries(real))
@@ -186,28 +187,29 @@ export class FaultyDisk {
             Reflect.set(real, name, next)
           },
         })
-    for (const [name, { value }] of methodsOf(real))
+    for (const [name, { value }] of listMethods(real))
       if (typeof value === 'function')
-        wrapped[name] = this.#wrapped(store, real, name, value.bind(real) as Method)
+        wrapped[name] = this.#wrapMethod(store, real, name, value.bind(real) as Method)
       else Object.defineProperty(wrapped, name, { get: (): unknown => Reflect.get(real, name, real) })
     return wrapped as T
   }
 
-  #wrapped(store: StoreName, real: object, name: string, method: Method): Method {
+  #wrapMethod(store: StoreName, real: object, name: string, method: Method): Method {
     if (name === 'receive')
       return (kind) => this.#sink(kind as 'full' | 'catalog', method(kind) as SnapshotSink)
     if (real instanceof VersionTable && name === 'after')
       return (after, sizeBytesMax) =>
-        this.#isKept(real, (after as CatalogVersion) + 1) ? method(after, sizeBytesMax) : null
+        this.#isRetained(real, (after as CatalogVersion) + 1) ? method(after, sizeBytesMax) : null
     return (...values) => {
       const result = method(...values)
-      if (real instanceof RecordTable && name === 'put') this.#hooks.sessionWritten(values[0] as SessionRow)
-      this.#notice(store, name, values)
+      if (real instanceof AssignmentTable && name === 'put')
+        this.#hooks.sessionWritten(values[0] as AssignmentRow)
+      this.#afterMethod(store, name, values)
       return result
     }
   }
 
-  /** Every write of a node's databases passes here, whichever method of a store makes it. */
+  /** Intercepts the connection, so that no store method can write without fault injection. */
   #intercept(name: StoreName, connection: Connection): void {
     const transaction = connection.transaction.bind(connection)
     const statement =
@@ -222,14 +224,14 @@ export class FaultyDisk {
     const flush = connection.flush.bind(connection)
     connection.flush = () => {
       this.#write(name, flush)
-      this.#isFlushed(name)
+      this.#markFlushed(name)
     }
     connection.flushed = async () => {
       const { clock, flushTimes } = this.#options
       if (flushTimes !== null) await pause(clock, flushTimes.nextMs())
       this.#onLoss?.()
-      if (this.#onLoss !== null) throw new LostFile(`${name}.db`, 'was deleted (simulated)')
-      this.#isFlushed(name)
+      if (this.#onLoss !== null) throw new UnlinkedFileError(`${name}.db`, 'was deleted (simulated)')
+      this.#markFlushed(name)
     }
     connection.transaction = <T>(work: () => T, durability?: Durability): T =>
       this.#write(name, () => transaction(work, durability), {
@@ -242,20 +244,20 @@ export class FaultyDisk {
       })
   }
 
-  /** Whether the node still has this version by the rule of catalog/versions-table.ts; the checkers have all of them. */
-  #isKept(versions: VersionTable, version: number): boolean {
+  /** Whether production would still retain this catalog version. The simulated store keeps all, for the checkers. */
+  #isRetained(versions: VersionTable, version: number): boolean {
     const newest = versions.current().version
     const needed = versions.oldestNeeded() ?? newest
     return version > newest - this.#options.catalogVersionsMax || version > needed
   }
 
-  /** Counts all writes as flushed: those made after a flush began may be on disk as well. */
-  #isFlushed(store: StoreName): void {
+  /** Marks all writes as durable, including those made after the fsync began, which a real disk may also have stored. */
+  #markFlushed(store: StoreName): void {
     this.#flushed.delete(store)
     if (store === 'log') this.#hooks.logFlushed()
   }
 
-  /** A snapshot becomes this node's whole state in one write, which may be struck like any other. */
+  /** Wraps a snapshot sink so that its installation counts as one write for fault injection. */
   #sink(kind: 'full' | 'catalog', sink: SnapshotSink): SnapshotSink {
     return {
       write: (bytes) => sink.write(bytes),
@@ -264,7 +266,7 @@ export class FaultyDisk {
     }
   }
 
-  /** `refuse`: as SQLITE_FULL, at the end of a transaction, which is rolled back, or at once. */
+  /** Runs one write with fault injection. `refuse` raises the equivalent of SQLITE_FULL, at once or at commit. */
   #write<T>(
     store: StoreName,
     work: () => T,
@@ -272,8 +274,8 @@ export class FaultyDisk {
   ): T {
     if (this.#frozen) throw new Killed('this process was killed')
     const isOutermost = this.#depth === 0
-    const strikes = isOutermost && this.#counts()
-    if (strikes && !this.#blow.after) this.#strike(store)
+    const strikes = isOutermost && this.#countWrite()
+    if (strikes && !this.#fault.after) this.#injectFault(store)
     const isRefused = isOutermost && this.#full.has(store)
     if (isRefused) this.#hooks.refused()
     if (isOutermost && !isFlushed && !this.#flushed.has(store))
@@ -289,71 +291,71 @@ export class FaultyDisk {
     } finally {
       this.#depth -= 1
     }
-    if (isOutermost) this.#news.add(store)
-    // SQLite flushes nothing when nothing was written.
+    if (isOutermost) this.#dirty.add(store)
+    // SQLite does not fsync a transaction that wrote nothing.
     if (isOutermost && isFlushed && this.#real.connections[store].writtenRows() > rowsBefore)
-      this.#isFlushed(store)
+      this.#markFlushed(store)
     if (strikes) this.#due = store
     return result
   }
 
-  /** `after` is between the swap and the log that begins anew behind it: start-up finds the two apart. */
+  /** An `after` fault lands between the database swap and the log reset, which crash recovery must then repair. */
   async #install(kind: 'full' | 'catalog', sink: SnapshotSink, swapped?: () => void): Promise<void> {
     if (this.#frozen) throw new Killed('this process was killed')
-    const strikes = this.#counts()
-    if (strikes && !this.#blow.after) this.#strike('shop')
+    const strikes = this.#countWrite()
+    if (strikes && !this.#fault.after) this.#injectFault('shop')
     if (this.#full.has('shop')) {
       this.#hooks.refused()
       throw diskFull()
     }
     await sink.install(() => {
-      this.#isFlushed('shop')
+      this.#markFlushed('shop')
       this.#hooks.snapshotInstalled(kind)
       this.#hooks.shopWritten()
-      if (strikes) this.#strike('shop')
+      if (strikes) this.#injectFault('shop')
       swapped?.()
     })
   }
 
-  #counts(): boolean {
+  #countWrite(): boolean {
     this.written += 1
     if (this.#writesLeft === null) return false
     this.#writesLeft -= 1
     return this.#writesLeft <= 0
   }
 
-  #strike(store: StoreName): never {
+  #injectFault(store: StoreName): never {
     this.#writesLeft = null
-    if (this.#blow.kind !== 'fail') {
-      this.#hooks.killed({ dark: this.#blow.kind === 'cut' })
+    if (this.#fault.kind !== 'fail') {
+      this.#hooks.killed({ dark: this.#fault.kind === 'cut' })
       throw new Killed('this process was killed at a write')
     }
-    const failure = new StoreFailure(`${store}.db`, 'can’t be used (SQLITE_IOERR, simulated)')
+    const failure = new StorageError(`${store}.db`, 'can’t be used (SQLITE_IOERR, simulated)')
     this.#hooks.failed(failure)
     throw failure
   }
 
-  /** A method of a store ended: tells the checkers what is on disk now, then the blow falls that was due. */
-  #notice(store: StoreName, name: string, values: unknown[]): void {
-    if (!this.#news.delete(store)) return
+  /** Runs after each store method: reports its writes to the hooks, then fires a pending fault. */
+  #afterMethod(store: StoreName, name: string, values: unknown[]): void {
+    if (!this.#dirty.delete(store)) return
     if (name === 'persist') this.#hooks.logWritten(values[0] as LogWrite, !this.#flushed.has(store))
     else if (name === 'resetTo') this.#hooks.logReset(values[0] as number)
     else if (name === 'compact') this.#hooks.logCut()
     if (store === 'shop') this.#hooks.shopWritten()
     if (this.#due !== store || this.#depth > 0) return
     this.#due = null
-    this.#strike(store)
+    this.#injectFault(store)
   }
 }
 
-/** Tells a store's tables from its other fields. */
+/** Distinguishes a store's tables from its other fields. */
 function isTable(value: unknown): value is object {
-  const isOther = value instanceof Connection || value instanceof Meta || value instanceof Signal
+  const isOther = value instanceof Connection || value instanceof Meta || value instanceof Emitter
   return typeof value === 'object' && value !== null && !isOther
 }
 
-/** Those of its class, then those of the classes that it extends. */
-function* methodsOf(real: object): Iterable<[name: string, property: PropertyDescriptor]> {
+/** Yields the methods and accessors of an object's class and its superclasses. */
+function* listMethods(real: object): Iterable<[name: string, property: PropertyDescriptor]> {
   const seen = new Set(['constructor'])
   let level = Object.getPrototypeOf(real) as object
   for (; level !== Object.prototype; level = Object.getPrototypeOf(level) as object)
@@ -367,6 +369,6 @@ function refuseAtOnce(): never {
   throw diskFull()
 }
 
-function diskFull(): Fault {
-  return new Fault('disk-full', 'the disk of this node is full', {}, { retryAfterSeconds: 5 })
+function diskFull(): SoukError {
+  return new SoukError('disk-full', 'the disk of this node is full', {}, { retryAfterSeconds: 5 })
 }

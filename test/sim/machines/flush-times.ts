@@ -1,13 +1,13 @@
-/** How long a disk takes for each flush, by the seed: mostly a few milliseconds, sometimes tens, rarely hundreds. */
 import type { SeededRandom } from './random.ts'
 
 const usualMs = [0.5, 6] as const
 const busyMs = [10, 80] as const
 const stalledMs = [100, 400] as const
 
+/** Draws fsync latencies: usually a few milliseconds, sometimes tens, rarely hundreds. */
 export class FlushTimes {
   readonly #random: SeededRandom
-  /** For a while each flush takes as long as otherwise the rarest. */
+  /** Makes every fsync take hundreds of milliseconds. */
   isSlow = false
 
   constructor(random: SeededRandom) {

@@ -1,61 +1,60 @@
-/** One simulated machine: a disk that outlives its process, and at most one life of the process at a time. */
 import { hash } from 'node:crypto'
-import { eventDocumentOf } from '../../../http/feed/document.ts'
-import { currentTrace } from '../../../http/kit/trace.ts'
-import type { ScheduleSettings } from '../../../node/backup/schedule.ts'
-import { SupersededData } from '../../../node/kit/faults.ts'
-import { lifeId } from '../../../node/kit/ids.ts'
-import type { LifeId, MemberId, NodeName } from '../../../node/kit/ids.ts'
-import { createReplica } from '../../../node/node.ts'
-import type { ReplicaNode } from '../../../node/node.ts'
-import type { Settings } from '../../../node/kit/settings.ts'
-import { openStores } from '../../../node/state/databases.ts'
-import type { OpenedStores, StoreImages } from '../../../node/state/databases.ts'
+import { serializeEvent } from '../../../http/events/serializer.ts'
+import { currentTrace } from '../../../http/common/trace.ts'
+import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
+import { StaleDataError } from '../../../node/util/errors.ts'
+import { createIncarnationId } from '../../../node/util/ids.ts'
+import type { IncarnationId, MemberId, NodeName } from '../../../node/util/ids.ts'
+import { createSoukNode } from '../../../node/node.ts'
+import type { SoukNode } from '../../../node/node.ts'
+import type { NodeConfig } from '../../../node/util/node-config.ts'
+import { openStores } from '../../../node/core/state/databases.ts'
+import type { OpenedStores, StoreImages } from '../../../node/core/state/databases.ts'
 import { FaultyDisk } from './disk.ts'
 import type { DiskHooks, FlushedStores } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
-import { PictureMemory } from './picture-memory.ts'
+import { MemoryImageStorage } from './memory-image-storage.ts'
 import { SimKeyring } from './network.ts'
 import type { SimNetwork } from './network.ts'
 import type { SeededRandom } from './random.ts'
 import { SimClock } from './scheduler.ts'
 import type { SimClockOptions } from './scheduler.ts'
-import type { Logger, PasswordHasher } from '../../../node/kit/clock.ts'
-import type { Bounds } from '../../../node/log/bounds.ts'
+import type { Logger, PasswordHasher } from '../../../node/util/clock.ts'
+import type { Limits } from '../../../node/core/log/limits.ts'
 
-/** The events that a machine reports to its cluster. */
+/** The events that a host reports to its cluster. */
 export type HostEvents = Omit<DiskHooks, 'killed' | 'failed'> & {
-  /** The disk failed and the process ended itself because of it. */
+  /** The process exited after an I/O error. */
   diskFailed: () => void
-  /** The process ended because its directory must not be used any more. */
+  /** The process exited because its data directory is stale. */
   superseded: (reason: string) => void
-  /** Unflushed writes are gone. */
+  /** A power cut dropped the unsynced writes. */
   lostPower: () => void
   /** The disk was replaced by an empty one. */
   wiped: () => void
-  /** An exception outside of everything, or a replica that says that it can't go on: a bug. */
+  /** The node threw an uncaught exception or reported a fatal error, which is a bug. */
   failed: (error: unknown) => void
-  started: (life: Life) => void
+  started: (life: SimIncarnation) => void
   logged: (level: 'debug' | 'info' | 'warn' | 'error', data: object, message: string) => void
 }
 
 export type HostOptions = {
-  /** Of the cluster secret. */
+  /** The keys of the cluster secret. */
   keys: readonly string[]
   name: string
-  settings: Settings
-  bounds: Bounds
+  nodeConfig: NodeConfig
+  bounds: Limits
   catalogVersionsMax: number
-  /** How far the monotonic clock of a life may be off: 0.05 is 5 % fast or slow. */
+  /** The largest drift of a process's monotonic clock: 0.05 is 5% fast or slow. */
   drift: number
-  /** Its disk takes no time to flush. */
+  /** Makes fsync instantaneous. */
   flushesAtOnce: boolean
   network: SimNetwork
   random: SeededRandom
   events: HostEvents
 }
 
-/** A clock whose callbacks may throw: that ends the simulation, unless the process is dead anyway. */
+/** A clock that passes exceptions from its callbacks to `failed`. */
 class GuardedClock extends SimClock {
   readonly #failed: (error: unknown) => void
 
@@ -77,96 +76,96 @@ class GuardedClock extends SimClock {
 
 const diskSizeBytes = 1_000_000_000
 
-/** Passwords cost nothing here: scrypt would be nearly all of the time. */
+/** Replaces scrypt, which would dominate the run time. */
 const quickHasher: PasswordHasher = {
   hash: async (password) => `quick$${password}`,
   verify: async (password, hash) => hash === `quick$${password}`,
 }
 
-/** As production's in all but the arithmetic. */
+/** Returns a fake signature of `text` by a member, without the cost of public-key cryptography. */
 export function signAs({ memberId }: { memberId: MemberId }, text: string): string {
   return hash('sha256', `${memberId} ${text}`)
 }
 
-/** One process: from its start to the moment it is killed. */
-export class Life {
+/** One run of a node's process, from start to exit. */
+export class SimIncarnation {
   readonly clock: SimClock
   readonly stores: OpenedStores
   readonly disk: FaultyDisk
-  readonly replica: ReplicaNode
-  readonly #endings = new Set<() => void>()
+  readonly replica: SoukNode
+  readonly #exitListeners = new Set<() => void>()
   alive = true
 
-  constructor(parts: { clock: SimClock; stores: OpenedStores; disk: FaultyDisk; replica: ReplicaNode }) {
+  constructor(parts: { clock: SimClock; stores: OpenedStores; disk: FaultyDisk; replica: SoukNode }) {
     this.clock = parts.clock
     this.stores = parts.stores
     this.disk = parts.disk
     this.replica = parts.replica
   }
 
-  get api(): ReplicaNode['api'] {
+  get api(): SoukNode['api'] {
     return this.replica.api
   }
 
-  /** Called once when this process ends; returns a way to be left alone. */
+  /** Calls `listener` when the process exits. Returns a function that unsubscribes. */
   onEnd(listener: () => void): () => void {
-    this.#endings.add(listener)
-    return () => this.#endings.delete(listener)
+    this.#exitListeners.add(listener)
+    return () => this.#exitListeners.delete(listener)
   }
 
   end(): void {
     this.alive = false
-    for (const listener of this.#endings) listener()
-    this.#endings.clear()
+    for (const listener of this.#exitListeners) listener()
+    this.#exitListeners.clear()
   }
 }
 
+/** A simulated machine: a disk that outlives crashes, and at most one running process. */
 export class Host {
   readonly name: NodeName
-  settings: Settings
+  nodeConfig: NodeConfig
   readonly #options: HostOptions
   #images: Partial<StoreImages> = {}
-  /** The stores of the life that ended; its bytes are what is on the disk. */
-  #remains: OpenedStores | null = null
+  /** The stores of the last process, which hold the disk's contents while the host is down. */
+  #lastStores: OpenedStores | null = null
   #flushed: FlushedStores = new Map()
-  /** Pictures on its disk. */
-  pictures = new PictureMemory()
-  life: Life | null = null
+  images = new MemoryImageStorage()
+  life: SimIncarnation | null = null
   starts = 0
-  /** Out of service: removed by an operator, and not set up again. */
+  /** Whether the host was removed and shut down. */
   isRetired = false
-  /** An operator asked to remove this member. */
+  /** Whether an operator has requested its removal. */
   isRemoved = false
   /** The keys in its secret file. */
   keys: readonly string[]
-  /** Of its process. */
+  /** The keyring of the running process. */
   #keyring = new SimKeyring()
-  /** Its disk was replaced by a copy of itself from earlier. */
-  isOldCopy = false
-  /** Back-ups that its next process takes by itself. */
+  /** Whether its disk was rolled back to an earlier copy. */
+  isRolledBack = false
+  /** The backup schedule, from the next start on. */
   schedule: ScheduleSettings | null = null
-  /** The processor load that it reports. */
+  /** The CPU load that it reports. */
   loadPercent = 5
   #disks = 1
-  /** A clean stop is under way; a start that is asked for meanwhile follows it. */
+  /** Whether a graceful stop is in progress. A start requested meanwhile is deferred until it ends. */
   #stopping = false
   #startsAgain = false
-  /** By how much the clock of this machine is wrong, whatever process runs. */
+  /** The wall clock's skew, which persists across restarts. */
   #clockAheadMs = 0
 
   constructor(options: HostOptions) {
     this.#options = options
-    this.settings = options.settings
-    this.name = options.settings.node
+    this.nodeConfig = options.nodeConfig
+    this.name = options.nodeConfig.node
     this.keys = options.keys
   }
 
-  /** Bound to the disk. */
+  /** The member id, which changes when the disk is wiped. */
   get id(): MemberId {
     return this.#idOfDisk(this.#disks)
   }
 
-  /** Of all disks that this machine ever had. */
+  /** Every member id that this host has had. */
   get ids(): MemberId[] {
     return Array.from({ length: this.#disks }, (_, index) => this.#idOfDisk(index + 1))
   }
@@ -179,18 +178,18 @@ export class Host {
     return this.life !== null
   }
 
-  /** The process that runs now. */
-  get running(): Life {
+  /** The running process. Throws if the host is down. */
+  get running(): SimIncarnation {
     if (this.life === null) throw new Error(`${this.name} is down`)
     return this.life
   }
 
-  get api(): ReplicaNode['api'] {
+  get api(): SoukNode['api'] {
     return this.running.replica.api
   }
 
-  /** The rooms of the node. */
-  get parts(): ReplicaNode['parts'] {
+  /** The internal services of the running node. */
+  get parts(): SoukNode['parts'] {
     return this.running.replica.parts
   }
 
@@ -198,8 +197,8 @@ export class Host {
     return this.life?.clock.paused ?? false
   }
 
-  /** Starts the process on what is on the disk. */
-  start(): Life {
+  /** Starts a process on the disk's current contents, or returns the running one. */
+  start(): SimIncarnation {
     if (this.life !== null) {
       this.#startsAgain = this.#stopping
       return this.life
@@ -210,7 +209,7 @@ export class Host {
     const rate = lifeRandom.between(1 - drift, 1 + drift)
     const wallOffsetMs = lifeRandom.between(-2_000, 2_000) + this.#clockAheadMs
     const clock = new GuardedClock(network, { rate, wallOffsetMs }, (error) => this.#failed(clock, error))
-    const stores = this.#open(lifeId(lifeRandom.fork('id').bytes(16)))
+    const stores = this.#open(createIncarnationId(lifeRandom.fork('id').bytes(16)))
     const hooks = {
       ...events,
       killed: (how: { dark: boolean }) => this.kill(how),
@@ -230,89 +229,92 @@ export class Host {
     this.#keyring = new SimKeyring(this.keys)
     const transport = network.transport({
       id: this.id,
-      p2p: this.settings.p2p,
+      p2p: this.nodeConfig.p2p,
       clock,
       random: lifeRandom.fork('transport'),
       signer: this.#keyring,
       logger,
     })
-    const replica = createReplica({
-      settings: this.settings,
+    const replica = createSoukNode({
+      nodeConfig: this.nodeConfig,
       clock,
       random: lifeRandom.fork('replica'),
       transport,
       stores: disk.stores,
-      pictureDisk: this.pictures,
+      imageStorage: this.images,
       hasher: quickHasher,
       logger,
       loadPercent: () => this.loadPercent,
       diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
-      eventDocument: (event): object => eventDocumentOf(event, replica.api.catalog.currency(), null),
+      eventDocument: (event): object => serializeEvent(event, replica.api.catalog.currency(), null),
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,
       onFatal: (error) => this.#fatal(clock, error),
       bounds,
       schedule: this.schedule,
     })
-    const life = new Life({ clock, stores, disk, replica })
+    const life = new SimIncarnation({ clock, stores, disk, replica })
     this.life = life
     events.started(life)
     replica.start().catch((error: unknown) => this.#failed(clock, error))
     return life
   }
 
-  /** Changes the secret file. A process that runs reads it at once (SIGHUP), any other when it starts. */
+  /** Replaces the secret file. A running process reloads it at once, as on SIGHUP. */
   changeKeys(keys: readonly string[]): void {
     this.keys = keys
-    if (this.isUp) this.#keyring.become(keys)
+    if (this.isUp) this.#keyring.setKeys(keys)
   }
 
-  /** Sets the clock of this machine; 0 is the right time. */
+  /** Sets the wall clock's skew. 0 is the correct time. */
   setClock(aheadMs: number): void {
     this.life?.clock.jumpWall(aheadMs - this.#clockAheadMs)
     this.#clockAheadMs = aheadMs
   }
 
-  /** kill -9. `dark`: the whole machine loses its power, so nothing answers at its address. */
+  /**
+   * Kills the process, like `kill -9`. With `dark` the machine loses power: unsynced writes are lost and its address stops
+   * responding.
+   */
   kill(options: { dark?: boolean } = {}): void {
     const life = this.life
     if (life === null) return
     this.life = null
     this.#stopping = false
-    this.#remains = life.stores
+    this.#lastStores = life.stores
     this.#flushed = life.disk.flushed
     life.disk.freeze()
     this.#options.network.crash(this.id, options)
     life.replica.crash()
     if (options.dark === true) {
-      this.#remains = life.disk.losePower()
+      this.#lastStores = life.disk.losePower()
       this.#options.events.lostPower()
     }
     life.end()
-    // Also when it was killed before it could say so: the next start would.
+    // Read from the disk, because the process may have been killed before it reported the stale directory.
     const sql = 'SELECT superseded AS reason FROM node'
     const reason = life.stores.connections.log.one<{ reason: string | null }>(sql)?.reason ?? null
     if (reason !== null) this.#options.events.superseded(reason)
   }
 
-  /** A copy of the disk as it is now, whether the process runs or not. */
+  /** Returns a copy of the disk, whether or not the process is running. */
   image(): StoreImages {
     return this.stores.image()
   }
 
-  /** Puts a copy of an earlier disk in the place of this one, as an operator must not. */
+  /** Rolls the disk back to an earlier copy, an operator error that nodes must detect. */
   restore(images: StoreImages): void {
-    this.#remains?.close()
-    this.#remains = null
+    this.#lastStores?.close()
+    this.#lastStores = null
     this.#images = images
     this.#flushed = new Map()
-    this.isOldCopy = true
+    this.isRolledBack = true
     this.#options.events.wiped()
   }
 
-  /** A clean stop, then gone. */
+  /** Stops the process gracefully. */
   async stop(): Promise<void> {
     const life = this.life
     if (life === null) return
@@ -321,7 +323,7 @@ export class Host {
     try {
       await life.replica.stop()
     } catch (error) {
-      // Killed in the middle of it: then there is nobody to say anything.
+      // An error is expected if the process was killed during the stop.
       if (life.alive) this.#options.events.failed(error)
     }
     if (this.life !== life) return
@@ -330,55 +332,55 @@ export class Host {
   }
 
   get hasData(): boolean {
-    return this.life !== null || this.#remains !== null
+    return this.life !== null || this.#lastStores !== null
   }
 
-  /** The databases of the running process, or of the one that ended. */
+  /** The stores of the running process, or of the last one. */
   get stores(): OpenedStores {
-    const stores = this.life?.stores ?? this.#remains
+    const stores = this.life?.stores ?? this.#lastStores
     if (stores === null) throw new Error(`${this.name} has no data yet`)
     return stores
   }
 
-  /** The disk is lost, carts, log, identity and all; what starts here next joins as a new member. */
+  /** Replaces the disk with an empty one. The next process joins as a new member. */
   wipe(join: readonly string[]): void {
     this.kill()
-    this.#remains?.close()
-    this.#remains = null
+    this.#lastStores?.close()
+    this.#lastStores = null
     this.#images = {}
     this.#flushed = new Map()
-    this.pictures = new PictureMemory()
+    this.images = new MemoryImageStorage()
     this.#disks += 1
     this.isRemoved = false
-    this.settings = { ...this.settings, join }
-    this.isOldCopy = false
+    this.nodeConfig = { ...this.nodeConfig, join }
+    this.isRolledBack = false
     this.#options.events.wiped()
   }
 
-  /** Frees the databases; the world is over. */
+  /** Kills the process and frees the databases. */
   close(): void {
     this.kill()
-    this.#remains?.close()
-    this.#remains = null
+    this.#lastStores?.close()
+    this.#lastStores = null
   }
 
-  #open(life: LifeId): OpenedStores {
-    if (this.#remains !== null) {
-      this.#images = this.#remains.image()
-      this.#remains.close()
-      this.#remains = null
+  #open(life: IncarnationId): OpenedStores {
+    if (this.#lastStores !== null) {
+      this.#images = this.#lastStores.image()
+      this.#lastStores.close()
+      this.#lastStores = null
     }
     return openStores(
       { memory: this.#images },
       {
         createIdentity: () => ({ memberId: this.id, privateKey: new Uint8Array([1]) }),
-        drawLife: () => life,
+        createIncarnationId: () => life,
       },
     )
   }
 
   #fatal(clock: SimClock, error: unknown): void {
-    if (error instanceof SupersededData) this.kill()
+    if (error instanceof StaleDataError) this.kill()
     else this.#failed(clock, error)
   }
 

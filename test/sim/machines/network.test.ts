@@ -1,12 +1,12 @@
-/** The simulated network itself: the same seed does the same, and its faults do what they say. */
+/** Tests that the simulated network and scheduler are deterministic, and that their faults behave as specified. */
 import { describe, expect, test } from 'vitest'
-import { SimulatedWorld } from '../../node/network/simulated-world.ts'
+import { SimulatedFixture } from '../../node/core/network/simulated-world.ts'
 import { seededRandom } from './random.ts'
 import { Scheduler, SimClock } from './scheduler.ts'
-import { helloOf, introduce, mesh } from '../../node/network/transport-world.ts'
+import { buildHello, introduce, mesh } from '../../node/core/network/transport-world.ts'
 
 async function noisyRun(seed: number): Promise<{ trace: number; delivered: number; events: number }> {
-  const world = new SimulatedWorld(seed, { loss: 0.1, duplication: 0.1, requestLoss: 0.1, reorder: true })
+  const world = new SimulatedFixture(seed, { loss: 0.1, duplication: 0.1, requestLoss: 0.1, reorder: true })
   const nodes = await mesh(world, 5)
   const random = seededRandom(seed).fork('traffic')
   for (const node of nodes) node.handlers.answer = async () => ({ index: 1 })
@@ -27,7 +27,7 @@ async function noisyRun(seed: number): Promise<{ trace: number; delivered: numbe
 }
 
 describe('determinism', () => {
-  test('the same seed gives the same trace, another seed another one', async () => {
+  test('the same seed gives the same trace, and a different seed a different one', async () => {
     const one = await noisyRun(7)
     expect(await noisyRun(7)).toEqual(one)
     expect((await noisyRun(8)).trace).not.toBe(one.trace)
@@ -51,7 +51,7 @@ describe('determinism', () => {
 })
 
 describe('time', () => {
-  test('events run by time, then in order of scheduling, with their promises before the next', async () => {
+  test('events run by time, then in scheduling order, and microtasks drain between them', async () => {
     const scheduler = new Scheduler()
     const seen: string[] = []
     scheduler.after(2, () => seen.push('late'))
@@ -69,7 +69,7 @@ describe('time', () => {
     expect(scheduler.nowMs).toBe(5)
   })
 
-  test('a paused clock holds what falls due, a stopped one drops it, a fast one is early', async () => {
+  test('a paused clock defers timers, a stopped one drops them, and a fast one fires early', async () => {
     const scheduler = new Scheduler()
     const [paused, stopped] = [new SimClock(scheduler), new SimClock(scheduler)]
     const fast = new SimClock(scheduler, { rate: 2 })
@@ -91,7 +91,7 @@ describe('time', () => {
 
 describe('faults of the network', () => {
   test('a one-way cut lets the other direction through', async () => {
-    const world = new SimulatedWorld(1)
+    const world = new SimulatedFixture(1)
     const [one, other] = await mesh(world, 2)
     if (one === undefined || other === undefined) throw new Error('two nodes')
     world.network.block(one.id, other.id)
@@ -102,8 +102,8 @@ describe('faults of the network', () => {
     expect(one.handlers.raftMessages).toHaveLength(1)
   })
 
-  test('a cut peer is gone after silence and back soon after healing', async () => {
-    const world = new SimulatedWorld(2)
+  test('a partitioned peer disconnects after the idle timeout and reconnects after healing', async () => {
+    const world = new SimulatedFixture(2)
     const [one, other] = await mesh(world, 2)
     if (one === undefined || other === undefined) throw new Error('two nodes')
     world.network.partition([[one.id], [other.id]])
@@ -119,17 +119,17 @@ describe('faults of the network', () => {
     expect(world.scheduler.nowMs - healedAtMs).toBeLessThan(6_000)
   })
 
-  test('a joiner whose second hello gets no answer connects anew', async () => {
-    const world = new SimulatedWorld(5)
+  test('a joining node reconnects when its second handshake gets no response', async () => {
+    const world = new SimulatedFixture(5)
     const member = await world.node()
     const joiner = await world.node({ cluster: null })
     introduce([member, joiner])
-    // Longer than a peer may take for its first hello.
+    // Longer than the timeout of the first handshake.
     await world.scheduler.runFor(10_000)
     expect(await world.settle(joiner.transport.dial(member.p2p, 1_000))).toMatchObject({ id: member.id })
-    // The member hears that the other one is of its cluster now, and its answer is lost.
+    // The member receives the joiner's new cluster id, but its response is lost.
     world.network.block(member.id, joiner.id)
-    joiner.transport.setHello(helloOf(joiner.name))
+    joiner.transport.setHello(buildHello(joiner.name))
     await world.until(() => member.transport.connected().length === 1, 'the member heard of it')
     await world.scheduler.runFor(50)
     expect(joiner.transport.connected()).toEqual([])
@@ -142,8 +142,8 @@ describe('faults of the network', () => {
     expect(await world.settle(asked)).toEqual({ index: 1 })
   })
 
-  test('a dead process refuses, a dead machine says nothing, a paused process is open', async () => {
-    const world = new SimulatedWorld(3)
+  test('a probe is refused by a dead process, times out on a dead machine, and succeeds on a paused process', async () => {
+    const world = new SimulatedFixture(3)
     const [one, dead, dark, paused] = await mesh(world, 4)
     if (!one || !dead || !dark || !paused) throw new Error('four nodes')
     world.network.crash(dead.id)
@@ -160,8 +160,8 @@ describe('faults of the network', () => {
     await world.until(() => paused.handlers.raftMessages.length === 1, 'the message waited')
   })
 
-  test('what waits for a paused node is bounded', async () => {
-    const world = new SimulatedWorld(4)
+  test('the send queue to a paused node is bounded', async () => {
+    const world = new SimulatedFixture(4)
     const [one, paused] = await mesh(world, 2)
     if (!one || !paused) throw new Error('two nodes')
     world.network.pause(paused.id)

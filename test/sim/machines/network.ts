@@ -1,34 +1,35 @@
 /**
- * A network of simulated nodes: the Transport port over virtual time, with delay, loss, duplication, reordering,
- * one-way cuts, partitions, pauses and crashes. Frames, hellos, links and redialling are the production code of
- * node/network; only the wire is simulated, and every message crosses it as JSON text.
+ * The simulated network. Framing, handshakes and reconnection are production code; only the wire is simulated, and every
+ * message crosses it as JSON.
  */
-import { Signal } from '../../../node/kit/signal.ts'
-import type { MemberId } from '../../../node/kit/ids.ts'
-import type { PeerRequest } from '../../../node/network/messages.ts'
-import type { ProofSigner } from '../../../node/network/hello.ts'
+import { Emitter } from '../../../node/util/emitter.ts'
+import type { MemberId } from '../../../node/util/ids.ts'
+import type { PeerRequest } from '../../../node/core/network/messages.ts'
+import type { ProofSigner } from '../../../node/core/network/handshake.ts'
 import type { SeededRandom } from './random.ts'
 import type { Scheduler, SimClock } from './scheduler.ts'
 import { SimTransport } from './transport.ts'
 import { SimWire } from './wire.ts'
-import type { OutgoingPost, PostAnswer } from '../../../node/webhooks/port.ts'
-import type { Logger } from '../../../node/kit/clock.ts'
+import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
+import type { Logger } from '../../../node/util/clock.ts'
 
+/** The latency and failure rates of the network. */
 export type NetworkSettings = {
-  /** One way, uniform. */
+  /** The one-way latency is uniform between the minimum and the maximum. */
   delayMinMs: number
   delayMaxMs: number
-  /** Chance that a consensus message or a hop of gossip is lost. */
+  /** The probability that a Raft message or a gossip hop is lost. */
   loss: number
-  /** Chance that a consensus message arrives twice. */
+  /** The probability that a Raft message arrives twice. */
   duplication: number
-  /** Chance that a request or an answer is lost while the connection stays. */
+  /** The probability that a request or response is lost while the connection stays open. */
   requestLoss: number
-  /** Consensus messages may overtake each other. */
+  /** Whether Raft messages can arrive out of order. */
   reorder: boolean
 }
 
-export const calmNetwork: NetworkSettings = {
+/** A network without faults. */
+export const healthyNetwork: NetworkSettings = {
   delayMinMs: 0.2,
   delayMaxMs: 2,
   loss: 0,
@@ -37,7 +38,7 @@ export const calmNetwork: NetworkSettings = {
   reorder: false,
 }
 
-/** After this long a cut or paused peer's connections are closed, as libp2p's pings do (12.6 s). */
+/** How long until connections to a partitioned or paused peer close. libp2p's pings take 12.6 s. */
 export const silentCloseMs = 12_000
 
 export type SimNodeOptions = {
@@ -46,16 +47,16 @@ export type SimNodeOptions = {
   clock: SimClock
   random: SeededRandom
   logger: Logger
-  /** Proves the secret; by default all nodes hold the same one. */
+  /** Signs handshakes with the cluster secret. By default all nodes share one key. */
   signer?: ProofSigner
 }
 
-/** The cluster secret at the beginning of a world. */
+/** The initial keys of the cluster secret. */
 export const firstKeys: readonly string[] = ['key']
 
-/** A keyring whose keys are their own signatures; a real one would only cost time. */
+/** A keyring that uses each key as its own signature, to avoid the cost of cryptography. */
 export class SimKeyring implements ProofSigner {
-  readonly changed = new Signal()
+  readonly changed = new Emitter()
   #keys: readonly string[]
 
   constructor(keys = firstKeys) {
@@ -70,29 +71,30 @@ export class SimKeyring implements ProofSigner {
     return signatures.some((signature) => this.#keys.includes(signature))
   }
 
-  become(keys: readonly string[]): void {
+  setKeys(keys: readonly string[]): void {
     this.#keys = keys
-    this.changed.tell()
+    this.changed.emit()
   }
 }
 
 /** What a firewall does with the packets of a cut link: it drops them, or responds with a reset. */
 export type CutMode = 'drop' | 'reject'
 
+/** Connects simulated nodes in virtual time, and injects latency, loss, duplication, reordering and partitions. */
 export class SimNetwork {
   readonly scheduler: Scheduler
   readonly random: SeededRandom
-  settings: NetworkSettings
-  /** Told of each request that a node sends, for tests that count. */
-  asked: (from: MemberId, to: MemberId, request: PeerRequest) => void = () => undefined
-  /** Programs outside of the cluster, by their addresses. */
-  readonly receivers = new Map<string, (request: OutgoingPost) => PostAnswer>()
-  /** URLs that no webhook may be saved with, each with the reason. */
+  nodeConfig: NetworkSettings
+  /** Called for every RPC request, so that tests can count them. */
+  onRequest: (from: MemberId, to: MemberId, request: PeerRequest) => void = () => undefined
+  /** Webhook endpoints by URL. */
+  readonly receivers = new Map<string, (request: OutgoingPost) => PostResponse>()
+  /** Maps each URL that webhook validation rejects to the reason. */
   readonly refusedUrls = new Map<string, string>()
   readonly #outside: SeededRandom
-  /** Addresses whose host names stand for any number of nodes. */
+  /** Simulated DNS: maps an address with a host name to the addresses that it resolves to. */
   readonly names = new Map<string, readonly string[]>()
-  /** Changes with every delivery: two runs with equal traces did the same. */
+  /** A running hash of all deliveries. Equal values mean identical runs. */
   trace = 0
   delivered = 0
   readonly #nodes = new Map<MemberId, SimTransport>()
@@ -101,17 +103,17 @@ export class SimNetwork {
   readonly #blocked = new Set<string>()
   /** Directed cuts of the direct link only, `from>to`. */
   readonly #cutLinks = new Map<string, CutMode>()
-  /** Addresses whose machine is gone: nothing there answers, not even with a refusal. */
+  /** Addresses of powered-off machines, where connections time out instead of being refused. */
   readonly #dark = new Set<string>()
 
-  constructor(scheduler: Scheduler, random: SeededRandom, settings: Partial<NetworkSettings> = {}) {
+  constructor(scheduler: Scheduler, random: SeededRandom, nodeConfig: Partial<NetworkSettings> = {}) {
     this.scheduler = scheduler
     this.random = random
     this.#outside = random.fork('outside')
-    this.settings = { ...calmNetwork, ...settings }
+    this.nodeConfig = { ...healthyNetwork, ...nodeConfig }
   }
 
-  /** The transport of one life of a node; a later one with the same id replaces it. */
+  /** Creates the transport of one incarnation, replacing any earlier transport with the same id. */
   transport(options: SimNodeOptions): SimTransport {
     const transport = new SimTransport(this, { signer: new SimKeyring(), ...options })
     this.#nodes.set(options.id, transport)
@@ -119,21 +121,19 @@ export class SimNetwork {
     return transport
   }
 
-  /** The request travels on when its sender dies, and its answer finds nobody then. */
-  post(request: OutgoingPost, clock: SimClock): Promise<PostAnswer> {
+  /** Delivers a webhook request. It arrives even if the sender crashes meanwhile; the response is then dropped. */
+  post(request: OutgoingPost, clock: SimClock): Promise<PostResponse> {
     const travel = (work: () => void): void => void this.scheduler.after(this.#outside.between(1, 30), work)
     return new Promise((resolve) => {
       travel(() => {
-        const answer = this.receivers.get(request.url)?.(request) ?? {
+        const response = this.receivers.get(request.url)?.(request) ?? {
           status: null,
           text: 'connection refused',
         }
-        travel(() => clock.run(() => resolve(answer)))
+        travel(() => clock.run(() => resolve(response)))
       })
     })
   }
-
-  // ---------------------------------------------------------------- faults
 
   /** Cuts one direction of the direct link. Other members can still relay between the two. */
   cutLink(from: MemberId, to: MemberId, mode: CutMode = 'drop'): void {
@@ -156,7 +156,7 @@ export class SimNetwork {
     this.#blocked.delete(`${from}>${to}`)
   }
 
-  /** Only members of one group reach each other; who is in no group is alone. */
+  /** Partitions the network into `groups`. A node that is in no group is isolated. */
   partition(groups: readonly (readonly MemberId[])[]): void {
     this.#blocked.clear()
     const groupOf = new Map(groups.flatMap((group, index) => group.map((id) => [id, index] as const)))
@@ -172,7 +172,7 @@ export class SimNetwork {
     this.#blocked.clear()
   }
 
-  /** kill -9: nothing of this life runs again, its connections close. `dark`: the machine is gone, so nothing refuses. */
+  /** Stops a node's clock and closes its connections, like `kill -9`. With `dark`, peers get timeouts instead of resets. */
   crash(id: MemberId, options: { dark?: boolean } = {}): void {
     const node = this.#nodes.get(id)
     if (node === undefined) return
@@ -182,7 +182,7 @@ export class SimNetwork {
     for (const wire of this.wiresOf(id)) wire.died(id, options.dark === true)
   }
 
-  /** SIGSTOP: what arrives waits; the kernel still accepts connections. */
+  /** Pauses a node, like SIGSTOP: incoming data queues up, and the kernel still accepts connections. */
   pause(id: MemberId): void {
     this.#nodes.get(id)?.clock.pause()
     this.#closeIfStillSilent()
@@ -191,8 +191,6 @@ export class SimNetwork {
   resume(id: MemberId): void {
     this.#nodes.get(id)?.clock.resume()
   }
-
-  // ---------------------------------------------------------------- what wires and transports ask
 
   isBlocked(from: MemberId, to: MemberId): boolean {
     return this.blocksRelaying(from, to) || (this.#cutLinks.size > 0 && this.#cutLinks.has(`${from}>${to}`))
@@ -206,10 +204,11 @@ export class SimNetwork {
     return this.#cutLinks.get(`${from}>${to}`) === 'reject'
   }
 
-  /** Nothing is cut, and messages take a moment. */
-  get isCalm(): boolean {
+  /** Whether no link is cut and latency is normal. */
+  get isHealthy(): boolean {
     return (
-      this.#blocked.size + this.#cutLinks.size === 0 && this.settings.delayMaxMs <= calmNetwork.delayMaxMs
+      this.#blocked.size + this.#cutLinks.size === 0 &&
+      this.nodeConfig.delayMaxMs <= healthyNetwork.delayMaxMs
     )
   }
 
@@ -222,7 +221,7 @@ export class SimNetwork {
   }
 
   delayMs(): number {
-    return this.random.between(this.settings.delayMinMs, this.settings.delayMaxMs)
+    return this.random.between(this.nodeConfig.delayMinMs, this.nodeConfig.delayMaxMs)
   }
 
   node(id: MemberId): SimTransport | undefined {
@@ -246,7 +245,7 @@ export class SimNetwork {
     this.#wires.delete(wire)
   }
 
-  /** Notes a delivery in the trace (FNV-1a over time, ends, and size). */
+  /** Adds a delivery to the trace hash (FNV-1a over time, endpoints, kind and size). */
   note(from: MemberId, to: MemberId, what: string, sizeBytes: number): void {
     this.delivered += 1
     let hash = this.trace

@@ -1,5 +1,5 @@
-/** Seeded randomness: xoshiro128** (Blackman and Vigna, 2018), seeded by splitmix32. The same seed, the same draws. */
-import type { Random } from '../../../node/kit/clock.ts'
+/** A deterministic random stream. */
+import type { Random } from '../../../node/util/clock.ts'
 
 export interface SeededRandom extends Random {
   /** Uniform integer in [0, bound). */
@@ -9,7 +9,7 @@ export interface SeededRandom extends Random {
   chance(probability: number): boolean
   pick<T>(items: readonly T[]): T
   shuffle<T>(items: readonly T[]): T[]
-  /** An independent stream: drawing from it does not move this one. */
+  /** Returns an independent stream derived from the seed and `name`. */
   fork(name: string): SeededRandom
 }
 
@@ -33,6 +33,7 @@ function hashName(name: string): number {
   return hash >>> 0
 }
 
+/** Returns a random stream that uses xoshiro128** (Blackman and Vigna, 2018), seeded by splitmix32. */
 export function seededRandom(seed: number): SeededRandom {
   const mix = splitmix32(seed)
   let [a, b, c, d] = [mix(), mix(), mix(), mix()]

@@ -1,18 +1,18 @@
 /**
- * Virtual time: a queue of events by (time, order of scheduling). One event runs, then all promises that it set
- * in motion, then the next; so a run is the same every time (TigerBeetle's VOPR is the model).
+ * Virtual time for deterministic simulation, modeled on TigerBeetle's VOPR. Events run by time, then in scheduling order,
+ * and microtasks drain between them.
  */
 import { setImmediate } from 'node:timers'
 import { promisify } from 'node:util'
-import type { CancelTimer, Clock } from '../../../node/kit/clock.ts'
+import type { CancelTimer, Clock } from '../../../node/util/clock.ts'
 
-/** Neither is what a test may put in the place of the global one. */
+/** Real time, even in tests that install fake timers. */
 const sleep = promisify(setTimeout)
 const realMs = (): number => Number(process.hrtime.bigint()) / 1e6
 
 type Event = { atMs: number; order: number; run: (() => void) | null }
 
-/** Wall time at which every simulated world begins: 2026-01-01. */
+/** The wall time at which every simulation starts. */
 export const wallStartMs = Date.UTC(2026, 0, 1)
 
 /** Binary heap by (time, order). */
@@ -63,21 +63,22 @@ function before(one: Event, other: Event): boolean {
 }
 
 /**
- * Events of one turn of the real event loop. Each is a macrotask of its own, so all microtasks of one come before the next
- * one (Node.js drains them between immediates); but asking the system for I/O between any two cost a tenth of a run.
+ * Events per iteration of the real event loop. Each is its own immediate, so microtasks still drain between them. Polling
+ * for I/O after every event cost 10% of the run time.
  */
 const eventsPerLoop = 32
 
+/** The event queue and clock of a simulation. */
 export class Scheduler {
   readonly #queue = new EventQueue()
   #nowMs = 0
   #order = 0
   #processed = 0
-  /** Runs that are under way: one, unless one waits inside another. */
+  /** The number of active `#pump` calls. More than one if runs are nested. */
   #pumps = 0
   #failure: { error: unknown } | null = null
 
-  /** Virtual milliseconds since the world began. */
+  /** Virtual milliseconds since the simulation started. */
   get nowMs(): number {
     return this.#nowMs
   }
@@ -95,19 +96,19 @@ export class Scheduler {
     }
   }
 
-  /** Ends the run: the error comes out of `runUntil`. */
+  /** Aborts the simulation: the current run rejects with `error`. */
   fail(error: unknown): void {
     this.#failure ??= { error }
   }
 
-  /** Runs one event and everything that its promises set in motion. False when there is none. */
+  /** Runs one event and its microtasks. Returns false if the queue is empty. */
   async step(): Promise<boolean> {
     const before = this.#processed
     await this.#pump(() => (this.#processed > before || !this.#runNext() ? 'done' : 'more'))
     return this.#processed > before
   }
 
-  /** Goes on for so much virtual time. */
+  /** Advances virtual time by `durationMs`. */
   async runFor(durationMs: number): Promise<void> {
     const untilMs = this.#nowMs + durationMs
     await this.#pump(() => {
@@ -118,7 +119,7 @@ export class Scheduler {
     })
   }
 
-  /** Goes on until `condition` holds; false when it does not within `limitMs` of virtual time. */
+  /** Runs until `condition` holds. Returns false if `limitMs` of virtual time pass first. */
   async runUntil(condition: () => boolean, limitMs: number): Promise<boolean> {
     const untilMs = this.#nowMs + limitMs
     let holds = false
@@ -134,7 +135,7 @@ export class Scheduler {
     return holds
   }
 
-  /** Runs the next event; the caller sees to it that its promises come to rest before the one after it. */
+  /** Runs the next event. The caller must let microtasks drain before it runs another. */
   #runNext(): boolean {
     if (this.#nextAtMs() === null) return false
     const event = this.#queue.pop() as Event
@@ -144,10 +145,7 @@ export class Scheduler {
     return true
   }
 
-  /**
-   * Calls `turn` in one macrotask after the other, whatever was started before the first one, until it says `done`. Two
-   * callers that run the world at once (a test that waits for a helper that waits) share it turn by turn.
-   */
+  /** Calls `turn` once per macrotask until it returns `done`. Concurrent callers take turns. */
   #pump(turn: () => 'more' | 'done'): Promise<void> {
     this.#pumps += 1
     return new Promise<void>((resolve, reject) => {
@@ -190,8 +188,8 @@ export class Scheduler {
     return promise
   }
 
-  /** For clients that live in real time: virtual time goes on, `speed` times as fast, until the caller ends it. */
-  goOn(speed: number): () => Promise<void> {
+  /** Advances virtual time at `speed` times real time, for real clients. Returns a function that stops it. */
+  runInRealTime(speed: number): () => Promise<void> {
     let isOver = false
     const going = async (): Promise<void> => {
       for (let beganMs = realMs(); !isOver; await sleep(1)) {
@@ -220,13 +218,12 @@ export class Scheduler {
 export type SimClockOptions = {
   /** Speed of this node's monotonic clock against virtual time: 1.1 runs 10 % fast. */
   rate?: number
-  /** This node's wall clock against the others'. */
+  /** The skew of this node's wall clock. */
   wallOffsetMs?: number
 }
 
 /**
- * The clock of one life of a node. Paused (SIGSTOP), time goes on and whatever falls due waits in order; stopped
- * (kill -9), nothing of it ever runs again.
+ * The clock of one incarnation. While paused (SIGSTOP), due callbacks queue up. Once stopped (`kill -9`), none runs again.
  */
 export class SimClock implements Clock {
   readonly #scheduler: Scheduler
@@ -266,7 +263,7 @@ export class SimClock implements Clock {
     this.timer(0, callback)
   }
 
-  /** Runs `callback` inside the node now, or when it is resumed, or never. */
+  /** Runs `callback` now, defers it if the clock is paused, or drops it if the clock is stopped. */
   run(callback: () => void): void {
     if (this.#stopped) return
     if (this.#held === null) callback()
@@ -289,7 +286,7 @@ export class SimClock implements Clock {
     const held = this.#held
     if (held === null) return
     this.#held = null
-    // One event each, as the real event loop would; what arrives meanwhile comes after them.
+    // Each callback is its own event, as in the real event loop, and runs before anything that arrives later.
     for (const callback of held) this.#scheduler.after(0, () => this.run(callback))
   }
 

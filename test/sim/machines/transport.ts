@@ -1,6 +1,5 @@
-/** The Transport port of one simulated node: production's table of peers and redialler over simulated wires. */
-import { Fault, assert } from '../../../node/kit/faults.ts'
-import type { MemberId } from '../../../node/kit/ids.ts'
+import { SoukError, assert } from '../../../node/util/errors.ts'
+import type { MemberId } from '../../../node/util/ids.ts'
 import type {
   GossipMessage,
   GossipTopic,
@@ -8,8 +7,8 @@ import type {
   PeerRequestKind,
   PeerRequestOf,
   PeerResponseOf,
-} from '../../../node/network/messages.ts'
-import type { Hello } from '../../../node/network/hello.ts'
+} from '../../../node/core/network/messages.ts'
+import type { Hello } from '../../../node/core/network/handshake.ts'
 import type {
   GossipTraffic,
   Lane,
@@ -17,29 +16,34 @@ import type {
   ProbeResult,
   Transport,
   TransportHandlers,
-} from '../../../node/network/port.ts'
-import type { ProofSigner } from '../../../node/network/hello.ts'
-import { PeerTable } from '../../../node/network/peer-table.ts'
-import type { PeerConnection } from '../../../node/network/peer-connection.ts'
-import { Redialer } from '../../../node/network/redial.ts'
-import type { Peer } from '../../../node/network/redial.ts'
-import { Router } from '../../../node/network/relay/router.ts'
-import { publishOnLanes } from '../../../node/network/gossip/lanes.ts'
-import { gossipFromText, gossipSizeBytesMax, judgeGossip } from '../../../node/network/gossip/topics.ts'
-import type { RaftMessage } from '../../../node/raft/types.ts'
+} from '../../../node/core/network/port.ts'
+import type { ProofSigner } from '../../../node/core/network/handshake.ts'
+import { PeerTable } from '../../../node/core/network/peer-table.ts'
+import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
+import { Reconnector } from '../../../node/core/network/reconnect.ts'
+import type { Peer } from '../../../node/core/network/reconnect.ts'
+import { Router } from '../../../node/core/network/relay/router.ts'
+import { publishOnLanes } from '../../../node/core/network/gossip/lanes.ts'
+import {
+  parseGossipJson,
+  gossipSizeBytesMax,
+  validateGossip,
+} from '../../../node/core/network/gossip/topics.ts'
+import type { RaftMessage } from '../../../node/core/raft/types.ts'
 import type { SimNetwork, SimNodeOptions } from './network.ts'
 import type { SimClock } from './scheduler.ts'
 import { SimWire } from './wire.ts'
 
 const itself = 'is this node itself'
-/** As production. */
+/** The production timeouts. */
 const dialTimeoutMs = 3_000
 const probeTimeoutMs = 500
-/** A receiver hands a message on to so many others; its author sends it to all. */
+/** The gossip fan-out when forwarding. The author sends to all of its peers. */
 const forwardPeers = 2
-/** Message ids remembered so that each is handled once, as gossipsub's seen cache. */
+/** The size of the deduplication cache, like gossipsub's seen cache. */
 const seenMessagesMax = 20_000
 
+/** The `Transport` of a simulated node: the production peer table and reconnection logic over simulated wires. */
 export class SimTransport implements Transport {
   readonly routing: Router
   readonly id: MemberId
@@ -48,7 +52,7 @@ export class SimTransport implements Transport {
   readonly table: PeerTable
   listening = false
   readonly #network: SimNetwork
-  readonly #redialer: Redialer
+  readonly #redialer: Reconnector
   readonly #seen = new Set<string>()
   #sequence = 0
   #gossipSentBytes = 0
@@ -65,12 +69,12 @@ export class SimTransport implements Transport {
       signer,
       clock,
       logger,
-      onReady: (connection) => this.#redialer.opened(connection.peer),
-      onGone: (peer, refused) => this.#redialer.closed(peer, refused),
+      onReady: (connection) => this.#redialer.onConnected(connection.peer),
+      onGone: (peer, refused) => this.#redialer.onDisconnected(peer, refused),
       onRelay: (link, frame) => this.routing.receive(link, frame),
     })
     this.routing = new Router(this.id, this.table)
-    this.#redialer = new Redialer({
+    this.#redialer = new Reconnector({
       selfId: this.id,
       clock,
       random,
@@ -109,7 +113,7 @@ export class SimTransport implements Transport {
     this.table.setHello(hello)
   }
 
-  refusals(): ReadonlyMap<MemberId, Fault> {
+  refusals(): ReadonlyMap<MemberId, SoukError> {
     return this.table.refusals()
   }
 
@@ -130,7 +134,7 @@ export class SimTransport implements Transport {
     request: PeerRequestOf<K>,
     options: { timeoutMs: number; lane?: Lane },
   ): Promise<PeerResponseOf<K>> {
-    this.#network.asked(this.id, to, request as unknown as PeerRequest)
+    this.#network.onRequest(this.id, to, request as unknown as PeerRequest)
     return this.table.ask(to, request, options)
   }
 
@@ -139,10 +143,10 @@ export class SimTransport implements Transport {
   }
 
   async dial(p2p: string, timeoutMs: number): Promise<PeerInfo> {
-    const known = this.table.readyAt(p2p)
+    const known = this.table.findReadyPeer(p2p)
     if (known !== null) return known
     const connection = await this.#connect(p2p, null, timeoutMs)
-    return withTimeout(this.clock, connection.greeted.promise, timeoutMs, `no hello from ${p2p}`)
+    return withTimeout(this.clock, connection.handshake.promise, timeoutMs, `no hello from ${p2p}`)
   }
 
   async probe(p2p: string): Promise<ProbeResult> {
@@ -154,18 +158,16 @@ export class SimTransport implements Transport {
     return target === undefined || !target.listening ? 'refused' : 'open'
   }
 
-  // ---------------------------------------------------------------- gossip
-
   publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>, to?: MemberId): void {
     const text = JSON.stringify(message)
     assert(
       text.length <= gossipSizeBytesMax,
       `a ${topic} message of ${text.length} bytes would vanish in gossipsub`,
     )
-    if (this.table.own?.clusterId === null || !this.listening) return
-    if (publishOnLanes(this.table, this.#redialer.missed, topic, message, to)) return
+    if (this.table.localHello?.clusterId === null || !this.listening) return
+    if (publishOnLanes(this.table, this.#redialer.disconnected, topic, message, to)) return
     this.#sequence += 1
-    const messageId = `${this.id} ${this.table.own?.life} ${this.#sequence}`
+    const messageId = `${this.id} ${this.table.localHello?.life} ${this.#sequence}`
     this.#remember(messageId)
     for (const peer of this.#neighbors()) this.#gossipTo(peer.id, topic, text, messageId, this.id)
   }
@@ -184,7 +186,7 @@ export class SimTransport implements Transport {
   #gossipTo(to: MemberId, topic: GossipTopic, text: string, messageId: string, author: MemberId): void {
     const network = this.#network
     this.#gossipSentBytes += text.length
-    if (network.random.chance(network.settings.loss) || network.isBlocked(this.id, to)) return
+    if (network.random.chance(network.nodeConfig.loss) || network.isBlocked(this.id, to)) return
     network.scheduler.after(network.delayMs(), () => {
       const node = network.node(to)
       if (node === undefined || network.isBlocked(this.id, to)) return
@@ -197,7 +199,7 @@ export class SimTransport implements Transport {
     if (!this.table.isMemberOfCluster(from) || this.#seen.has(messageId)) return
     this.#remember(messageId)
     this.#network.note(from, this.id, topic, text.length)
-    if (judgeGossip(topic, gossipFromText(text), author, this.table.gossipContext) !== 'accept') return
+    if (validateGossip(topic, parseGossipJson(text), author, this.table.gossipContext) !== 'accept') return
     const others = this.#neighbors().filter((peer) => peer.id !== from && peer.id !== author)
     for (const peer of this.#network.random.shuffle(others).slice(0, forwardPeers))
       this.#gossipTo(peer.id, topic, text, messageId, author)
@@ -209,8 +211,6 @@ export class SimTransport implements Transport {
     const [oldest] = this.#seen
     this.#seen.delete(oldest as string)
   }
-
-  // ---------------------------------------------------------------- connecting
 
   #isRejected(p2p: string): boolean {
     const target = this.#network.nodeAt(p2p)
@@ -230,7 +230,7 @@ export class SimTransport implements Transport {
     const giveUpMs = network.scheduler.nowMs + timeoutMs
     const connecting = new Promise<PeerConnection>((resolve, reject) => {
       const fail = (reason: string): void =>
-        reject(new Fault('internal', `${p2p}: ${reason}`, { notSent: true, self: reason === itself }))
+        reject(new SoukError('internal', `${p2p}: ${reason}`, { notSent: true, self: reason === itself }))
       if (this.#isRejected(p2p)) return fail('connection refused')
       if (this.#cutOff(p2p) || network.isDark(p2p)) return
       network.scheduler.after(network.delayMs(), () => {
@@ -239,7 +239,7 @@ export class SimTransport implements Transport {
         target.clock.run(() => {
           const problem = this.#problemWith(target, expected)
           if (problem !== null) return this.clock.run(() => fail(problem))
-          // A target that was paused finds that the dialler has gone.
+          // The dialer may have crashed or timed out while the target was paused.
           if (this.clock.isStopped || network.scheduler.nowMs > giveUpMs) return
           new SimWire(network, this, target, resolve, p2p)
         })
@@ -262,7 +262,7 @@ function wait(clock: SimClock, delayMs: number): Promise<void> {
 
 function withTimeout<T>(clock: SimClock, promise: Promise<T>, timeoutMs: number, reason: string): Promise<T> {
   return new Promise((resolve, reject) => {
-    const cancel = clock.timer(timeoutMs, () => reject(new Fault('internal', reason, { notSent: true })))
+    const cancel = clock.timer(timeoutMs, () => reject(new SoukError('internal', reason, { notSent: true })))
     promise.then(
       (value) => {
         cancel()

@@ -1,80 +1,83 @@
-/** One simulated TCP connection between two transports, carrying both lanes. */
-import { parseFrame, frameSizeBytesMax } from '../../../node/network/frames.ts'
-import type { Frame } from '../../../node/network/frames.ts'
-import type { Pipe, PipeResult } from '../../../node/network/link.ts'
-import type { PeerConnection } from '../../../node/network/peer-connection.ts'
-import type { MemberId } from '../../../node/kit/ids.ts'
-import type { Lane } from '../../../node/network/port.ts'
+import { parseFrame, frameSizeBytesMax } from '../../../node/core/network/frames.ts'
+import type { Frame } from '../../../node/core/network/frames.ts'
+import type { Pipe, PipeResult } from '../../../node/core/network/link.ts'
+import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
+import type { MemberId } from '../../../node/util/ids.ts'
+import type { Lane } from '../../../node/core/network/port.ts'
 import { silentCloseMs } from './network.ts'
 import type { SimNetwork } from './network.ts'
 import type { SimTransport } from './transport.ts'
 
-/** TCP brings what was said in a cut as soon as it is over; of hellos only, since the rest must cope with being lost. */
+/**
+ * The retransmission interval of handshake frames during a cut. Other frames are dropped, which the protocols must
+ * tolerate.
+ */
 const retransmitMs = 200
-/** As the real pipe: one slow peer must not hold the sender's memory. */
+/** The send buffer limit, as in production, so that a slow peer cannot exhaust the sender's memory. */
 const inFlightBytesMax = 16 * 1024 * 1024
 
-type End = {
+type Endpoint = {
   readonly transport: SimTransport
   connection: PeerConnection | null
   closed: boolean
-  /** Bytes on the way to this end. */
+  /** Bytes in flight toward this endpoint. */
   inFlightBytes: number
-  /** Frames that must keep their order arrive no earlier than this. */
+  /** Ordered frames arrive no earlier than this time. */
   lastArrivalMs: number
 }
 
-function end(transport: SimTransport): End {
+function createEndpoint(transport: SimTransport): Endpoint {
   return { transport, connection: null, closed: false, inFlightBytes: 0, lastArrivalMs: 0 }
 }
 
+/** A simulated TCP connection between two transports, carrying both lanes. */
 export class SimWire {
   readonly #network: SimNetwork
-  readonly #dialler: End
-  readonly #listener: End
+  readonly #dialer: Endpoint
+  readonly #listener: Endpoint
 
-  /** The listener has it now, the dialler one delay later; `connected` is called with the dialler's connection. */
+  /** Opens the connection at the listener now, and at the dialer one delay later, when `connected` is called. */
   constructor(
     network: SimNetwork,
-    dialler: SimTransport,
+    dialer: SimTransport,
     listener: SimTransport,
     connected: (connection: PeerConnection) => void,
     address: string,
   ) {
     this.#network = network
-    this.#dialler = end(dialler)
-    this.#listener = end(listener)
+    this.#dialer = createEndpoint(dialer)
+    this.#listener = createEndpoint(listener)
     network.addWire(this)
     const delayMs = network.delayMs()
-    // The listener's hello must not arrive before the dialler has the connection.
-    this.#dialler.lastArrivalMs = network.scheduler.nowMs + delayMs
+    // The listener's handshake must not arrive before the dialer has the connection.
+    this.#dialer.lastArrivalMs = network.scheduler.nowMs + delayMs
     network.scheduler.after(delayMs, () =>
-      dialler.clock.run(() => {
-        if (this.#dialler.closed) return
-        connected(this.#open(this.#dialler, address))
+      dialer.clock.run(() => {
+        if (this.#dialer.closed) return
+        connected(this.#open(this.#dialer, address))
       }),
     )
     this.#open(this.#listener, null)
   }
 
   joins(id: MemberId): boolean {
-    return this.#dialler.transport.id === id || this.#listener.transport.id === id
+    return this.#dialer.transport.id === id || this.#listener.transport.id === id
   }
 
-  /** Nothing gets through in at least one direction. */
+  /** Whether traffic is blocked in at least one direction, or an endpoint is paused. */
   isSilent(): boolean {
-    const [one, other] = [this.#dialler.transport.id, this.#listener.transport.id]
+    const [one, other] = [this.#dialer.transport.id, this.#listener.transport.id]
     const network = this.#network
     const blocked = network.isBlocked(one, other) || network.isBlocked(other, one)
     return blocked || network.isPaused(one) || network.isPaused(other)
   }
 
-  /** Both ends give up. */
+  /** Closes both endpoints. */
   timeOut(): void {
-    for (const side of [this.#dialler, this.#listener]) this.#close(side, 0)
+    for (const side of [this.#dialer, this.#listener]) this.#close(side, 0)
   }
 
-  /** The process at one end was killed: the kernel tells the other end, if it can and is there. */
+  /** Handles a crash of one endpoint. The peer gets a reset, or times out if the machine is off or unreachable. */
   died(id: MemberId, dark: boolean): void {
     const [mine, theirs] = this.#sides(id)
     mine.closed = true
@@ -82,14 +85,12 @@ export class SimWire {
     else this.#closeRemote(mine, theirs, dark)
   }
 
-  #sides(id: MemberId): [End, End] {
-    return this.#dialler.transport.id === id
-      ? [this.#dialler, this.#listener]
-      : [this.#listener, this.#dialler]
+  #sides(id: MemberId): [Endpoint, Endpoint] {
+    return this.#dialer.transport.id === id ? [this.#dialer, this.#listener] : [this.#listener, this.#dialer]
   }
 
-  #open(side: End, address: string | null): PeerConnection {
-    const other = side === this.#dialler ? this.#listener : this.#dialler
+  #open(side: Endpoint, address: string | null): PeerConnection {
+    const other = side === this.#dialer ? this.#listener : this.#dialer
     const connection = side.transport.table.addConnection(other.transport.id, () =>
       this.#closeLocally(side, other),
     )
@@ -100,63 +101,63 @@ export class SimWire {
     return connection
   }
 
-  #pipe(from: End, to: End, lane: Lane): Pipe {
+  #pipe(from: Endpoint, to: Endpoint, lane: Lane): Pipe {
     return {
       send: (frame) => this.#send(from, to, lane, frame),
-      // Everything leaves at once here.
+      // The simulated pipe has no write buffer.
       flush: () => undefined,
       trusted: () => undefined,
       close: () => this.#closeLocally(from, to),
     }
   }
 
-  #send(from: End, to: End, lane: Lane, frame: Frame): PipeResult {
+  #send(from: Endpoint, to: Endpoint, lane: Lane, frame: Frame): PipeResult {
     if (from.closed) return 'full'
     const text = JSON.stringify(frame)
     if (text.length > frameSizeBytesMax) return 'too-large'
     if (frame.kind === 'relay' && this.#network.blocksRelaying(frame.from, frame.to)) return 'queued'
-    // A relayed frame meets the same faults as the frame that it carries.
+    // A relayed frame is subject to the same faults as its payload.
     const { kind } = frame.kind === 'relay' ? ((frame.payload as Frame | null) ?? frame) : frame
     const sheddable = kind === 'raft' || kind === 'request' || kind === 'answer'
     if (sheddable && to.inFlightBytes > inFlightBytesMax) return 'full'
-    const { settings, random } = this.#network
+    const { nodeConfig, random } = this.#network
     if (kind === 'raft') {
-      if (random.chance(settings.loss)) return 'queued'
-      if (random.chance(settings.duplication)) this.#carry(from, to, lane, kind, text)
+      if (random.chance(nodeConfig.loss)) return 'queued'
+      if (random.chance(nodeConfig.duplication)) this.#transmit(from, to, lane, kind, text)
     } else if (sheddable || kind === 'fault') {
-      if (random.chance(settings.requestLoss)) return 'queued'
+      if (random.chance(nodeConfig.requestLoss)) return 'queued'
     }
-    this.#carry(from, to, lane, kind, text)
+    this.#transmit(from, to, lane, kind, text)
     return 'queued'
   }
 
-  #carry(from: End, to: End, lane: Lane, kind: Frame['kind'], text: string): void {
+  #transmit(from: Endpoint, to: Endpoint, lane: Lane, kind: Frame['kind'], text: string): void {
     to.inFlightBytes += text.length
     this.#arrive(
       from,
       to,
-      kind === 'raft' && this.#network.settings.reorder,
+      kind === 'raft' && this.#network.nodeConfig.reorder,
       () => {
         to.inFlightBytes -= text.length
         const link = to.connection?.links.get(lane)
         if (to.closed || link === undefined) return
         this.#network.note(from.transport.id, to.transport.id, kind, text.length)
-        to.connection?.heard()
+        to.connection?.markActive()
         link.receive(parseFrame(text))
       },
       kind === 'proof' || kind === 'hello',
     )
   }
 
-  /** Runs `callback` inside the receiving node after a delay, unless the direction is cut when it leaves or arrives. */
-  #arrive(from: End, to: End, overtakes: boolean, callback: () => void, comesLater = false): void {
+  /** Runs `callback` in the receiving node after a delay, unless the direction is cut at departure or arrival. */
+  #arrive(from: Endpoint, to: Endpoint, overtakes: boolean, callback: () => void, retransmits = false): void {
     const network = this.#network
     const { id: fromId } = from.transport
     const { id: toId, clock } = to.transport
     const cut = (): void => {
-      if (!comesLater) return
+      if (!retransmits) return
       network.scheduler.after(retransmitMs, () => {
-        if (!from.closed && !to.closed) this.#arrive(from, to, overtakes, callback, comesLater)
+        if (!from.closed && !to.closed) this.#arrive(from, to, overtakes, callback, retransmits)
       })
     }
     if (network.isBlocked(fromId, toId)) return cut()
@@ -169,29 +170,29 @@ export class SimWire {
     })
   }
 
-  #closeLocally(mine: End, theirs: End): void {
+  #closeLocally(mine: Endpoint, theirs: Endpoint): void {
     if (mine.closed) return
     this.#closeRemote(mine, theirs, false)
-    // Not at once: whoever closes may be in the middle of a list of connections.
+    // Deferred, because the caller may be iterating over its connections.
     this.#close(mine, 0)
   }
 
-  #closeRemote(mine: End, theirs: End, dark: boolean): void {
+  #closeRemote(mine: Endpoint, theirs: Endpoint, dark: boolean): void {
     const [from, to] = [mine.transport.id, theirs.transport.id]
-    const unheard = dark || this.#network.isBlocked(from, to)
+    const isResetLost = dark || this.#network.isBlocked(from, to)
     const { nowMs } = this.#network.scheduler
-    // After everything that was sent before; a cut-off end only finds out by silence.
+    // The close arrives after all earlier data. An unreachable peer notices only by timeout.
     const atMs = Math.max(theirs.lastArrivalMs, nowMs + this.#network.delayMs())
-    this.#close(theirs, unheard ? silentCloseMs : atMs - nowMs)
+    this.#close(theirs, isResetLost ? silentCloseMs : atMs - nowMs)
   }
 
-  #close(side: End, delayMs: number): void {
+  #close(side: Endpoint, delayMs: number): void {
     this.#network.scheduler.after(delayMs, () =>
       side.transport.clock.run(() => {
         if (side.closed) return
         side.closed = true
         if (side.connection !== null) side.transport.table.removeConnection(side.connection)
-        if (this.#dialler.closed && this.#listener.closed) this.#network.removeWire(this)
+        if (this.#dialer.closed && this.#listener.closed) this.#network.removeWire(this)
       }),
     )
   }

@@ -1,16 +1,16 @@
 /** Mutants of cart replication, takeover, compaction and expiry, with their scenarios. */
 import assert from 'node:assert/strict'
-import { baseFact } from '../../../crdt/facts.ts'
-import * as compaction from '../../../crdt/lineages.ts'
-import { CartCopies } from '../../../node/carts/delivery/copies.ts'
-import { Takeover } from '../../../node/carts/delivery/takeover.ts'
-import * as homeSelection from '../../../node/homes/decide.ts'
-import { Homes } from '../../../node/homes/homes.ts'
-import { dayMs } from '../../../node/kit/ids.ts'
-import * as clusterTime from '../../../node/log/time-rules.ts'
-import { LocalDatabase } from '../../../node/state/local.ts'
+import { summaryOperation } from '../../../crdt/operations.ts'
+import * as compaction from '../../../crdt/compaction.ts'
+import { CartReplicator } from '../../../node/shop/carts/replication/replicator.ts'
+import { Takeover } from '../../../node/shop/carts/replication/takeover.ts'
+import * as homeSelection from '../../../node/core/homes/selection.ts'
+import { Homes } from '../../../node/core/homes/homes.ts'
+import { dayMs } from '../../../node/util/ids.ts'
+import * as clusterTime from '../../../node/core/log/cluster-time.ts'
+import { LocalDatabase } from '../../../node/core/state/local.ts'
 import { checkCarts, checkTakeover } from '../checkers/client-checks.ts'
-import { unequalCarts } from '../checkers/settled.ts'
+import { findCartDivergence } from '../checkers/convergence.ts'
 import type { Host } from '../machines/host.ts'
 import { mutate } from './mutations.ts'
 import { otherSku, powerCuts, sku, stepLimitMs } from './simulation.ts'
@@ -29,7 +29,7 @@ async function createReplicatedCart(simulation: ScriptedSimulation, home: Host):
   await simulation.addToCart()
   await simulation.poll(
     'all replicas have the cart',
-    () => unequalCarts(simulation.cluster, [simulation.user]) === null,
+    () => findCartDivergence(simulation.cluster, [simulation.user]) === null,
   )
 }
 
@@ -96,7 +96,7 @@ async function loseHomeAfterChange(simulation: ScriptedSimulation): Promise<{ ho
 
 /** The home server dies, and the member that missed the last change takes over. */
 const takeoverByStaleReplica: Scenario = {
-  cluster: { settings: withoutAntiEntropy },
+  cluster: { nodeConfig: withoutAntiEntropy },
   async run(simulation) {
     const { home } = await loseHomeAfterChange(simulation)
     await checkTakeover(simulation.cluster, home.name, [simulation.shopper], stepLimitMs)
@@ -105,13 +105,15 @@ const takeoverByStaleReplica: Scenario = {
 
 /** The home server dies, and the only other node with the last change leaves the server set before the takeover. */
 const takeoverAfterSetChange: Scenario = {
-  cluster: { nodes: 4, settings: withoutAntiEntropy },
+  cluster: { nodes: 4, nodeConfig: withoutAntiEntropy },
   async run(simulation) {
     const { cluster } = simulation
     const { home, holder } = await loseHomeAfterChange(simulation)
     await simulation.finish(holder.api.cluster.patchMember(holder.name, { capacity: 0 }))
     await simulation.poll('all nodes know the new server set', () =>
-      cluster.lives().every(({ host }) => !host.parts.homes.serverSet(simulation.user).includes(holder.id)),
+      cluster
+        .incarnations()
+        .every(({ host }) => !host.parts.homes.serverSet(simulation.user).includes(holder.id)),
     )
     await checkTakeover(cluster, home.name, [simulation.shopper], stepLimitMs)
   },
@@ -119,7 +121,7 @@ const takeoverAfterSetChange: Scenario = {
 
 /** The only other replica is down while a cart entry is removed and the cart is compacted. It returns with that entry. */
 const replicaMissesCompaction: Scenario = {
-  cluster: { settings: { serverSetSize: 2 } },
+  cluster: { nodeConfig: { serverSetSize: 2 } },
   async run(simulation) {
     const { cluster, primary: home, shopper } = simulation
     await createReplicatedCart(simulation, home)
@@ -156,7 +158,7 @@ export const cartMutants: readonly Mutant[] = [
     scenario: isolatedHomeDies,
     violation: lostAtTakeover,
     apply: () =>
-      mutate(CartCopies.prototype, 'push', async (push, user, change, wanted) => {
+      mutate(CartReplicator.prototype, 'push', async (push, user, change, wanted) => {
         void push(user, change, wanted)
         return wanted
       }),
@@ -185,12 +187,12 @@ export const cartMutants: readonly Mutant[] = [
     violation: /P6: .* 1 of SKU-0, at most 0 can be there/,
     apply: () =>
       mutate(compaction, 'rebaseFacts', (compact, operations, options) => {
-        const emptySummary = baseFact(options.lineage, {
+        const emptySummary = summaryOperation(options.lineage, {
           seen: new Map(),
           live: new Set(),
-          goneDots: new Set(),
-          goneTags: new Map(),
-          folded: [],
+          removedDots: new Set(),
+          removedTags: new Map(),
+          compactedHashes: [],
         })
         return compact(operations, options).map((fact) =>
           fact.map === 'b' && fact.key === options.lineage ? emptySummary : fact,
@@ -206,7 +208,7 @@ export const cartMutants: readonly Mutant[] = [
         homeSelection,
         'isHigher',
         (_isHigher, one, than) =>
-          one !== null && (than === null || homeSelection.compareRecords(one, than) < 0),
+          one !== null && (than === null || homeSelection.compareAssignments(one, than) < 0),
       ),
   },
 ]

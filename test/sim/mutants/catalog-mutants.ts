@@ -1,24 +1,24 @@
 /** Mutants of catalog replication to non-voters, with their scenarios. */
 import assert from 'node:assert/strict'
-import { canonicalProduct } from '../../../node/catalog/canonical.ts'
-import type { CatalogVersionRecord } from '../../../node/catalog/product.ts'
-import * as broadcast from '../../../node/catalog/versions-rule.ts'
+import { canonicalProduct } from '../../../node/shop/catalog/canonical.ts'
+import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
+import * as broadcast from '../../../node/shop/catalog/apply-broadcast.ts'
 import { checkCatalogRows } from '../checkers/catalog-checks.ts'
 import type { Host } from '../machines/host.ts'
 import { mutate, withOverrides } from './mutations.ts'
 import { otherSku, sku } from './simulation.ts'
 import type { Mutant, Scenario, ScriptedSimulation } from './simulation.ts'
 
-/** Far longer than a broadcast travels on a calm network. */
+/** Far longer than a broadcast takes on a healthy network. */
 const broadcastMs = 500
-/** A node audits its own rows once within two seconds of its start. After that, only the checker sees wrong rows. */
-const firstAuditMs = 3_000
+/** A node scrubs its rows once within two seconds of its start. After that, only the checker sees corrupt rows. */
+const firstScrubMs = 3_000
 
 /** Commits a catalog version that the non-voter n4 misses, and returns n4. Afterwards it can receive but not send, so it can't pull. */
 async function missVersion(simulation: ScriptedSimulation): Promise<Host> {
   const { cluster } = simulation
   const nonVoter = cluster.host('n4')
-  await cluster.runFor(firstAuditMs)
+  await cluster.runFor(firstScrubMs)
   simulation.isolate(nonVoter)
   await simulation.reprice(sku)
   await cluster.runFor(broadcastMs)

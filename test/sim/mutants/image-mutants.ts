@@ -1,6 +1,6 @@
-/** Mutants that give up a disk before its images are copied, with their scenario. */
-import * as removalGuard from '../../../node/cluster/removal-guard.ts'
-import { isFault } from '../../../node/kit/faults.ts'
+/** Mutants that remove a member before its images are copied, with their scenario. */
+import * as removalGuard from '../../../node/core/cluster/removal-guard.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import { watchRemoval } from '../checkers/image-checks.ts'
 import { slowDownImages } from '../faults/losses.ts'
 import { mutate } from './mutations.ts'
@@ -12,19 +12,22 @@ const hastyMove: Scenario = {
     const { cluster, primary } = simulation
     const leaving = simulation.otherThan(primary)
     const uploads = Array.from({ length: 7 }, () =>
-      leaving.api.pictures.add([{ width: 160, height: 160, bytes: cluster.random.bytes(32) }]),
+      leaving.api.images.add([{ width: 160, height: 160, bytes: cluster.random.bytes(32) }]),
     )
     const names = new Set((await simulation.finish(Promise.all(uploads))).map(({ name }) => name))
     const added = cluster.addHost()
     slowDownImages(added, 4_000)
     added.start()
-    const { members, presence } = primary.parts
-    await simulation.until('it is a member', () => members.get(added.id) !== null && presence.alive(added.id))
+    const { members, failureDetector } = primary.parts
+    await simulation.until(
+      'it is a member',
+      () => members.get(added.id) !== null && failureDetector.alive(added.id),
+    )
     const checkRemoval = watchRemoval(cluster, primary.running, leaving, names)
     leaving.isRemoved = true
     const remove = (): Promise<void> =>
       primary.api.cluster.removeMember(leaving.name).catch((error: unknown) => {
-        if (!isFault(error) || !('awaitedBy' in error.data)) throw error
+        if (!isSoukError(error) || !('awaitedBy' in error.data)) throw error
         return remove()
       })
     await simulation.finish(remove())

@@ -1,10 +1,10 @@
 /** Mutants of the replicated log, with their scenarios. */
 import assert from 'node:assert/strict'
-import { productionBounds } from '../../../node/log/bounds.ts'
-import { Consensus } from '../../../node/log/driver.ts'
-import { VoterReads } from '../../../node/log/reads.ts'
-import { LogRows } from '../../../node/log/rows.ts'
-import { LogStore } from '../../../node/log/store.ts'
+import { productionLimits } from '../../../node/core/log/limits.ts'
+import { RaftDriver } from '../../../node/core/log/driver.ts'
+import { VoterReads } from '../../../node/core/log/reads.ts'
+import { LogRows } from '../../../node/core/log/rows.ts'
+import { LogStore } from '../../../node/core/log/store.ts'
 import { mutate } from './mutations.ts'
 import { powerCuts, sku } from './simulation.ts'
 import type { Mutant, Scenario } from './simulation.ts'
@@ -32,7 +32,7 @@ const powerCutAfterCommit: Scenario = {
 
 /** The log grows until it is compacted. */
 const logCompaction: Scenario = {
-  cluster: { bounds: { ...productionBounds, logEntriesMax: 20, logStepEntriesMax: 5 } },
+  cluster: { bounds: { ...productionLimits, logEntriesMax: 20, logStepEntriesMax: 5 } },
   async run(simulation) {
     const { log } = simulation.primary.stores
     const lastIndex = log.lastIndex()
@@ -94,7 +94,7 @@ export const logMutants: readonly Mutant[] = [
     scenario: primaryTransfer,
     violation: /P1: n\d keeps its lease/,
     apply: () =>
-      mutate(Consensus.prototype, 'leaseRemainingMs', function (leaseRemainingMs) {
+      mutate(RaftDriver.prototype, 'leaseRemainingMs', function (leaseRemainingMs) {
         return this.raft.isTransferring ? 100 : leaseRemainingMs()
       }),
   },

@@ -1,14 +1,14 @@
 /** Mutants of checkout and of the order state machine, with their scenarios. */
 import assert from 'node:assert/strict'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import * as orderApply from '../../../node/orders/decide.ts'
-import { orderIdOf } from '../../../node/orders/freezing.ts'
-import type { OrderRows } from '../../../node/orders/orders-table.ts'
-import * as outboxPlan from '../../../node/orders/outbox-plan.ts'
-import { OutboxTable } from '../../../node/orders/outbox-table.ts'
+import * as orderApply from '../../../node/shop/orders/apply.ts'
+import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
+import type { OrderRows } from '../../../node/shop/orders/orders-table.ts'
+import * as outboxPlan from '../../../node/shop/orders/outbox-plan.ts'
+import { OutboxTable } from '../../../node/shop/orders/outbox-table.ts'
 import { checkOrderPrices } from '../checkers/catalog-checks.ts'
-import { checkOrders, undecided } from '../checkers/settled.ts'
-import { calmNetwork } from '../machines/network.ts'
+import { checkOrders, findUndecidedIntent } from '../checkers/convergence.ts'
+import { healthyNetwork } from '../machines/network.ts'
 import { mutate, withOverrides } from './mutations.ts'
 import { sku, stepLimitMs } from './simulation.ts'
 import type { Mutant, Scenario } from './simulation.ts'
@@ -40,7 +40,7 @@ const lostResponse: Scenario = {
     const place = await simulation.beginCheckout()
     cluster.network.block(primary.id, home.id)
     const placing = place('key')
-    const id = orderIdOf(simulation.user, 'key')
+    const id = computeOrderId(simulation.user, 'key')
     await simulation.until('the order is placed', () => primary.stores.shop.orders.get(id) !== null)
     simulation.isolate(home)
     const order = await simulation.finish(placing)
@@ -72,21 +72,24 @@ const priceChangeDuringCheckout: Scenario = {
  * so only the outbox's own retries can get the order decided.
  */
 const outageDuringCheckout: Scenario = {
-  cluster: { settings: { serverSetSize: 1, cartAcks: 1 } },
+  cluster: { nodeConfig: { serverSetSize: 1, cartAcks: 1 } },
   async run(simulation) {
     const { cluster, shopper } = simulation
     await simulation.createCart(simulation.otherThan(simulation.primary))
     await simulation.addToCart()
     const place = await simulation.beginCheckout()
-    cluster.network.settings = { ...calmNetwork, requestLoss: 1 }
+    cluster.network.nodeConfig = { ...healthyNetwork, requestLoss: 1 }
     const order = await simulation.finish(place('key'))
     assert.equal(order.record?.status, 'pending')
     await cluster.runFor(outageMs)
-    cluster.network.settings = { ...calmNetwork }
+    cluster.network.nodeConfig = { ...healthyNetwork }
     // If the order stays undecided, checkOrders reports it.
-    const isDecided = await cluster.until(() => undecided(cluster, shopper.users) === null, stepLimitMs)
+    const isDecided = await cluster.until(
+      () => findUndecidedIntent(cluster, shopper.users) === null,
+      stepLimitMs,
+    )
     if (isDecided) await simulation.settle()
-    await simulation.finish(shopper.settleAll())
+    await simulation.finish(shopper.resolveOrders())
     checkOrders(cluster, [shopper])
   },
 }
@@ -151,7 +154,7 @@ export const orderMutants: readonly Mutant[] = [
     scenario: outageDuringCheckout,
     violation: /P3: key was answered 202 and is still pending/,
     apply: () => {
-      // The cart holds the intent too, so a lost row alone violates no guarantee. The retries have to go as well.
+      // The cart also holds the intent, so losing the row alone violates no guarantee. The retries must be disabled too.
       mutate(OutboxTable.prototype, 'put', () => undefined)
       mutate(outboxPlan, 'planOutbox', (plan, entries, nowMs) =>
         plan(

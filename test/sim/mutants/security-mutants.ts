@@ -1,7 +1,7 @@
 /** Mutants that trust a non-member or a revoked session, with their scenarios. */
 import assert from 'node:assert/strict'
-import { EndedSessionTable } from '../../../node/accounts/ended-sessions-table.ts'
-import { ListSources } from '../../../node/cluster/joining/list-sources.ts'
+import { RevocationTable } from '../../../node/shop/accounts/revocations-table.ts'
+import { TrustedSources } from '../../../node/core/cluster/joining/trusted-sources.ts'
 import { checkSessions } from '../checkers/client-checks.ts'
 import { AccountOwner } from '../clients/account-owner.ts'
 import { Intruder } from '../faults/intruder.ts'
@@ -17,11 +17,11 @@ const intrusion: Scenario = {
   async run(simulation) {
     const { cluster } = simulation
     const intruder = new Intruder(cluster, 1)
-    await simulation.finish(intruder.come())
-    await simulation.until('the intruder is connected', () => intruder.peers > 0)
-    intruder.speak()
+    await simulation.finish(intruder.connect())
+    await simulation.until('the intruder is connected', () => intruder.rpc > 0)
+    intruder.attack()
     await cluster.runFor(intrusionMs)
-    intruder.leave()
+    intruder.disconnect()
     await simulation.settle()
   },
 }
@@ -33,7 +33,7 @@ const logOutEverywhere: Scenario = {
     const owner = new AccountOwner(cluster, client, cluster.random.fork('owner'))
     const user = await simulation.finish(owner.register())
     assert(user !== null, 'the account was not created')
-    await simulation.finish(owner.logOffEverywhere(user))
+    await simulation.finish(owner.logOutEverywhere(user))
     await checkSessions(cluster, owner, stepLimitMs)
   },
 }
@@ -44,12 +44,12 @@ export const securityMutants: readonly Mutant[] = [
     name: 'a node takes the member list from anyone who has the cluster secret',
     scenario: intrusion,
     violation: /P9: n\d logged: this node was removed from the cluster/,
-    apply: () => mutate(ListSources.prototype, 'for', (_for, peer) => peer),
+    apply: () => mutate(TrustedSources.prototype, 'for', (_for, peer) => peer),
   },
   {
     name: 'a node does not store that all sessions of an account are revoked',
     scenario: logOutEverywhere,
     violation: /P10: n\d takes session-1, which is over/,
-    apply: () => mutate(EndedSessionTable.prototype, 'endBefore', () => undefined),
+    apply: () => mutate(RevocationTable.prototype, 'endBefore', () => undefined),
   },
 ]

@@ -1,11 +1,11 @@
-/** A simulation that follows a script. It has the machines, clients and checkers of the random one, but no nemesis. */
+/** A scripted simulation, with the hosts, clients and checkers of the random one but no nemesis. */
 import assert from 'node:assert/strict'
-import type { Sku, UserId } from '../../../node/kit/ids.ts'
-import { Watch } from '../checkers/checkers.ts'
-import { undecided, unequalCarts, unsettled, voters } from '../checkers/settled.ts'
+import type { Sku, UserId } from '../../../node/util/ids.ts'
+import { InvariantChecker } from '../checkers/checkers.ts'
+import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from '../checkers/convergence.ts'
 import { Client } from '../clients/client.ts'
 import type { PlacedOrder } from '../clients/order-book.ts'
-import { Shop } from '../clients/shop.ts'
+import { Merchant } from '../clients/merchant.ts'
 import { SimShopper } from '../clients/shopper.ts'
 import { Cluster } from '../machines/cluster.ts'
 import type { ClusterOptions } from '../machines/cluster.ts'
@@ -14,7 +14,7 @@ import type { Host } from '../machines/host.ts'
 /** A script of requests and faults that forces the situation in which one rule matters. It must work for any seed. */
 export type Scenario = {
   /** Overrides the default cluster: three voters with production settings. */
-  readonly cluster?: Partial<Pick<ClusterOptions, 'nodes' | 'eligible' | 'settings' | 'bounds'>>
+  readonly cluster?: Partial<Pick<ClusterOptions, 'nodes' | 'eligible' | 'nodeConfig' | 'bounds'>>
   /** Starts on a healthy cluster with a catalog. */
   readonly run: (simulation: ScriptedSimulation) => Promise<void>
 }
@@ -31,7 +31,7 @@ export type Mutant = {
 
 /** The longest that one step of a scenario may take, in virtual time. */
 export const stepLimitMs = 60_000
-/** How often a scenario cuts the power. A periodic write may happen to flush a database just before any one cut. */
+/** How many times a scenario cuts the power, because a periodic write may happen to fsync just before any single cut. */
 export const powerCuts = 4
 /** Two SKUs of the simulated catalog, in different products. */
 export const sku = 'SKU-0' as Sku
@@ -39,26 +39,26 @@ export const otherSku = 'SKU-1' as Sku
 
 /** Interval between checks of a condition that reads databases. */
 const pollIntervalMs = 50
-/** High enough to lose every choice of a home server, too low to count as overload. */
+/** A CPU load high enough to lose every choice of a home server, but too low to count as overload. */
 const busyPercent = 40
 
 /** The steps from which scenarios are built. Each step runs the simulation until it is done, and throws if it can't be. */
 export class ScriptedSimulation {
   readonly cluster: Cluster
-  readonly watch: Watch
+  readonly watch: InvariantChecker
   /** Sends every request to `client.target`. */
   readonly client: Client
-  readonly shop: Shop
+  readonly shop: Merchant
   readonly shopper: SimShopper
 
   constructor(options: ClusterOptions) {
     const cluster = new Cluster(options)
     const { random } = cluster
     this.cluster = cluster
-    this.watch = new Watch(cluster)
+    this.watch = new InvariantChecker(cluster)
     cluster.observer = this.watch
     this.client = new Client(cluster, random.fork('client'), {})
-    this.shop = new Shop(cluster, this.client, random.fork('shop'))
+    this.shop = new Merchant(cluster, this.client, random.fork('shop'))
     const { client, shop } = this
     this.shopper = new SimShopper({
       name: 'shopper',
@@ -96,11 +96,11 @@ export class ScriptedSimulation {
     assert(await cluster.boot(stepLimitMs), 'the cluster did not come up')
     await this.poll(
       'all eligible nodes vote',
-      () => voters(cluster.lives()).length === cluster.options.eligible,
+      () => voters(cluster.incarnations()).length === cluster.options.eligible,
     )
     this.client.target = this.primary
     assert(await this.finish(this.shop.open()), 'the catalog was not filled')
-    await this.poll('the cluster is healthy', () => unsettled(cluster) === null)
+    await this.poll('the cluster is healthy', () => findDivergence(cluster) === null)
   }
 
   /** Runs until the promise settles, and returns its value or throws its error. */
@@ -137,7 +137,10 @@ export class ScriptedSimulation {
     const { users } = this.shopper
     await this.poll(
       'the cluster has settled',
-      () => (unsettled(cluster) ?? undecided(cluster, users) ?? unequalCarts(cluster, users)) === null,
+      () =>
+        (findDivergence(cluster) ??
+          findUndecidedIntent(cluster, users) ??
+          findCartDivergence(cluster, users)) === null,
     )
   }
 
@@ -160,7 +163,7 @@ export class ScriptedSimulation {
     for (const host of cluster.hosts) host.loadPercent = host === home ? 0 : busyPercent
     const knowsLoads = (observer: Host): boolean =>
       cluster.hosts.every(
-        ({ id, loadPercent }) => observer.parts.homes.loadOf(id).loadPercent === loadPercent,
+        ({ id, loadPercent }) => observer.parts.homes.getLoad(id).loadPercent === loadPercent,
       )
     await this.poll('all nodes know the loads', () => cluster.hosts.every(knowsLoads))
   }
@@ -169,8 +172,8 @@ export class ScriptedSimulation {
   async createCart(home: Host): Promise<void> {
     await this.preferAsHome(home)
     this.client.target = home
-    // The server set follows from the guest's random id, so it may not have this node.
-    do await this.finish(this.shopper.arrive())
+    // The server set depends on the guest's random id, so it may not include this node.
+    do await this.finish(this.shopper.createGuest())
     while (!home.parts.homes.isHome(this.user))
   }
 
@@ -183,7 +186,7 @@ export class ScriptedSimulation {
   /** Reads the cart. Returns a function that orders the cart as it was shown, under the given idempotency key. */
   async beginCheckout(): Promise<(key: string) => Promise<PlacedOrder>> {
     const { shopper, user } = this
-    const seen = await this.finish(shopper.look())
+    const seen = await this.finish(shopper.readCart())
     assert(seen !== null, 'the cart could not be read')
     return (key) => shopper.orders.place(user, { key, hash: seen.cart.hash }, shopper.model, seen.cart)
   }
@@ -194,7 +197,7 @@ export class ScriptedSimulation {
   }
 
   #findPrimary(): Host | undefined {
-    return this.cluster.hosts.find((host) => host.isUp && host.parts.consensus.isPrimary())
+    return this.cluster.hosts.find((host) => host.isUp && host.parts.raftDriver.isPrimary())
   }
 }
 

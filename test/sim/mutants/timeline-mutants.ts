@@ -1,7 +1,7 @@
 /** Mutants that confuse two timelines of a shop, with their scenario. */
-import * as timelineRules from '../../../node/cluster/timelines/timeline-rules.ts'
-import { EventTable } from '../../../node/feed/events-table.ts'
-import { takeBackup } from '../../worlds/back-ups.ts'
+import * as timelineRules from '../../../node/core/cluster/timelines/timeline-rules.ts'
+import { EventTable } from '../../../node/shop/events/events-table.ts'
+import { takeBackup } from '../../fixtures/backups.ts'
 import { restoreTwice } from '../faults/second-restore.ts'
 import { mutate } from './mutations.ts'
 import type { Mutant, Scenario } from './simulation.ts'
@@ -15,7 +15,7 @@ const secondRestore: Scenario = {
   },
 }
 
-/** Mutants that give one number to two things, or let a feed reader miss events (P13). */
+/** Mutants that reuse an order or event number, or let a feed reader miss events (P13). */
 export const timelineMutants: readonly Mutant[] = [
   {
     name: 'every restore skips the same distance',

@@ -1,0 +1,244 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ClusterView } from '../node/core/cluster/status.ts'
+import type { FlagTable, FlagValues } from '../node/process/command-line.ts'
+import { url } from '../node/process/flag-values.ts'
+import { CliError, getErrorMessage, ConfirmationRequiredError, ReplicationPendingError } from './errors.ts'
+
+/** The flags shared by all commands that send requests to a cluster. */
+export const clusterFlags = {
+  url: { value: 'URL', help: 'any node of the cluster', schema: url, fallback: 'http://127.0.0.1:8080' },
+  'admin-token-file': {
+    value: 'FILE',
+    help: 'administrator token, or any key that may do it (default .souk/admin-token, else /etc/souk/admin-token)',
+    optional: true,
+  },
+  json: { help: 'prints JSON, for programs' },
+} as const satisfies FlagTable
+
+/** Default token paths: that of the local cluster launcher, then that of a production installation. */
+const tokenFiles = ['.souk/admin-token', '/etc/souk/admin-token']
+/** Nodes serve reads from local state, normally within milliseconds. */
+const readTimeoutMs = 5_000
+/** A write commits one or two log entries and may have to wait for an election. */
+const changeTimeoutMs = 30_000
+/** Total time for which a write is retried while the cluster is unavailable. */
+const changeRetryMs = 60_000
+/** Pause between retries. An election takes at most one second. */
+export const retryPauseMs = 500
+
+/** Options of one HTTP request. */
+export type RequestOptions = {
+  readonly method?: string
+  readonly headers?: { readonly [name: string]: string }
+  readonly body?: string
+  readonly timeoutMs?: number
+  /** If true, the body is not buffered and the caller consumes it as a stream. */
+  readonly isStream?: boolean
+}
+
+/** Sends an HTTP request. Returns null on a network error or timeout, and rethrows any other error. */
+export async function tryFetch(
+  url: string,
+  { timeoutMs = readTimeoutMs, isStream = false, ...init }: RequestOptions = {},
+): Promise<Response | null> {
+  try {
+    const signal = AbortSignal.timeout(timeoutMs)
+    const response = await fetch(url, { ...init, redirect: 'manual', signal })
+    return isStream || response.body === null
+      ? response
+      : new Response(await response.arrayBuffer(), response)
+  } catch (error) {
+    if (isNetworkError(error)) return null
+    throw error
+  }
+}
+
+/** Returns the cluster status from the node at `url`, or null if there is no response or it is not from a Souk node. */
+export async function fetchClusterStatus(
+  url: string,
+  timeoutMs = readTimeoutMs,
+): Promise<ClusterView | null> {
+  const response = await tryFetch(`${url}/api/cluster`, { timeoutMs })
+  const isNode = response?.ok === true && response.headers.has('souk-node')
+  return isNode ? ((await response.json()) as ClusterView) : null
+}
+
+/** Returns true if `fetch` failed because of a timeout or a connection error. */
+export function isNetworkError(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  // `fetch` reports a network failure as a TypeError with a `cause`.
+  return error.name === 'TimeoutError' || (error instanceof TypeError && error.cause !== undefined)
+}
+
+/** The fields of an RFC 9457 problem document that the CLI uses. */
+export type Problem = {
+  readonly type?: string
+  readonly detail?: string
+  readonly confirm?: string
+  readonly consequence?: string
+  readonly awaitedBy?: readonly string[]
+}
+
+/** Parses an error response as an RFC 9457 problem. A body that is not JSON becomes the `detail`. */
+export async function parseProblem(response: Response): Promise<Problem> {
+  const text = await response.text().catch(getErrorMessage)
+  try {
+    return JSON.parse(text) as Problem
+  } catch {
+    return { detail: `${response.status} ${text.slice(0, 200)}`.trim() }
+  }
+}
+
+/** Returns the delay before retrying a write, or null if the error is final: a 4xx, or a 503 without Retry-After. */
+function retryAfterMs(response: Response | null): number | null {
+  if (response === null) return retryPauseMs
+  const afterSeconds = Number(response.headers.get('retry-after') ?? Number.NaN)
+  if (response.status < 500) return null
+  return Number.isNaN(afterSeconds) ? (response.status === 503 ? null : retryPauseMs) : afterSeconds * 1_000
+}
+
+/** Converts an error response to the matching CLI error. */
+export function toCliError(
+  status: number,
+  { detail = `status ${status}`, confirm, consequence, awaitedBy }: Problem,
+): CliError {
+  if (confirm !== undefined)
+    return new ConfirmationRequiredError(`${consequence ?? detail}; repeat it with --yes if you want that`)
+  if (awaitedBy !== undefined) return new ReplicationPendingError(detail)
+  if (status === 401) return new CliError(`${detail}; --admin-token-file names the key for this cluster`)
+  return new CliError(detail)
+}
+
+/** An HTTP client for a cluster. It talks to one node and fails over to the next when that node is unreachable. */
+export class ClusterClient {
+  /** Requests go to the first URL. */
+  #urls: readonly string[]
+  readonly #tokenFile: string | null
+
+  constructor(address: string, tokenFile: string | null = null) {
+    this.#urls = [address]
+    this.#tokenFile = tokenFile
+  }
+
+  static fromFlags(flags: FlagValues<typeof clusterFlags>): ClusterClient {
+    return new ClusterClient(flags.url, flags.adminTokenFile)
+  }
+
+  get url(): string {
+    return this.#urls[0] as string
+  }
+
+  /** Returns the Authorization header. @throws CliError if the token file is missing or unreadable. */
+  adminHeaders(): { readonly authorization: string } {
+    const file = this.#tokenFile ?? tokenFiles.find((path) => existsSync(path))
+    if (file === undefined)
+      throw new CliError(
+        `this needs the administrator token or a key, and there is no ${tokenFiles.join(' and no ')}; give --admin-token-file`,
+      )
+    try {
+      return { authorization: `Bearer ${readFileSync(file, 'utf8').trim()}` }
+    } catch (error) {
+      throw new CliError(`can't read the key: ${getErrorMessage(error)}`, { cause: error })
+    }
+  }
+
+  /** Fetches the cluster status, and remembers the other members' URLs for failover. @throws CliError */
+  async fetchStatus(): Promise<ClusterView> {
+    const status = await this.getJson<ClusterView>('/api/cluster')
+    const others = status.members.filter(({ node }) => node !== status.node).map((member) => member.url)
+    this.#urls = [this.url, ...others]
+    return status
+  }
+
+  /** Sends a GET request and parses the JSON response. @throws CliError */
+  async getJson<T>(path: string, options: RequestOptions = {}): Promise<T> {
+    return (await (await this.#request(path, options)).json()) as T
+  }
+
+  /** Sends a GET request without buffering the response body. @throws CliError */
+  async getStream(path: string, options: RequestOptions = {}): Promise<Response> {
+    return await this.#request(path, { ...options, isStream: true })
+  }
+
+  /**
+   * Starts a file download with the administrator token.
+   * @throws CliError if no node responds or the request is rejected.
+   */
+  async download(
+    path: string,
+    timeoutMs: number,
+  ): Promise<{ headers: Headers; pieces: AsyncIterable<Uint8Array> }> {
+    const { body, headers } = await this.getStream(path, { headers: this.adminHeaders(), timeoutMs })
+    if (body === null) throw new CliError('the node sent no file')
+    // `values()` locks the body. Node.js cancels an unlocked body when its Response is garbage collected.
+    return { headers, pieces: body.values() }
+  }
+
+  async #request(path: string, options: RequestOptions): Promise<Response> {
+    for (const _ of this.#urls) {
+      const response = await tryFetch(`${this.url}${path}`, options)
+      if (response?.headers.has('souk-node') === true) {
+        if (response.ok) return response
+        throw toCliError(response.status, await parseProblem(response))
+      }
+      await response?.body?.cancel()
+      if (response?.status === 403)
+        throw new CliError(
+          `a proxy at ${this.url} refuses ${path}; let this machine through there, or name a node with --url`,
+        )
+      this.failOver()
+    }
+    throw this.createUnreachableError()
+  }
+
+  /**
+   * Sends an idempotent write, with retries and failover.
+   * @param isConfirmed Accepts the node's request for confirmation (`--yes`).
+   * @throws ConfirmationRequiredError, ReplicationPendingError or CliError
+   */
+  async write(path: string, options: RequestOptions, isConfirmed = false): Promise<Response> {
+    const headers = { ...options.headers, ...this.adminHeaders() }
+    // Fails fast on a wrong URL, and checks that the server is a Souk node before sending it the token.
+    await this.fetchStatus()
+    const endMs = performance.now() + changeRetryMs
+    for (let confirm = ''; ;) {
+      await this.#checkQuorum()
+      const response = await tryFetch(`${this.url}${path}${confirm}`, {
+        timeoutMs: changeTimeoutMs,
+        ...options,
+        headers,
+      })
+      if (response?.ok === true) return response
+      const problem = response === null ? {} : await parseProblem(response)
+      if (problem.confirm !== undefined && isConfirmed && confirm === '') {
+        confirm = `?confirm=${problem.confirm}`
+        continue
+      }
+      const pauseMs = retryAfterMs(response)
+      if (pauseMs === null || performance.now() + pauseMs > endMs)
+        throw response === null ? this.createUnreachableError() : toCliError(response.status, problem)
+      if (response === null) this.failOver()
+      await sleep(pauseMs)
+    }
+  }
+
+  /** Fails fast, with the remedy, if the cluster has lost its quorum: retries would not help. */
+  async #checkQuorum(): Promise<void> {
+    const view = await fetchClusterStatus(this.url)
+    if (view === null) return
+    const { sentence, remedy, troubles } = view.condition
+    if (troubles[0]?.kind === 'no-majority') throw new CliError(`${sentence} ${remedy}`)
+  }
+
+  /** Switches to the next known node. */
+  failOver(): void {
+    const [first, ...others] = this.#urls
+    this.#urls = [...others, first as string]
+  }
+
+  createUnreachableError(): CliError {
+    const urls = this.#urls.join(' or ')
+    return new CliError(`no node answers at ${urls}; start it, or name another one with --url`)
+  }
+}

@@ -1,0 +1,36 @@
+import type { FlagTable, FlagValues } from '../node/process/command-line.ts'
+
+/** The result of a command. The CLI prints `json` with `--json`, otherwise `text`. */
+export type CommandResult = {
+  readonly json: unknown
+  readonly text: string
+  /** 1 after a partial failure. Defaults to 0. */
+  readonly exitCode?: number
+}
+
+/** A subcommand of `souk`. Help, shell completion and argument parsing are derived from this definition. */
+export type CliCommand<Flags extends FlagTable = FlagTable> = {
+  readonly summary: string
+  /** Printed below the summary by `souk help COMMAND`. */
+  readonly details?: string
+  /** Complete command lines, shown in the help. */
+  readonly examples: readonly string[]
+  /** Positional arguments: `NODE` is required, `[NODE]` is optional, and `debug|info` lists the allowed values. */
+  readonly operands: readonly string[]
+  readonly flags: Flags
+  /**
+   * Returns the result to print, or nothing if the command prints its own output.
+   * @throws CliError, UsageError or SoukError
+   */
+  run(call: {
+    readonly flags: FlagValues<Flags>
+    readonly operands: readonly string[]
+    /** Loads all commands, keyed by name. */
+    readonly commands: () => Promise<ReadonlyMap<string, CliCommand>>
+  }): Promise<CommandResult | void>
+}
+
+/** Defines a command. It exists so that TypeScript infers the flag types that `run` receives. */
+export function defineCommand<const Flags extends FlagTable>(command: CliCommand<Flags>): CliCommand<Flags> {
+  return command
+}

@@ -1,0 +1,62 @@
+import { findUnknownVariables } from '../node/process/command-line.ts'
+import type { FlagTable } from '../node/process/command-line.ts'
+import type { CliCommand } from './command.ts'
+
+type CommandModule = { readonly command: CliCommand }
+
+/** Lazy loaders for all commands, grouped and ordered as in `souk help`. */
+export const commandGroups = {
+  'one node, at its own machine': {
+    start: () => import('./commands/start.ts'),
+    recover: () => import('./commands/recover.ts'),
+    restore: () => import('./commands/restore.ts'),
+  },
+  'the cluster, through any node': {
+    status: () => import('./commands/status.ts'),
+    backup: () => import('./commands/backup.ts'),
+    events: () => import('./commands/events.ts'),
+    drain: () => import('./commands/drain.ts'),
+    primary: () => import('./commands/primary.ts'),
+    remove: () => import('./commands/remove.ts'),
+    replace: () => import('./commands/replace.ts'),
+    'log-level': () => import('./commands/log-level.ts'),
+    key: () => import('./commands/key.ts'),
+    import: () => import('./commands/import.ts'),
+    export: () => import('./commands/export.ts'),
+  },
+  'this command': {
+    completion: () => import('./commands/completion.ts'),
+  },
+} as const satisfies { [group: string]: { [verb: string]: () => Promise<CommandModule> } }
+
+const loaders: ReadonlyMap<string, () => Promise<CommandModule>> = new Map(
+  Object.values(commandGroups).flatMap((group) => Object.entries(group)),
+)
+
+/** Loads all commands, keyed by name. */
+export async function loadCommands(): Promise<ReadonlyMap<string, CliCommand>> {
+  const loaded = [...loaders].map(async ([name, load]) => [name, (await load()).command] as const)
+  return new Map(await Promise.all(loaded))
+}
+
+/**
+ * Returns a warning for each `SOUK_*` variable that no command reads. It is not an error: a newer release may know it.
+ * @param own The running command's flags. Other commands are loaded only if a variable matches none of them.
+ */
+export async function listVariableWarnings(
+  environment: NodeJS.ProcessEnv,
+  own: FlagTable,
+): Promise<string[]> {
+  if (findUnknownVariables(environment, [own]).length === 0) return []
+  const tables = [...(await loadCommands()).values()].map(({ flags }) => flags)
+  return findUnknownVariables(environment, tables).map(
+    (name) => `${name} is ignored: no flag can be set by this variable`,
+  )
+}
+
+const aliases: { readonly [word: string]: string } = { 'logs-level': 'log-level' }
+
+/** Loads a command by name or alias. Returns null if there is no such command. */
+export async function loadCommand(name: string): Promise<CliCommand | null> {
+  return (await loaders.get(aliases[name] ?? name)?.())?.command ?? null
+}

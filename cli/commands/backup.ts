@@ -1,0 +1,35 @@
+import { ClusterClient, clusterFlags } from '../client.ts'
+import { CliError } from '../errors.ts'
+import { saveFile } from '../files.ts'
+import { defineCommand } from '../command.ts'
+
+/** Enough to download 100 GB at 10 Mbit/s. */
+const timeoutMs = 24 * 3_600_000
+
+/** `souk backup`: downloads and verifies an online backup. */
+export const command = defineCommand({
+  summary: 'takes a back-up of the whole shop while it sells',
+  details:
+    'FILE has catalog, pictures, orders, accounts and carts: keep it safe. It gets its name when it is whole and has been checked.\n' +
+    '`souk restore FILE` says what is in it.',
+  examples: ['souk backup shop.backup'],
+  operands: ['FILE'],
+  flags: clusterFlags,
+  async run({ flags, operands: [path = ''] }) {
+    const client = ClusterClient.fromFlags(flags)
+    // Checks that the server is a Souk node before sending it the token.
+    await client.fetchStatus()
+    const { pieces } = await client.download('/api/admin/backup', timeoutMs)
+    const { restoreBackup } = await import('../../node/main.ts')
+    let facts: string[] = []
+    await saveFile(path, pieces, (partial) => {
+      facts = restoreBackup(partial, null)
+    })
+    const gap = facts.find((fact) => fact.startsWith('incomplete:'))
+    if (gap !== undefined)
+      throw new CliError(
+        `${path} was written and can be restored, but is ${gap}; souk status says what to do`,
+      )
+    return { json: { file: path, facts }, text: facts.join('\n') }
+  },
+})

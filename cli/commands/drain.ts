@@ -1,0 +1,65 @@
+import type { ClusterView } from '../../node/core/cluster/status.ts'
+import { duration } from '../../node/process/flag-values.ts'
+import { ClusterClient, clusterFlags } from '../client.ts'
+import { CliError } from '../errors.ts'
+import { updateMember } from '../members.ts'
+import { Progress } from '../terminal.ts'
+import { defineCommand } from '../command.ts'
+import { poll, slowPollIntervalMs } from '../wait.ts'
+
+/** Returns why the node can't be stopped yet, or null if it can. Older releases omit `fetching`. */
+function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {
+  const { users = 0, underReplicatedCarts = 0 } = members?.find((member) => member.node === node) ?? {}
+  if (users > 0) return `${node} still has ${users} shoppers`
+  if (underReplicatedCarts > 0)
+    return `${node} still has ${underReplicatedCarts} carts that are on too few disks`
+  const others = fetching.filter((other) => other !== node)
+  return others.length === 0
+    ? null
+    : `${node} may have data that is still being copied to ${others.join(', ')}`
+}
+
+/** Waits until no shopper or data depends on the node. @throws CliError on timeout. */
+async function waitUntilDrained(client: ClusterClient, node: string, timeoutMs: number): Promise<void> {
+  const progress = new Progress()
+  let last = ''
+  const isEmpty = await poll(
+    async () => {
+      const blocker = findDrainBlocker(await client.fetchStatus(), node)
+      if (blocker === null) return true
+      last = blocker
+      progress.show(last)
+      return null
+    },
+    timeoutMs,
+    slowPollIntervalMs,
+  )
+  progress.clear()
+  if (isEmpty === null) throw new CliError(`${last}; it goes on draining`)
+}
+
+/** `souk drain`: moves a node's shoppers and primary role to other nodes. */
+export const command = defineCommand({
+  summary: 'gives the shoppers and the lease of a node to others',
+  details: 'The node goes on running, with its data and its vote. The wish outlives a restart.',
+  examples: ['souk drain n2 --wait 10m', 'souk drain n2 --undo'],
+  operands: ['NODE'],
+  flags: {
+    ...clusterFlags,
+    wait: {
+      value: 'TIME',
+      help: 'waits so long until the node has no shoppers and the others have its data; fails otherwise',
+      schema: duration,
+      optional: true,
+    },
+    undo: { help: 'the node takes shoppers again' },
+  },
+  async run({ flags, operands: [node = ''] }) {
+    const client = ClusterClient.fromFlags(flags)
+    const member = await updateMember(client, node, { draining: !flags.undo })
+    if (flags.undo) return { json: member, text: `${node} takes shoppers again.` }
+    if (flags.wait === null) return { json: member, text: `${node} gives its shoppers to others.` }
+    await waitUntilDrained(client, node, flags.wait)
+    return { json: { ...member, users: 0 }, text: `${node} has no shoppers any more.` }
+  },
+})

@@ -1,0 +1,33 @@
+import type { ClusterEvent } from '../../node/core/cluster/monitoring/event.ts'
+import { ClusterClient, clusterFlags } from '../client.ts'
+import { followEvents } from '../follow.ts'
+import { print } from '../terminal.ts'
+import { defineCommand } from '../command.ts'
+
+/** The number of events that a node retains. */
+const limit = 200
+
+function formatEvent({ at, sentence }: ClusterEvent): string {
+  const localTime = Temporal.Instant.from(at).toZonedDateTimeISO(Temporal.Now.timeZoneId()).toPlainDateTime()
+  return `${localTime.toString({ smallestUnit: 'second' }).replace('T', ' ')}  ${sentence}`
+}
+
+/** `souk events`: prints or follows cluster events. */
+export const command = defineCommand({
+  summary: 'says what happened in the cluster lately, and why',
+  details: 'With --follow it goes on, also when the asked node dies.',
+  examples: ['souk events', 'souk events -f'],
+  operands: [],
+  flags: { ...clusterFlags, follow: { help: 'goes on until you stop it', short: 'f' } },
+  async run({ flags }) {
+    const client = ClusterClient.fromFlags(flags)
+    if (flags.follow)
+      return await followEvents(client, (event) =>
+        print(flags.json ? JSON.stringify(event) : formatEvent(event)),
+      )
+    const { items } = await client.getJson<{ readonly items: readonly ClusterEvent[] }>(
+      `/api/cluster/events?limit=${limit}`,
+    )
+    return { json: items, text: items.map(formatEvent).join('\n') }
+  },
+})

@@ -1,0 +1,19 @@
+import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand } from '../command.ts'
+
+/** `souk log-level`: changes a node's log level until it restarts. */
+export const command = defineCommand({
+  summary: 'changes what a node writes to its log, until its next start',
+  examples: ['souk log-level n2 debug'],
+  operands: ['NODE', 'debug|info|warn|error'],
+  flags: clusterFlags,
+  async run({ flags, operands: [node = '', level = ''] }) {
+    const path = `/api/admin/cluster/members/${encodeURIComponent(node)}/log-level`
+    await ClusterClient.fromFlags(flags).write(path, {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ level }),
+    })
+    return { json: { node, level }, text: `${node} logs at level ${level}.` }
+  },
+})

@@ -1,0 +1,24 @@
+import { flushCompileCache } from 'node:module'
+import { checkFlags, nodeFlags } from '../../node/process/flags.ts'
+import { defineCommand } from '../command.ts'
+
+/** `souk start`: runs a node. */
+export const command = defineCommand({
+  summary: 'runs a node until a signal stops it',
+  details:
+    'Every node has the same --join and --expect, at its first start and at all later ones.\n' +
+    'docs/operating.md says how to run a cluster of several machines.',
+  examples: [
+    'souk start --name a --data a --http 127.0.0.1:8080 --p2p 127.0.0.1:9080 \\',
+    '  --secret-file cluster-secret --admin-token-file admin-token --expect 1',
+  ],
+  operands: [],
+  flags: nodeFlags,
+  async run({ flags }) {
+    const checked = checkFlags(flags)
+    const { runNode } = await import('../../node/main.ts')
+    // By default Node.js writes its compile cache only on a clean exit. Flushing now speeds up the next nodes' start.
+    flushCompileCache()
+    await runNode(checked)
+  },
+})

@@ -1,0 +1,86 @@
+import type { ClusterView, MemberStatus } from '../../node/core/cluster/status.ts'
+import { duration } from '../../node/process/flag-values.ts'
+import { tryFetch, ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
+import { CliError } from '../errors.ts'
+import { Progress, formatTable } from '../terminal.ts'
+import { defineCommand } from '../command.ts'
+import { poll, slowPollIntervalMs } from '../wait.ts'
+
+function formatRole({ primary, voter, draining }: MemberStatus): string {
+  const role = primary ? 'primary' : voter ? 'voter' : 'member'
+  return draining ? `${role}, drains` : role
+}
+
+function formatStatus({ node, condition, members }: ClusterView): string {
+  const rows = members.map((member) => [
+    member.node,
+    formatRole(member),
+    member.alive ? 'alive' : 'dead',
+    String(member.users),
+    String(member.carts),
+    `${member.loadPercent} %`,
+    member.url,
+  ])
+  const troubles = condition.troubles.flatMap(({ sentence, remedy }, index) => [
+    ...(index === 0 ? [] : [sentence]),
+    ...(remedy === null ? [] : [`  ${remedy}`]),
+  ])
+  const head = ['NODE', 'ROLE', 'STATE', 'SHOPPERS', 'CARTS', 'LOAD', 'URL']
+  return [condition.sentence, ...troubles, '', formatTable([head, ...rows]), '', `As ${node} sees it.`].join(
+    '\n',
+  )
+}
+
+function hasOnlyUnavailableData({ condition: { troubles } }: ClusterView): boolean {
+  return troubles.length === 1 && troubles[0]?.kind === 'unavailable'
+}
+
+/**
+ * Waits until the node at `url` is ready and the cluster is healthy, and returns the status.
+ * @throws CliError on timeout.
+ */
+async function waitUntilHealthy(url: string, timeoutMs: number): Promise<ClusterView> {
+  const progress = new Progress()
+  let last = `no node answers at ${url}`
+  const view = await poll(
+    async () => {
+      const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
+      if (found !== null) last = found.condition.sentence
+      if (ready?.ok === true && found?.condition.state === 'well') return found
+      // Stops early: waiting can't bring back data that no member has.
+      if (found !== null && hasOnlyUnavailableData(found)) return found
+      progress.show(last)
+      return null
+    },
+    timeoutMs,
+    slowPollIntervalMs,
+  )
+  progress.clear()
+  if (view === null) throw new CliError(`all is not well yet: ${last}`)
+  if (hasOnlyUnavailableData(view)) throw new CliError(`${view.condition.sentence} ${view.condition.remedy}`)
+  return view
+}
+
+/** `souk status`: prints the cluster's health and members. */
+export const command = defineCommand({
+  summary: 'says how the cluster is',
+  details: 'With --wait it is the step between the restarts of two nodes.',
+  examples: ['souk status', 'souk status --wait 5m'],
+  operands: [],
+  flags: {
+    ...clusterFlags,
+    wait: {
+      value: 'TIME',
+      help: 'waits so long until the asked node serves, all data is copied and all is well; fails when that does not happen',
+      schema: duration,
+      optional: true,
+    },
+  },
+  async run({ flags }) {
+    const view =
+      flags.wait === null
+        ? await ClusterClient.fromFlags(flags).fetchStatus()
+        : await waitUntilHealthy(flags.url, flags.wait)
+    return { json: view, text: formatStatus(view) }
+  },
+})

@@ -1,0 +1,44 @@
+import { SoukError, StorageError } from '../node/util/errors.ts'
+import { UsageError } from '../node/process/command-line.ts'
+
+/** An expected error. The CLI prints its message without a stack trace. */
+export class CliError extends Error {
+  override readonly name: string = 'Failure'
+}
+
+/** The action was not performed because it requires `--yes`. The message states the consequences. */
+export class ConfirmationRequiredError extends CliError {
+  override readonly name = 'Question'
+}
+
+/** The action was not performed because members are still replicating data. The message shows their progress. */
+export class ReplicationPendingError extends CliError {
+  override readonly name = 'StillCopying'
+}
+
+const exitCodes = { failed: 1, usage: 2, needsConfirmation: 3 } as const
+
+/** Returns the message of any thrown value. */
+export function getErrorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+/** Returns the `code` of a system error, such as ENOENT, or undefined. */
+export function getErrorCode(error: unknown): string | undefined {
+  if (!(error instanceof Error) || !('code' in error)) return undefined
+  return typeof error.code === 'string' ? error.code : undefined
+}
+
+/** Returns the text and exit code for an error: the message if the error is expected, otherwise the stack trace. */
+export function describeError(error: unknown): { readonly text: string; readonly exitCode: number } {
+  if (error instanceof UsageError) return { text: error.message, exitCode: exitCodes.usage }
+  const needsConfirmation =
+    error instanceof ConfirmationRequiredError ||
+    (error instanceof SoukError && error.code === 'needs-confirmation')
+  if (needsConfirmation) return { text: error.message, exitCode: exitCodes.needsConfirmation }
+  const isExpected =
+    [CliError, SoukError, StorageError].some((kind) => error instanceof kind) ||
+    getErrorCode(error) !== undefined
+  const text = error instanceof Error && !isExpected ? (error.stack ?? error.message) : getErrorMessage(error)
+  return { text, exitCode: exitCodes.failed }
+}

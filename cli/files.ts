@@ -1,0 +1,74 @@
+/** Streams downloads to disk or stdout in constant memory. */
+import { open, rename, rm } from 'node:fs/promises'
+import { pipeline } from 'node:stream/promises'
+import { isNetworkError } from './client.ts'
+import { getErrorCode, CliError, getErrorMessage } from './errors.ts'
+import { Progress, formatSize, standardOutput } from './terminal.ts'
+
+/** Downloads may contain personal data (orders and accounts). */
+const ownerOnly = 0o600
+
+/** Passes a stream through and shows the number of bytes transferred on the terminal. */
+export async function* withProgress(
+  chunks: AsyncIterable<Uint8Array>,
+  formatProgress: (sizeBytes: number) => string,
+): AsyncGenerator<Uint8Array> {
+  const progress = new Progress()
+  let sizeBytes = 0
+  try {
+    for await (const chunk of chunks) {
+      sizeBytes += chunk.byteLength
+      progress.show(formatProgress(sizeBytes))
+      yield chunk
+    }
+  } finally {
+    progress.clear()
+  }
+}
+
+/** Runs a download, and converts network and file system errors to CliError. */
+async function wrapTransferErrors<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work()
+  } catch (error) {
+    if (isNetworkError(error))
+      throw new CliError('the connection broke before all was here', { cause: error })
+    if (getErrorCode(error) === undefined) throw error
+    throw new CliError(getErrorMessage(error), { cause: error })
+  }
+}
+
+/**
+ * Writes a stream to `path` atomically, through a temporary file. `check` may reject that file by throwing.
+ * @throws CliError
+ */
+export async function saveFile(
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+  check: (partial: string) => void = () => undefined,
+): Promise<void> {
+  const partial = `${path}.part`
+  await wrapTransferErrors(async () => {
+    await rm(partial, { force: true })
+    const file = await open(partial, 'wx', ownerOnly)
+    try {
+      for await (const chunk of withProgress(chunks, formatSize)) await file.writeFile(chunk)
+      await file.sync()
+      await file.close()
+      check(partial)
+      await rename(partial, path)
+    } catch (error) {
+      await file.close().catch(() => undefined)
+      await rm(partial, { force: true })
+      throw error
+    }
+  })
+}
+
+/** Writes a stream to stdout. @throws CliError */
+export async function printFile(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  const formatProgress = process.stdout.isTTY ? () => '' : formatSize
+  await wrapTransferErrors(() =>
+    pipeline(withProgress(chunks, formatProgress), standardOutput(), { end: false }),
+  )
+}

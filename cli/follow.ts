@@ -1,0 +1,87 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ClusterEvent } from '../node/core/cluster/monitoring/event.ts'
+import { isNetworkError } from './client.ts'
+import type { ClusterClient } from './client.ts'
+import { CliError } from './errors.ts'
+
+/** Nodes send a keep-alive comment every 15 seconds. */
+const idleTimeoutMs = 40_000
+const retryPauseMs = 1_000
+/** Identical events within this window are duplicates: each node timestamps its own observation. */
+const deduplicationWindowMs = 10_000
+
+/** Yields each message of a server-sent event stream, until the stream ends or the idle timeout expires. */
+async function* readSseMessages(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
+  const reader = body.getReader()
+  const decoder = new TextDecoder()
+  let rest = ''
+  try {
+    for (;;) {
+      const idleTimer = new AbortController()
+      const chunk = await Promise.race([
+        reader.read(),
+        sleep(idleTimeoutMs, null, { signal: idleTimer.signal }).catch(() => null),
+      ])
+      idleTimer.abort()
+      if (chunk?.value === undefined) return
+      const blocks = (rest + decoder.decode(chunk.value, { stream: true })).split('\n\n')
+      rest = blocks.pop() ?? ''
+      yield* blocks
+    }
+  } finally {
+    await reader.cancel().catch(() => undefined)
+  }
+}
+
+function parseEvent(block: string): ClusterEvent | null {
+  const data = /^data: (.*)$/m.exec(block)?.[1]
+  return data === undefined ? null : (JSON.parse(data) as ClusterEvent)
+}
+
+/** Streams cluster events forever, failing over between nodes. @throws CliError if the first node is unreachable. */
+export async function followEvents(
+  client: ClusterClient,
+  onEvent: (event: ClusterEvent) => void,
+): Promise<never> {
+  let last: ClusterEvent | null = null
+  const recent = new Map<string, number>()
+  const emit = (event: ClusterEvent): void => {
+    last = event
+    const atMs = Date.parse(event.at)
+    const isKnown = atMs - (recent.get(event.sentence) ?? Number.NEGATIVE_INFINITY) < deduplicationWindowMs
+    for (const [sentence, seenAtMs] of recent)
+      if (atMs - seenAtMs > deduplicationWindowMs) recent.delete(sentence)
+    recent.set(event.sentence, atMs)
+    if (!isKnown) onEvent(event)
+  }
+  await client.fetchStatus()
+  for (;;) {
+    try {
+      await streamFromNode(client, last, emit)
+    } catch (error) {
+      if (!(error instanceof CliError) && !isNetworkError(error)) throw error
+    }
+    client.failOver()
+    await sleep(retryPauseMs)
+  }
+}
+
+/** Streams events from the current node until it closes the stream. */
+async function streamFromNode(
+  client: ClusterClient,
+  last: ClusterEvent | null,
+  emit: (event: ClusterEvent) => void,
+): Promise<void> {
+  const headers = { accept: 'text/event-stream', ...(last === null ? {} : { 'last-event-id': last.at }) }
+  const response = await client.getStream('/api/cluster/events?limit=200', {
+    headers,
+    timeoutMs: 2 ** 31 - 1,
+  })
+  // Refreshes the failover list: nodes may have joined.
+  await client.fetchStatus()
+  if (response.body === null) return
+  for await (const block of readSseMessages(response.body)) {
+    const event = parseEvent(block)
+    if (event !== null) emit(event)
+  }
+}

@@ -1,0 +1,45 @@
+import { environmentName, formatFlagHelp } from '../node/process/command-line.ts'
+import { loadCommands, commandGroups } from './commands.ts'
+import type { CliCommand } from './command.ts'
+
+/** Width of the usage column: a command name and its operands. */
+const usageWidth = 28
+
+/** Returns the output of `souk help`. */
+export async function formatOverview(): Promise<string> {
+  const commands = await loadCommands()
+  const formatLine = (name: string): string => {
+    const command = commands.get(name)
+    return `  ${['souk', name, ...(command?.operands ?? [])].join(' ').padEnd(usageWidth)}  ${command?.summary}`
+  }
+  const groups = Object.entries(commandGroups).flatMap(([group, files]) => [
+    `${group}:`,
+    ...Object.keys(files).map(formatLine),
+    '',
+  ])
+  return [
+    'souk: a shop that runs on many servers',
+    '',
+    ...groups,
+    '`souk help VERB` has its flags and an example.',
+  ].join('\n')
+}
+
+/** Returns the output of `souk help COMMAND`. */
+export function formatCommandHelp(
+  name: string,
+  { summary, details, examples, operands, flags }: CliCommand,
+): string {
+  const [first] = Object.entries(flags).find(([, { typed }]) => typed !== true) ?? []
+  const variableExample = first === undefined ? '' : `: --${first} as ${environmentName(first)}`
+  return [
+    `${['souk', name, ...operands].join(' ')}: ${summary}`,
+    ...(details === undefined ? [] : ['', details]),
+    '',
+    ...examples.map((example) => `  ${example}`),
+    '',
+    ...formatFlagHelp(flags),
+    '',
+    `Each flag can also come from the environment${variableExample}.`,
+  ].join('\n')
+}

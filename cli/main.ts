@@ -1,0 +1,55 @@
+/** Entry point of the `souk` CLI: runs a command and prints its result or error. */
+import { readFileSync } from 'node:fs'
+import { parseCommandLine, UsageError } from '../node/process/command-line.ts'
+import { describeError } from './errors.ts'
+import { formatOverview, formatCommandHelp } from './help.ts'
+import { print } from './terminal.ts'
+import type { CliCommand } from './command.ts'
+import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
+
+function version(): string {
+  const text = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
+  return (JSON.parse(text) as { version: string }).version
+}
+
+async function requireCommand(name: string): Promise<CliCommand> {
+  const command = await loadCommand(name)
+  if (command === null) throw new UsageError(`there is no verb ${name}`)
+  return command
+}
+
+async function help(name: string | undefined): Promise<string> {
+  return name === undefined ? await formatOverview() : formatCommandHelp(name, await requireCommand(name))
+}
+
+async function runCommand(name: string, args: readonly string[]): Promise<void> {
+  const command = await requireCommand(name)
+  for (const warning of await listVariableWarnings(process.env, command.flags))
+    process.stderr.write(`souk: ${warning}\n`)
+  const call = parseCommandLine(command, args, process.env)
+  const result = await command.run({ ...call, commands: loadCommands })
+  if (result === undefined) return
+  const isJson = 'json' in call.flags && call.flags.json === true
+  process.exitCode = result.exitCode ?? 0
+  print(isJson ? JSON.stringify(result.json) : result.text)
+}
+
+async function main([name = 'help', ...args]: readonly string[]): Promise<void> {
+  if (name === '--version') return print(version())
+  const isHelp = ['help', '--help', '-h'].includes(name)
+  if (isHelp) return print(await help(args[0]))
+  if (args.some((arg) => arg === '--help' || arg === '-h')) return print(await help(name))
+  await runCommand(name, args)
+}
+
+const args = process.argv.slice(2)
+try {
+  await main(args)
+} catch (error) {
+  const { text, exitCode } = describeError(error)
+  const [name = ''] = args
+  const isCommand = (await loadCommand(name)) !== null
+  const hint = error instanceof UsageError ? `\nsouk help${isCommand ? ` ${name}` : ''} says more` : ''
+  process.stderr.write(`souk: ${text}${hint}\n`)
+  process.exit(exitCode)
+}

@@ -1,0 +1,76 @@
+import type { MemberPatch } from '../node/core/cluster/control.ts'
+import type { MemberStatus } from '../node/core/cluster/status.ts'
+import { fetchClusterStatus } from './client.ts'
+import type { ClusterClient } from './client.ts'
+import { CliError, ReplicationPendingError } from './errors.ts'
+import { Progress } from './terminal.ts'
+import { poll } from './wait.ts'
+
+const toMemberPath = (node: string): string => `/api/admin/cluster/members/${encodeURIComponent(node)}`
+
+/** Patches a member and returns its new state. @throws CliError */
+export async function updateMember(
+  client: ClusterClient,
+  node: string,
+  patch: MemberPatch,
+  isConfirmed = false,
+): Promise<MemberStatus> {
+  const headers = { 'content-type': 'application/json' }
+  const response = await client.write(
+    toMemberPath(node),
+    { method: 'PATCH', headers, body: JSON.stringify(patch) },
+    isConfirmed,
+  )
+  return (await response.json()) as MemberStatus
+}
+
+/** Returns true if the cluster has a member with this name. */
+export async function isMember(client: ClusterClient, name: string): Promise<boolean> {
+  return (await client.fetchStatus()).members.some(({ node }) => node === name)
+}
+
+/**
+ * Removes a member permanently.
+ * @throws ConfirmationRequiredError if that reduces fault tolerance and `isConfirmed` is false; otherwise CliError.
+ */
+export async function removeMember(client: ClusterClient, node: string, isConfirmed: boolean): Promise<void> {
+  try {
+    await client.write(toMemberPath(node), { method: 'DELETE' }, isConfirmed)
+  } catch (error) {
+    // A retry after a lost response fails because the member is already gone, which counts as success.
+    if (!(error instanceof CliError) || (await isMember(client, node))) throw error
+  }
+}
+
+/**
+ * Retries `change` while members are still replicating data, and shows their progress.
+ * @throws CliError after `timeoutMs`.
+ */
+export async function retryWhileReplicating<T>(change: () => Promise<T>, timeoutMs: number): Promise<T> {
+  const progress = new Progress()
+  const deadlineMs = performance.now() + timeoutMs
+  try {
+    for (;;) {
+      try {
+        // No backoff is needed: the node waits several seconds before it rejects the request.
+        return await change()
+      } catch (error) {
+        if (!(error instanceof ReplicationPendingError)) throw error
+        if (performance.now() >= deadlineMs)
+          throw new CliError(`${error.message}. It is still a member; repeat the command later`)
+        progress.show(error.message)
+      }
+    }
+  } finally {
+    progress.clear()
+  }
+}
+
+/** Waits until a removed node has seen its removal and handed off all carts and orders. Returns false on timeout. */
+export async function waitForHandOff(nodeUrl: string, timeoutMs: number): Promise<boolean> {
+  const isDone = await poll(async () => {
+    const view = await fetchClusterStatus(nodeUrl)
+    return view?.settled === true && view.members.every(({ node }) => node !== view.node) ? true : null
+  }, timeoutMs)
+  return isDone === true
+}

@@ -1,0 +1,144 @@
+import { randomUUID } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ImportResponse, ImportJob } from '../http/common/response-schemas.ts'
+import { tryFetch, isNetworkError, parseProblem, toCliError, retryPauseMs } from './client.ts'
+import type { ClusterClient, Problem } from './client.ts'
+import { getErrorCode, CliError, getErrorMessage } from './errors.ts'
+import { withProgress } from './files.ts'
+import { Progress, formatSize } from './terminal.ts'
+import { slowPollIntervalMs } from './wait.ts'
+
+/** Matches the server's time limit for an upload. */
+const uploadTimeoutMs = 3_600_000
+/** Retries share an idempotency key, so each attempt resumes where the previous attempt stopped. */
+const attemptsMax = 10
+/** How long to retry while no node responds. It is long enough for a node to restart. */
+const unreachableTimeoutMs = 60_000
+
+/** A catalog file to import. */
+export type Upload = {
+  readonly path: string
+  readonly type: 'text/csv' | 'application/jsonl'
+  readonly isDryRun: boolean
+  /** The author shown in the catalog history. Null uses the node's default. */
+  readonly by: string | null
+}
+
+async function getFileSize(path: string): Promise<number> {
+  try {
+    const stats = await stat(path)
+    // A retry reads the file again, so a pipe would not work.
+    if (!stats.isFile()) throw new CliError('it is no file')
+    return stats.size
+  } catch (error) {
+    throw new CliError(`can't read ${path}: ${getErrorCode(error) ?? getErrorMessage(error)}`, {
+      cause: error,
+    })
+  }
+}
+
+/**
+ * Uploads a catalog file and waits for the import to finish, failing over between nodes.
+ * @throws CliError if the file is rejected or no node can finish the import.
+ */
+export async function importFile(client: ClusterClient, upload: Upload): Promise<ImportResponse> {
+  const sizeBytes = await getFileSize(upload.path)
+  const admin = client.adminHeaders()
+  // Discovers the other nodes and validates the token before uploading what may be gigabytes.
+  await client.fetchStatus()
+  await client.getJson('/api/admin/imports', { headers: admin })
+  const headers = {
+    ...admin,
+    'content-type': upload.type,
+    'content-length': String(sizeBytes),
+    'idempotency-key': randomUUID(),
+    prefer: 'respond-async',
+    ...(upload.by === null ? {} : { 'souk-admin': encodeURIComponent(upload.by) }),
+  }
+  let lastResponseAtMs = performance.now()
+  for (let attempt = 1; ;) {
+    const response = await send(client.url, upload, headers, sizeBytes)
+    if (response !== null) {
+      const outcome = await waitForImport(client, response, admin)
+      if (!(outcome instanceof CliError)) return outcome
+      if (attempt === attemptsMax) throw outcome
+      attempt += 1
+      lastResponseAtMs = performance.now()
+    } else if (performance.now() - lastResponseAtMs > unreachableTimeoutMs)
+      throw client.createUnreachableError()
+    client.failOver()
+    await sleep(retryPauseMs)
+  }
+}
+
+/**
+ * Waits for the import's result. Returns a CliError if the upload can be retried, and throws one if the file was rejected.
+ */
+async function waitForImport(
+  client: ClusterClient,
+  response: Response,
+  admin: ReturnType<ClusterClient['adminHeaders']>,
+): Promise<ImportResponse | CliError> {
+  // A server may ignore `Prefer: respond-async` (RFC 7240).
+  if (response.status === 200) return (await response.json()) as ImportResponse
+  const location = response.headers.get('location')
+  const job = location === null ? null : await pollJob(client, location, admin)
+  if (job?.answer) return job.answer
+  if (response.ok && job === null) return new CliError('the node that ran the import is gone')
+  const problem = (job?.problem ?? (await parseProblem(response))) as Problem & { readonly status?: number }
+  const status = problem.status ?? response.status
+  if (status < 500) throw toCliError(status, problem)
+  return toCliError(status, problem)
+}
+
+/** Uploads the file. Returns null on a network error. */
+async function send(
+  url: string,
+  { path, isDryRun }: Upload,
+  headers: { readonly [name: string]: string },
+  sizeBytes: number,
+): Promise<Response | null> {
+  const formatProgress = (sentBytes: number): string =>
+    `${formatSize(sentBytes)} of ${formatSize(sizeBytes)} sent`
+  try {
+    return await fetch(`${url}/api/admin/import${isDryRun ? '?dryRun=true' : ''}`, {
+      method: 'POST',
+      headers,
+      body: ReadableStream.from(withProgress(createReadStream(path), formatProgress)),
+      duplex: 'half',
+      signal: AbortSignal.timeout(uploadTimeoutMs),
+    })
+  } catch (error) {
+    if (isNetworkError(error)) return null
+    throw error
+  }
+}
+
+/** Polls an import job until it ends. Returns null if the job was lost with its node, or no node responds. */
+async function pollJob(
+  client: ClusterClient,
+  location: string,
+  headers: ReturnType<ClusterClient['adminHeaders']>,
+): Promise<ImportJob | null> {
+  const progress = new Progress()
+  let lastResponseAtMs = performance.now()
+  try {
+    while (performance.now() - lastResponseAtMs < unreachableTimeoutMs) {
+      const response = await tryFetch(`${client.url}${location}`, { headers })
+      if (response?.status === 404) return null
+      if (response?.ok === true) {
+        lastResponseAtMs = performance.now()
+        const job = (await response.json()) as ImportJob
+        if (job.endedAt !== null) return job
+        const { state, read, done, products } = job
+        progress.show(state === 'reading' ? `${read} products read` : `${done} of ${products} products done`)
+      } else client.failOver()
+      await sleep(slowPollIntervalMs)
+    }
+    return null
+  } finally {
+    progress.clear()
+  }
+}

@@ -1,0 +1,158 @@
+/** Compaction of a cart document, and merging across lineages. */
+import { SoukError } from '../node/util/errors.ts'
+import type { Tag } from '../node/util/ids.ts'
+import { shortenHash } from './summaries.ts'
+import type { Summary } from './summaries.ts'
+import {
+  summaryOperation,
+  entryOperation,
+  forwardedOperation,
+  intentOperation,
+  tombstoneOperation,
+} from './operations.ts'
+import type { Operation } from './operations.ts'
+import { OperationSet } from './operation-set.ts'
+import { isKeyedTag, splitDot } from './names.ts'
+import { compactedHashesMax, requestKeyHours, retainedKeysMax } from './types.ts'
+
+/** Returns the dots that have an explicit tombstone or sale, whether or not their entry has arrived. */
+function explicitlyRemovedDots(set: OperationSet): Set<string> {
+  const names = [...set.removed, ...set.sold.keys()].filter((name) => !isKeyedTag(name))
+  for (const base of set.summaries.values()) names.push(...base.removedDots)
+  return new Set(names)
+}
+
+/**
+ * Returns the counter up to which every dot of the writer was observed. Stops at the first gap: a writer's updates can
+ * arrive out of order, and a dot that is still in flight must not count as removed.
+ */
+function contiguousCounter(set: OperationSet, writer: string): number {
+  let n = 0
+  for (const base of set.summaries.values()) {
+    const known = base.seen.get(writer) ?? 0
+    if (known > n && hasLiveEntries(set, base, writer)) n = known
+  }
+  const seen = (dot: string): boolean => set.entries.has(dot) || set.isDotRemoved(dot)
+  while (seen(`${writer}.${n + 1}`)) n += 1
+  return n
+}
+
+/** A summary is written atomically with its live entries. If one is missing, its version vector can't be trusted. */
+function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): boolean {
+  for (const dot of summary.live) {
+    if (splitDot(dot).writer === writer && !set.entries.has(dot) && !set.isDotRemoved(dot)) return false
+  }
+  return true
+}
+
+/**
+ * Returns the tombstones of keyed tags to retain, oldest first, each with the hour of its compaction: at most
+ * `retainedKeysMax`, from the last `requestKeyHours` hours.
+ */
+function retainedTagTombstones(set: OperationSet, hour: number): Map<string, number> {
+  const hours = new Map<string, number>()
+  for (const base of set.summaries.values()) {
+    for (const [tag, compactedHour] of base.removedTags) {
+      // Clamp to the current hour, so that a fast clock can't extend the retention.
+      hours.set(tag, Math.max(hours.get(tag) ?? 0, Math.min(compactedHour, hour)))
+    }
+  }
+  for (const name of [...set.removed, ...set.sold.keys()]) {
+    if (!isKeyedTag(name)) continue
+    // Re-insert, so that the tag counts among the newest.
+    hours.delete(name)
+    hours.set(name, hour)
+  }
+  // Inclusive bound: the tag may have been removed at the very end of its hour.
+  const recent = [...hours].filter(([, folded]) => hour - folded <= requestKeyHours)
+  recent.sort(([, hourA], [, hourB]) => hourA - hourB)
+  return new Map(recent.slice(-retainedKeysMax))
+}
+
+function limitHashes(names: readonly string[]): string[] {
+  return [...new Set(names)].slice(0, compactedHashesMax)
+}
+
+/**
+ * Returns the operations of the compacted document: a summary, the live entries, pending intents and guest forwards.
+ * `before` is the old lineage, and `earlier` lists the document's previous content hashes.
+ */
+export function rebaseFacts(
+  set: OperationSet,
+  options: { before: string; lineage: string; hour: number; earlier: readonly string[] },
+): Operation[] {
+  const { before, lineage, hour, earlier } = options
+  const seen = new Map<string, number>()
+  for (const [writer] of set.writers()) {
+    const n = contiguousCounter(set, writer)
+    if (n > 0) seen.set(writer, n)
+  }
+  const isCovered = (dot: string): boolean => (seen.get(splitDot(dot).writer) ?? 0) >= splitDot(dot).n
+  const live = set.live()
+  const removed = [...set.entries.values()].filter((entry) => set.isRemoved(entry)).map((entry) => entry.dot)
+  const summary: Summary = {
+    seen,
+    live: new Set(live.map((entry) => entry.dot).filter(isCovered)),
+    removedDots: new Set([...explicitlyRemovedDots(set), ...removed].filter((dot) => !isCovered(dot))),
+    removedTags: retainedTagTombstones(set, hour),
+    compactedHashes: limitHashes([
+      ...[set.contentHash(), ...earlier].map(shortenHash),
+      ...(set.summaries.get(before)?.compactedHashes ?? []),
+    ]),
+  }
+  return [
+    summaryOperation(lineage, summary),
+    ...live.map(entryOperation),
+    ...set.pendingIntents().map(intentOperation),
+    ...[...set.forwarded].map(forwardedOperation),
+  ]
+}
+
+/**
+ * Returns whether the lineage's summary already covers all of `other`. Merging is then skipped; otherwise a stale replica
+ * would reintroduce everything that compaction dropped.
+ */
+export function isCoveredBySummary(target: OperationSet, lineage: string, other: OperationSet): boolean {
+  return target.summaries.get(lineage)?.compactedHashes.includes(shortenHash(other.contentHash())) ?? false
+}
+
+/** Returns whether the operation is a tombstone for something that `target` already treats as removed. */
+function isRedundantTombstone(target: OperationSet, operation: Operation): boolean {
+  if (operation.map !== 'x') return false
+  return isKeyedTag(operation.name)
+    ? target.isTagRemoved(operation.name as Tag)
+    : target.isDotRemoved(operation.name)
+}
+
+/** @throws `invalid-request` if `target` has another value for the key, which no correct replica can cause. */
+function isUnknown(target: OperationSet, operation: Operation): boolean {
+  const value = target.getValue(operation.map, operation.key)
+  if (value !== undefined && value !== operation.value) {
+    throw new SoukError('invalid-request', 'not a valid cart update: it contradicts what is recorded')
+  }
+  return value === undefined
+}
+
+/**
+ * Returns the operations of `source` that `target` lacks, without removed entries. An entry removed only by its tag leaves
+ * a tombstone for its dot; otherwise the dot could be reused, or the entry could reappear once the tag expires. Set
+ * `forwarded` for replicas of one cart, not for merging a guest into an account.
+ */
+export function findMissingOperations(
+  target: OperationSet,
+  source: OperationSet,
+  options: { forwarded: boolean },
+): Operation[] {
+  const maps = options.forwarded
+    ? (['b', 'x', 's', 'i', 'd', 'f'] as const)
+    : (['b', 'x', 's', 'i', 'd'] as const)
+  const operations = maps.flatMap((name) => [...source.inMap(name)])
+  const union = new OperationSet()
+  for (const name of ['b', 'x', 's'] as const) for (const fact of target.inMap(name)) union.add(fact)
+  for (const fact of operations) union.add(fact)
+  for (const entry of source.entries.values()) {
+    if (!union.isRemoved(entry)) operations.push(entryOperation(entry))
+    else if (!union.isDotRemoved(entry.dot)) operations.push(tombstoneOperation(entry.dot))
+  }
+  return operations.filter((fact) => isUnknown(target, fact) && !isRedundantTombstone(target, fact))
+}

@@ -1,0 +1,269 @@
+import { RunningDigest } from '../node/util/digest.ts'
+import type { Digest, OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
+import type { Summary } from './summaries.ts'
+import { isRemovedInSummary } from './summaries.ts'
+import { mapNames } from './operations.ts'
+import type { CartEntry, Operation, OperationValue, MapName } from './operations.ts'
+import type { RecordedOutcome } from './intents.ts'
+import { isKeyedTag, splitDot, splitKeyedTag } from './names.ts'
+import type { CartContents, CartLine, Checkout, OrderIntent } from './types.ts'
+
+/** Tie-break for conflicting outcomes, which only a bug could cause. `placed` wins, so sold entries stay sold. */
+const outcomeRank = { placed: 0, refused: 1, cancelled: 2 } as const satisfies Record<
+  RecordedOutcome['status'],
+  number
+>
+
+function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => number {
+  return (a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0)
+}
+
+/** The grow-only set of a replica's operations, with the indexes and cart contents derived from it. */
+export class OperationSet {
+  readonly entries = new Map<string, CartEntry>()
+  readonly removed = new Set<string>()
+  readonly sold = new Map<Tag, Set<OrderId>>()
+  readonly summaries = new Map<string, Summary>()
+  readonly forwarded = new Set<UserId>()
+  private readonly byMap = new Map<MapName, Map<string, Operation>>(mapNames.map((name) => [name, new Map()]))
+  private readonly intentsByOrder = new Map<OrderId, OrderIntent[]>()
+  private readonly outcomes = new Map<OrderId, RecordedOutcome[]>()
+  /** Idempotency key hash → hashes of the edits seen with that key. */
+  private readonly editsByKey = new Map<string, Set<string>>()
+  private readonly counters = new Map<string, number>()
+  private liveCache: CartEntry[] | null = null
+  private readonly digest = new RunningDigest()
+
+  /** Adds an operation; returns false for a duplicate. The caller must have checked that a known key has the same value. */
+  add(operation: Operation): boolean {
+    const map = this.getMap(operation.map)
+    if (map.has(operation.key)) return false
+    map.set(operation.key, operation)
+    this.digest.add(toDigestInput(operation))
+    this.liveCache = null
+    this.index(operation)
+    return true
+  }
+
+  private getMap(name: MapName): Map<string, Operation> {
+    return this.byMap.get(name) as Map<string, Operation>
+  }
+
+  private index(operation: Operation): void {
+    switch (operation.map) {
+      case 'e':
+        this.entries.set(operation.entry.dot, operation.entry)
+        this.observe(operation.entry.dot)
+        this.observe(operation.entry.tag)
+        return
+      case 'x':
+        this.removed.add(operation.name)
+        this.observe(operation.name)
+        return
+      case 's':
+        this.sold.set(operation.tag, (this.sold.get(operation.tag) ?? new Set()).add(operation.order))
+        this.observe(operation.tag)
+        return
+      case 'i':
+        this.intentsByOrder.set(
+          operation.intent.id,
+          [...(this.intentsByOrder.get(operation.intent.id) ?? []), operation.intent].sort(
+            ascendingBy(JSON.stringify),
+          ),
+        )
+        return
+      case 'd':
+        this.outcomes.set(operation.order, [...(this.outcomes.get(operation.order) ?? []), operation.outcome])
+        return
+      case 'b':
+        this.summaries.set(operation.lineage, operation.base)
+        for (const name of [
+          ...operation.base.live,
+          ...operation.base.removedDots,
+          ...operation.base.removedTags.keys(),
+        ])
+          this.observe(name)
+        for (const [writer, n] of operation.base.seen) this.observe(`${writer}.${n}`)
+        return
+      case 'f':
+        this.forwarded.add(operation.account)
+        return
+      default: {
+        const never: never = operation
+        throw new Error(`unknown fact ${String(never)}`)
+      }
+    }
+  }
+
+  /** Indexes a dot (to number the next one) or a keyed tag (to detect retries). */
+  private observe(name: string): void {
+    if (isKeyedTag(name)) {
+      const { keyHash, operationHash } = splitKeyedTag(name)
+      this.editsByKey.set(keyHash, (this.editsByKey.get(keyHash) ?? new Set()).add(operationHash))
+      return
+    }
+    const { writer, n } = splitDot(name)
+    if (n > (this.counters.get(writer) ?? 0)) this.counters.set(writer, n)
+  }
+
+  get size(): number {
+    return mapNames.reduce((sum, name) => sum + this.getMap(name).size, 0)
+  }
+
+  inMap(name: MapName): Iterable<Operation> {
+    return this.getMap(name).values()
+  }
+
+  *values(): Iterable<Operation> {
+    for (const name of mapNames) yield* this.getMap(name).values()
+  }
+
+  /** Returns the dots and tags of all cart entries, including removed ones. */
+  dotsAndTags(): Set<string> {
+    return new Set([...this.entries.values()].flatMap((entry) => [entry.dot, entry.tag]))
+  }
+
+  getValue(name: MapName, key: string): OperationValue | undefined {
+    return this.getMap(name).get(key)?.value
+  }
+
+  getEditHashes(keyHash: string): ReadonlySet<string> {
+    return this.editsByKey.get(keyHash) ?? new Set()
+  }
+
+  nextDot(writer: string): string {
+    return `${writer}.${(this.counters.get(writer) ?? 0) + 1}`
+  }
+
+  /** Returns every known writer with its highest counter. */
+  writers(): Iterable<[string, number]> {
+    return this.counters
+  }
+
+  isDotRemoved(dot: string): boolean {
+    if (this.removed.has(dot) || this.sold.has(dot as Tag)) return true
+    for (const base of this.summaries.values()) if (isRemovedInSummary(base, dot)) return true
+    return false
+  }
+
+  isTagRemoved(tag: Tag): boolean {
+    if (this.removed.has(tag) || this.sold.has(tag)) return true
+    for (const base of this.summaries.values()) if (base.removedTags.has(tag)) return true
+    return false
+  }
+
+  isRemoved(entry: CartEntry): boolean {
+    return this.isDotRemoved(entry.dot) || (entry.tag !== entry.dot && this.isTagRemoved(entry.tag))
+  }
+
+  /** Returns the entries that are neither removed nor sold, including reserved ones, sorted by dot. */
+  live(): readonly CartEntry[] {
+    this.liveCache ??= [...this.entries.values()]
+      .filter((entry) => !this.isRemoved(entry))
+      .sort(ascendingBy((entry) => entry.dot))
+    return this.liveCache
+  }
+
+  intents(): OrderIntent[] {
+    return [...this.intentsByOrder].sort(ascendingBy(([order]) => order)).flatMap(([, intents]) => intents)
+  }
+
+  pendingIntents(): OrderIntent[] {
+    return this.intents().filter((intent) => !this.outcomes.has(intent.id))
+  }
+
+  getIntents(order: OrderId): readonly OrderIntent[] {
+    return this.intentsByOrder.get(order) ?? []
+  }
+
+  getOutcome(order: OrderId): RecordedOutcome | null {
+    const ranked = (this.outcomes.get(order) ?? []).toSorted(
+      (a, b) => outcomeRank[a.status] - outcomeRank[b.status] || ascendingBy(JSON.stringify)(a, b),
+    )
+    return ranked[0] ?? null
+  }
+
+  tagsSoldTo(order: OrderId): Tag[] {
+    return [...this.sold]
+      .filter(([, orders]) => orders.has(order))
+      .map(([tag]) => tag)
+      .sort()
+  }
+
+  /** Only pending intents with the verdict `agreed` reserve entries; the log refuses all others. */
+  private reservedTags(): Set<Tag> {
+    const agreed = this.pendingIntents().filter((intent) => intent.verdict === 'agreed')
+    return new Set(agreed.flatMap((intent) => intent.tags))
+  }
+
+  /** Returns the live entries that no intent reserves. Several may share a tag. */
+  visible(): CartEntry[] {
+    const reserved = this.reservedTags()
+    return this.live().filter((entry) => !reserved.has(entry.tag))
+  }
+
+  checkout(): Checkout {
+    return toCheckout(this.visible())
+  }
+
+  /** Returns the cart entries that each order bought, since the last compaction. */
+  ordered(): Checkout[] {
+    const taken = new Map<OrderId, CartEntry[]>()
+    for (const entry of this.entries.values())
+      for (const order of this.sold.get(entry.tag) ?? [])
+        taken.set(order, [...(taken.get(order) ?? []), entry])
+    return [...taken.values()].map(toCheckout)
+  }
+
+  contents(): CartContents {
+    const ordering = new Map<OrderId, CartLine[]>()
+    for (const intent of this.pendingIntents()) {
+      if (intent.verdict !== 'agreed' || ordering.has(intent.id)) continue
+      const lines = intent.lines.map(({ sku, quantity }) => ({ sku, quantity }))
+      ordering.set(intent.id, lines.sort(ascendingBy((line) => line.sku)))
+    }
+    return {
+      lines: toLines(this.visible()),
+      ordering: [...ordering].map(([order, lines]) => ({ order, lines })),
+    }
+  }
+
+  contentHash(): string {
+    return this.digest.toDigest()
+  }
+}
+
+function toDigestInput({ map, key, value }: Operation): string {
+  return JSON.stringify([map, key, value])
+}
+
+/** Returns the content hash after adding operations, which must all be new, to the content with hash `before`. */
+export function hashAfter(before: string, operations: readonly Operation[]): string {
+  const digest = new RunningDigest(before as Digest)
+  for (const fact of operations) digest.add(toDigestInput(fact))
+  return digest.toDigest()
+}
+
+function toCheckout(entries: readonly CartEntry[]): Checkout {
+  return {
+    lines: toLines(entries),
+    tags: [...new Set(entries.map((entry) => entry.tag))].sort(),
+    dots: entries.map((entry) => entry.dot),
+  }
+}
+
+/** Sums entries into lines sorted by SKU: the largest `set` plus all `add`s. Entries that share a tag count once. */
+export function toLines(entries: readonly CartEntry[]): CartLine[] {
+  const tags = new Set<Tag>()
+  const bySku = new Map<Sku, { largestSet: number; added: number }>()
+  for (const entry of entries) {
+    if (tags.has(entry.tag)) continue
+    tags.add(entry.tag)
+    const sum = bySku.get(entry.sku) ?? { largestSet: 0, added: 0 }
+    if (entry.kind === 'a') sum.added += entry.quantity
+    else sum.largestSet = Math.max(sum.largestSet, entry.quantity)
+    bySku.set(entry.sku, sum)
+  }
+  const lines = [...bySku].map(([sku, sum]) => ({ sku, quantity: sum.largestSet + sum.added }))
+  return lines.sort(ascendingBy((line) => line.sku))
+}

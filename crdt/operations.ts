@@ -1,0 +1,183 @@
+import { SoukError } from '../node/util/errors.ts'
+import { parseOrderId, parseSku, parseUserId } from '../node/util/ids.ts'
+import type { OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
+import type { Summary } from './summaries.ts'
+import { formatSummary, parseSummary } from './summaries.ts'
+import { hashEdit, sha256Base64 } from './hash.ts'
+import { canonicalIntent, canonicalOutcome, parseIntent, parseOutcome } from './intents.ts'
+import type { RecordedOutcome } from './intents.ts'
+import { dotPattern, keyedTagPattern, lineagePattern, tagPattern } from './names.ts'
+import { quantityMax } from './types.ts'
+import type { OrderIntent, OrderOutcome } from './types.ts'
+
+/**
+ * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation identically.
+ * - `e` cart entries: dot → ["a" (add) | "s" (set), SKU, quantity, tag?]
+ * - `x` tombstones: dot or keyed tag → 1
+ * - `s` sales: tag/order id → 1
+ * - `i` order intents: order id/content hash → intent
+ * - `d` order outcomes: order id/content hash → outcome
+ * - `b` summaries: lineage → summary
+ * - `f` the account that a guest's cart was merged into: account → 1
+ */
+export const mapNames = ['e', 'x', 's', 'i', 'd', 'b', 'f'] as const
+/** The name of a root map. */
+export type MapName = (typeof mapNames)[number]
+/** A value in a root map: canonical JSON, or 1 where only the key matters. */
+export type OperationValue = string | 1
+
+/** A cart entry: adds to (`a`) or sets (`s`) a SKU's quantity. Without an idempotency key, its tag is its dot. */
+export type CartEntry = {
+  readonly dot: string
+  readonly kind: 'a' | 's'
+  readonly sku: Sku
+  readonly quantity: number
+  readonly tag: Tag
+}
+
+type Payload =
+  | { readonly map: 'e'; readonly entry: CartEntry }
+  | { readonly map: 'x'; readonly name: string }
+  | { readonly map: 's'; readonly tag: Tag; readonly order: OrderId }
+  | { readonly map: 'i'; readonly intent: OrderIntent }
+  | { readonly map: 'd'; readonly order: OrderId; readonly outcome: RecordedOutcome }
+  | { readonly map: 'b'; readonly lineage: string; readonly base: Summary }
+  | { readonly map: 'f'; readonly account: UserId }
+/** An element of the cart's grow-only set: one immutable key and value of a root map, with its parsed payload. */
+export type Operation = Payload & { readonly key: string; readonly value: OperationValue }
+
+/** 72 bits suffice, because the hash only distinguishes the intents or outcomes of one order id. */
+const contentHashLength = 12
+
+function invalidDocument(what: string): SoukError {
+  return new SoukError('invalid-request', `not a valid cart document: ${what}`)
+}
+
+function parseEntry(dot: string, value: OperationValue): CartEntry {
+  if (!dotPattern.test(dot) || typeof value !== 'string') throw invalidDocument('entry')
+  const raw: unknown = JSON.parse(value)
+  if (!Array.isArray(raw) || raw.length < 3 || raw.length > 4) throw invalidDocument('entry')
+  const [kind, rawSku, quantity, tag = dot] = raw as unknown[]
+  if (kind !== 'a' && kind !== 's') throw invalidDocument('entry kind')
+  if (!Number.isInteger(quantity) || (quantity as number) < 1 || (quantity as number) > quantityMax) {
+    throw invalidDocument('entry quantity')
+  }
+  const entry: CartEntry = { dot, kind, sku: parseSku(rawSku), quantity: quantity as number, tag: tag as Tag }
+  if (raw.length === 4 && !isValidTag(tag, entry)) throw invalidDocument('entry tag')
+  if (formatEntry(entry) !== value) throw invalidDocument('entry is not canonical')
+  return entry
+}
+
+/** A keyed tag ends with the hash of its edit, so an entry can't claim the tag of a different edit. */
+function isValidTag(tag: unknown, entry: CartEntry): boolean {
+  if (typeof tag !== 'string' || !keyedTagPattern.test(tag)) return false
+  const kind = entry.kind === 'a' ? 'add' : 'set'
+  return tag.endsWith(hashEdit({ kind, sku: entry.sku, quantity: entry.quantity }))
+}
+
+function formatEntry(entry: CartEntry): string {
+  const { dot, kind, sku, quantity, tag } = entry
+  return JSON.stringify(tag === dot ? [kind, sku, quantity] : [kind, sku, quantity, tag])
+}
+
+function splitKey(key: string): [string, string] {
+  const slash = key.indexOf('/')
+  if (slash < 0) throw invalidDocument('key')
+  return [key.slice(0, slash), key.slice(slash + 1)]
+}
+
+function checkContentHash(hash: string, value: OperationValue): asserts value is string {
+  if (typeof value !== 'string' || hash !== sha256Base64(value).slice(0, contentHashLength)) {
+    throw invalidDocument('content hash')
+  }
+}
+
+function parsePayload(map: MapName, key: string, value: OperationValue): Payload {
+  switch (map) {
+    case 'e':
+      return { map, entry: parseEntry(key, value) }
+    case 'x':
+      if (!tagPattern.test(key)) throw invalidDocument('removal')
+      return { map, name: key }
+    case 's': {
+      const [tag, order] = splitKey(key)
+      if (!tagPattern.test(tag)) throw invalidDocument('sold tag')
+      return { map, tag: tag as Tag, order: parseOrderId(order) }
+    }
+    case 'i': {
+      const [order, hash] = splitKey(key)
+      checkContentHash(hash, value)
+      const intent = parseIntent(value)
+      if (intent.id !== order) throw invalidDocument('intent id')
+      return { map, intent }
+    }
+    case 'd': {
+      const [order, hash] = splitKey(key)
+      checkContentHash(hash, value)
+      return { map, order: parseOrderId(order), outcome: parseOutcome(value) }
+    }
+    case 'b':
+      if (!lineagePattern.test(key) || typeof value !== 'string') throw invalidDocument('base')
+      return { map, lineage: key, base: parseSummary(value) }
+    case 'f':
+      return { map, account: parseUserId(key) }
+    default: {
+      const never: never = map
+      throw invalidDocument(String(never))
+    }
+  }
+}
+
+/** Maps whose values are JSON text. All others store 1. */
+const mapsWithText: ReadonlySet<MapName> = new Set(['e', 'i', 'd', 'b'])
+
+/**
+ * Validates and parses an operation. Local operations go through it too, so peers accept whatever is written here.
+ * @throws `invalid-request`
+ */
+export function parseOperation(map: MapName, key: string, value: unknown): Operation {
+  if (value !== 1 && typeof value !== 'string') throw invalidDocument('value')
+  if (mapsWithText.has(map) !== (typeof value === 'string')) throw invalidDocument('value')
+  return { ...parsePayload(map, key, value), key, value }
+}
+
+/** Creates the operation that adds a cart entry. */
+export function entryOperation(entry: CartEntry): Operation {
+  return parseOperation('e', entry.dot, formatEntry(entry))
+}
+
+/** Creates the tombstone of a dot or keyed tag. */
+export function tombstoneOperation(dotOrTag: string): Operation {
+  return parseOperation('x', dotOrTag, 1)
+}
+
+/** Creates the operation that marks a tag as sold to an order. */
+export function soldOperation(tag: Tag, order: OrderId): Operation {
+  return parseOperation('s', `${tag}/${order}`, 1)
+}
+
+function contentKey(order: OrderId, value: string): string {
+  return `${order}/${sha256Base64(value).slice(0, contentHashLength)}`
+}
+
+/** Creates the operation that records an order intent. */
+export function intentOperation(intent: OrderIntent): Operation {
+  const value = canonicalIntent(intent)
+  return parseOperation('i', contentKey(intent.id, value), value)
+}
+
+/** Creates the operation that records an order's outcome. */
+export function outcomeOperation(order: OrderId, outcome: OrderOutcome): Operation {
+  const value = canonicalOutcome(outcome)
+  return parseOperation('d', contentKey(order, value), value)
+}
+
+/** Creates the operation that records the summary with which a lineage begins. */
+export function summaryOperation(lineage: string, summary: Summary): Operation {
+  return parseOperation('b', lineage, formatSummary(summary))
+}
+
+/** Creates the operation that marks a guest's cart as merged into an account. */
+export function forwardedOperation(account: UserId): Operation {
+  return parseOperation('f', account, 1)
+}

@@ -1,0 +1,69 @@
+import { accountExportRoutes } from '../accounts/export.ts'
+import { synonymPages, synonymRoutes } from '../catalog/synonyms.ts'
+import type { Endpoint } from '../endpoint.ts'
+import type { Page } from '../ui/pages.ts'
+import { bulkPages } from './products/bulk-page.ts'
+import { bulkRoutes } from './products/bulk.ts'
+import { erasurePages } from './erasures/page.ts'
+import { erasureRoutes } from './erasures/routes.ts'
+import { loginPages } from './login.ts'
+import { historyPages, historyRoutes } from './products/history.ts'
+import { keyPages } from './keys/page.ts'
+import { keyRoutes } from './keys/routes.ts'
+import { importPages } from './imports/pages.ts'
+import { importRoutes } from './imports/routes.ts'
+import { orderListPages } from './orders/list.ts'
+import { orderPages } from './orders/page.ts'
+import { printPages } from './orders/print.ts'
+import { shipPages } from './orders/ship.ts'
+import { adminOrderRoutes } from './orders/routes.ts'
+import { imageUploadPages } from './images/pages.ts'
+import { imageUploadRoutes } from './images/routes.ts'
+import { memberPages } from './member-pages.ts'
+import { searchPages } from './search.ts'
+import { dashboardPages } from './dashboard/page.ts'
+import { productListPages } from './products/list.ts'
+import { previewPages } from './products/preview.ts'
+import { productPages } from './products/page.ts'
+import { productRoutes } from './products/routes.ts'
+import { webhookPages } from './webhooks/page.ts'
+import { webhookRoutes } from './webhooks/routes.ts'
+
+/** The admin API for products, orders, accounts, webhooks and API keys. */
+export const adminRoutes: readonly Endpoint[] = [
+  ...productRoutes,
+  ...bulkRoutes,
+  ...historyRoutes,
+  ...importRoutes,
+  ...synonymRoutes,
+  ...imageUploadRoutes,
+  ...adminOrderRoutes,
+  ...accountExportRoutes,
+  ...erasureRoutes,
+  ...webhookRoutes,
+  ...keyRoutes,
+]
+
+/** The pages of the admin UI. */
+export const adminPages: readonly Page[] = [
+  ...loginPages,
+  ...dashboardPages,
+  ...searchPages,
+  ...productListPages,
+  ...previewPages,
+  ...productPages,
+  ...imageUploadPages,
+  ...bulkPages,
+  ...historyPages,
+  ...importPages,
+  ...synonymPages,
+  ...orderListPages,
+  // These must precede `orderPages`, whose `:id` route would also match their paths.
+  ...shipPages,
+  ...printPages,
+  ...orderPages,
+  ...erasurePages,
+  ...webhookPages,
+  ...memberPages,
+  ...keyPages,
+]

@@ -1,0 +1,89 @@
+/** Components shared by admin pages. */
+import { html, raw } from 'hono/html'
+import { isSoukError } from '../../node/util/errors.ts'
+import type { ErrorCode } from '../../node/util/errors.ts'
+import { problemKinds } from '../common/problems.ts'
+import { formatTime } from '../ui/format.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { AppContext } from '../context.ts'
+
+const minuteMs = 60_000
+const dayMs = 86_400_000
+const day = new Intl.DateTimeFormat('en', { month: 'short', day: 'numeric' })
+const dayOfYear = new Intl.DateTimeFormat('en', { dateStyle: 'medium' })
+
+function agoText(agoMs: number, at: Date): string {
+  if (agoMs < minuteMs) return 'just now'
+  if (agoMs < 60 * minuteMs) return `${Math.floor(agoMs / minuteMs)} min ago`
+  if (agoMs < dayMs) return `${Math.floor(agoMs / (60 * minuteMs))} h ago`
+  return (agoMs < 300 * dayMs ? day : dayOfYear).format(at)
+}
+
+/** Renders a relative time ("5 min ago") with the exact time as a tooltip. */
+export function relativeTime({ now }: Pick<AppContext, 'now'>, iso: string): Html {
+  const at = new Date(iso)
+  return html`<time datetime="${iso}" title="${formatTime(iso)}">${agoText(now() - at.getTime(), at)}</time>`
+}
+
+/** Renders a row of tab links and marks the current tab. */
+export function tabs(
+  label: string,
+  links: readonly { readonly href: string; readonly text: string; readonly isCurrent: boolean }[],
+): Html {
+  return html`<nav class="tabs" aria-label="${label}">
+    ${links.map(
+      ({ href, text, isCurrent }) =>
+        html`<a href="${href}" ${isCurrent ? raw('aria-current="page"') : ''}>${text}</a> `,
+    )}
+  </nav>`
+}
+
+/** Renders the checkbox that selects a table row. */
+export function rowCheckbox(id: string, label: string, isPicked = false): Html {
+  return html`<input
+    type="checkbox"
+    name="pick.${id}"
+    value="on"
+    aria-label="Choose ${label}"
+    ${isPicked ? raw('checked') : ''}
+  />`
+}
+/** The "select all" checkbox. It is hidden until the script enables it. */
+export const selectAllCheckbox = html`<input
+  type="checkbox"
+  class="pick-all"
+  aria-label="Choose all"
+  hidden
+/>`
+
+/** Returns the ids of the rows selected in a submitted form. */
+export function selectedIds(form: { readonly [name: string]: string }): string[] {
+  return Object.keys(form)
+    .filter((name) => name.startsWith('pick.'))
+    .map((name) => name.slice('pick.'.length))
+}
+
+const errorMessages: { readonly [code in ErrorCode]?: string } = {
+  'no-primary':
+    'The servers that keep orders and products can’t be reached right now. Nothing was changed; try again in a moment.',
+  overloaded: 'The servers have too much to do right now. Nothing was changed; try again in a moment.',
+  behind: 'This server is still catching up. Nothing was changed; try again in a moment.',
+  'disk-full': 'A server’s disk is full. Nothing was changed; tell whoever runs the servers.',
+  'outcome-unknown': 'No answer came in time. It may have been done; look before you try again.',
+}
+
+/** Returns a staff-facing message for a SoukError. Rethrows any other error. */
+export function describeError(error: unknown): string {
+  if (!isSoukError(error)) throw error
+  return errorMessages[error.code] ?? toSentence(error.message)
+}
+
+/** Renders `view` with a SoukError's message and HTTP status. Rethrows any other error. */
+export function renderWithError(error: unknown, view: (reason: string) => View): View {
+  if (!isSoukError(error)) throw error
+  return { ...view(describeError(error)), status: problemKinds[error.code].status }
+}
+
+function toSentence(text: string): string {
+  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? '' : '.'}`
+}

@@ -1,0 +1,49 @@
+import { html } from 'hono/html'
+import type { Html } from '../../ui/layout.ts'
+
+const height = 60
+const step = 10
+const gap = 2
+/** Keeps small nonzero values visible. */
+const heightMin = 1.5
+
+type Bar = { readonly at: Date; readonly value: number; readonly text: string }
+
+const dayText = new Intl.DateTimeFormat('en', { weekday: 'short', month: 'short', day: 'numeric' })
+
+/** Renders an SVG bar chart with one bar per day, the last bar being today. */
+export function barChart(title: string, bars: readonly Bar[]): Html {
+  const top = Math.max(1, ...bars.map(({ value }) => value))
+  const highest = bars.find(({ value }) => value === top)
+  const peak =
+    highest === undefined ? 'nothing yet' : `the most on ${dayText.format(highest.at)}: ${highest.text}`
+  const [first, last] = [bars[0], bars.at(-1)]
+  return html`<figure class="bars">
+    <figcaption>${title}</figcaption>
+    <svg
+      viewBox="0 0 ${bars.length * step} ${height}"
+      preserveAspectRatio="none"
+      role="img"
+      aria-label="${title} by day; ${peak}"
+    >
+      ${bars.map(({ at, value, text }, index) => {
+        const barHeight = value === 0 ? 0 : Math.max(heightMin, Math.round((value / top) * height * 10) / 10)
+        return html`<g>
+          <title>${dayText.format(at)}: ${text}</title>
+          <rect class="day" x="${index * step}" y="0" width="${step}" height="${height}" />
+          <rect
+            class="${bars[index + 1] === undefined ? 'bar now' : 'bar'}"
+            x="${index * step + gap / 2}"
+            y="${height - barHeight}"
+            width="${step - gap}"
+            height="${barHeight}"
+          />
+        </g>`
+      })}
+    </svg>
+    <small class="scale">
+      <span>${first === undefined ? '' : dayText.format(first.at)}</span>
+      <span>${last === undefined ? '' : 'today'}</span>
+    </small>
+  </figure>`
+}

@@ -1,0 +1,249 @@
+import { setTimeout } from 'node:timers/promises'
+import { html } from 'hono/html'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { countedMax } from '../../../node/shop/orders/order.ts'
+import type { OpenOrders, OrderRecord, OrderSummary } from '../../../node/shop/orders/order.ts'
+import type { WebhookView } from '../../../node/shop/webhooks/webhook.ts'
+import type { ImportJob } from '../../common/response-schemas.ts'
+import { toQueryString } from '../../ui/format.ts'
+import { defaultAdminName } from '../../security/roles.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { AdminVisit } from '../login.ts'
+import { isFailing } from '../webhooks/page.ts'
+import { adminPage } from '../login.ts'
+import {
+  formatCustomer,
+  itemsHtml,
+  readyToShipFilter,
+  orderLink,
+  refusalMessages,
+} from '../orders/components.ts'
+import { relativeTime } from '../components.ts'
+import { barChart } from './bars.ts'
+import type { DailySales } from './days.ts'
+import { groupByDay, firstHour, sumSales } from './days.ts'
+
+const daysShown = 30
+const week = 7
+const ordersShown = 6
+const refusedShown = 3
+/** The timeout for the import and webhook status from other nodes. */
+const remoteTimeoutMs = 400
+const recentMs = 2 * 86_400_000
+
+type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
+type Dashboard = {
+  readonly sales: Sales | null
+  readonly waiting: readonly OrderRecord[] | null
+  readonly refused: readonly OrderRecord[]
+  readonly imports: readonly ImportJob[]
+  readonly webhooks: readonly WebhookView[]
+}
+
+/** Turns a SoukError into null, so that an unavailable section does not fail the page. */
+async function orNull<T>(promise: Promise<T>): Promise<T | null> {
+  try {
+    return await promise
+  } catch (error) {
+    if (isSoukError(error)) return null
+    throw error
+  }
+}
+
+async function ordersToShip(shop: AppContext): Promise<readonly OrderRecord[]> {
+  const query = { open: readyToShipFilter(shop), oldest: true, limit: ordersShown } as const
+  return (await shop.node.orders.list(query)).items
+}
+
+async function loadDashboard(shop: AppContext): Promise<Dashboard> {
+  const { orders } = shop.node
+  const nowMs = shop.now()
+  const [summary, waiting, refused, imports, webhooks] = await Promise.all([
+    orNull(orders.summary(firstHour(nowMs, daysShown))),
+    orNull(ordersToShip(shop)),
+    orNull(orders.list({ status: 'refused', limit: refusedShown })),
+    Promise.race([orNull(shop.imports.newestFirst()), setTimeout(remoteTimeoutMs, null, { ref: false })]),
+    Promise.race([shop.node.webhooks.list(), setTimeout(remoteTimeoutMs, null, { ref: false })]),
+  ])
+  const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
+  return {
+    sales: summary === null ? null : { summary, days: groupByDay(summary.hours, nowMs, daysShown) },
+    waiting,
+    refused: (refused?.items ?? []).filter(({ createdAt }) => isRecent(createdAt)),
+    imports: (imports ?? []).filter(
+      ({ state, rejectedLines, dryRun, startedAt }) =>
+        !dryRun && isRecent(startedAt) && (state === 'failed' || rejectedLines > 0),
+    ),
+    webhooks: (webhooks ?? []).filter((webhook) => isFailing(webhook, nowMs)),
+  }
+}
+
+const listHref = (open: OpenOrders): string => `/admin/orders?open=${open}&sort=oldest`
+
+/** Counts are capped at `countedMax`; a capped count gets a plus sign. */
+function countText(count: number): string {
+  return `${count.toLocaleString('en')}${count >= countedMax ? '+' : ''}`
+}
+
+function ordersText(count: number): string {
+  return `${count.toLocaleString('en')} ${count === 1 ? 'order' : 'orders'}`
+}
+
+/** Formats the week-over-week change. Empty if the previous week had no sales. */
+function changeText(now: number, before: number): string {
+  if (before === 0) return ''
+  const percent = Math.round((now / before - 1) * 100)
+  return `${percent < 0 ? '−' : '+'}${Math.abs(percent)} % on the week before`
+}
+
+function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
+  const money = (amount: number): string => shop.words.money(amount, shop.node.catalog.currency().code)
+  const today = sumSales(days.slice(-1))
+  const thisWeek = sumSales(days.slice(-week))
+  const lastWeek = sumSales(days.slice(-2 * week, -week))
+  const { payments } = shop
+  const toShip = summary.paid + (payments.requiresPrepayment ? 0 : summary.toShip)
+  const toPay = payments.requiresPrepayment ? summary.toShip : 0
+  const figure = (name: string, value: string, more: string | Html): Html =>
+    html`<div>
+      <dt>${name}</dt>
+      <dd>${value} <small>${more}</small></dd>
+    </div>`
+  return html`<dl class="figures">
+    ${figure(
+      'To ship',
+      countText(toShip),
+      html`${toShip === 0 ? 'nothing waits' : html`<a href="${listHref(readyToShipFilter(shop))}">Ship them</a>`}
+      ${toPay === 0 ? '' : html`· <a href="${listHref('unpaid')}">${countText(toPay)} to pay</a>`}`,
+    )}
+    ${figure('Today', money(today.total), ordersText(today.placed))}
+    ${figure('Last 7 days', money(thisWeek.total), html`${ordersText(thisWeek.placed)} ${changeText(thisWeek.total, lastWeek.total)}`)}
+  </dl>`
+}
+
+function chartsHtml(shop: AppContext, { days }: Sales): Html {
+  const currency = shop.node.catalog.currency().code
+  const turnover = days.map(({ at, total }) => ({
+    at,
+    value: total,
+    text: shop.words.money(total, currency),
+  }))
+  const orders = days.map(({ at, placed }) => ({ at, value: placed, text: ordersText(placed) }))
+  return html`<div class="columns even">${barChart('Turnover', turnover)} ${barChart('Orders', orders)}</div>`
+}
+
+function waitingHtml(shop: AppContext, waiting: Dashboard['waiting']): Html {
+  const rows = (waiting ?? []).map((order) => [
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    formatCustomer(order),
+    itemsHtml(order),
+  ])
+  const nothing = waiting === null ? 'The orders can’t be reached right now.' : 'Nothing waits to be shipped.'
+  return html`<section>
+    <h2>To ship <small>the oldest first</small></h2>
+    ${rows.length === 0 ? html`<p class="nothing">${nothing}</p>` : table('list brief', [], rows)}
+  </section>`
+}
+
+function bestSellersHtml(shop: AppContext, { best, lookedAt }: OrderSummary): Html {
+  const currency = shop.node.catalog.currency().code
+  const rows = best.map(({ sku, title, quantity, total }) => [
+    html`<a href="/admin/products${toQueryString({ q: sku })}">${title}</a>`,
+    quantity,
+    shop.words.money(total, currency),
+  ])
+  return html`<section>
+    <h2>
+      What sells
+      ${lookedAt === 0 ? '' : html`<small>in the last ${lookedAt === 1 ? 'order' : ordersText(lookedAt)}</small>`}
+    </h2>
+    ${rows.length === 0 ? html`<p class="nothing">No sales yet.</p>` : table('list amounts', [], rows)}
+  </section>`
+}
+
+function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: Dashboard): Html {
+  const { condition } = shop.node.cluster.view()
+  const troubles: Html[] = refused.map(
+    (order) =>
+      html`<li>
+        Order ${orderLink(order)} was refused, ${relativeTime(shop, order.createdAt)}.
+        ${order.reason === undefined ? '' : refusalMessages[order.reason]}
+      </li>`,
+  )
+  const refundDue = sales?.summary.refundDue ?? 0
+  if (refundDue > 0)
+    troubles.unshift(
+      html`<li>
+        The money of <a href="/admin/orders?status=&payment=refund-due">${ordersText(refundDue)}</a> must go
+        back
+      </li>`,
+    )
+  const count = sumSales(sales?.days.slice(-2) ?? []).refused
+  if (count > refused.length)
+    troubles.push(
+      html`<li><a href="/admin/orders?status=refused">${ordersText(count)} refused since yesterday</a></li>`,
+    )
+  for (const { id, state, rejectedLines, startedAt } of imports)
+    troubles.push(
+      html`<li>
+        <a href="/admin/imports/${id}"
+          >${state === 'failed' ? 'An import failed' : `An import left out ${rejectedLines} lines`}</a
+        >, ${relativeTime(shop, startedAt)}
+      </li>`,
+    )
+  for (const { name, off } of webhooks)
+    troubles.push(
+      html`<li>
+        <a href="/admin/webhooks/${name}"
+          >The webhook ${name} ${off === null ? 'fails' : 'was switched off'}</a
+        >, so another program does not hear of the shop
+      </li>`,
+    )
+  // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
+  const isQuiet = troubles.length > 0 && condition.state === 'well'
+  const servers = html`<p class="condition-line ${condition.state}">
+    <a href="/cluster">${condition.sentence}</a> ${condition.remedy ?? ''}
+  </p>`
+  return html`<section>
+    <h2>What went wrong</h2>
+    ${isQuiet ? '' : servers}
+    ${
+      troubles.length === 0
+        ? html`<p class="nothing">No order was refused, and no import failed.</p>`
+        : html`<ul class="troubles">
+            ${troubles}
+          </ul>`
+    }
+  </section>`
+}
+
+/** Shown until the first catalog change. */
+const firstSteps = html`<p class="notice">
+  Welcome! <a href="/admin/new">Make your first product</a>, or <a href="/admin/import">import many</a>. Then
+  give the shop <a href="/admin/shop">its name and colours</a>.
+</p>`
+
+async function dashboardView({ shop, staff }: AdminVisit): Promise<View> {
+  const today = await loadDashboard(shop)
+  const { sales, waiting } = today
+  const date = new Intl.DateTimeFormat('en', { dateStyle: 'full' }).format(shop.now())
+  const noSales = html`<p class="notice" role="status">
+    The servers that count the orders can’t be reached right now, or run an earlier version.
+  </p>`
+  const body = html`<header class="page-head">
+      <h1>Today <small>${date}${staff.name === defaultAdminName ? '' : html` · ${staff.name}`}</small></h1>
+    </header>
+    ${shop.node.catalog.version() === 0 ? firstSteps : ''}
+    ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
+    <div class="columns even">
+      ${waitingHtml(shop, waiting)}
+      <div>${problemsHtml(shop, today)} ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>
+    </div>`
+  return { title: 'Today', body }
+}
+
+/** The admin dashboard: orders to ship, sales, best sellers and recent problems. */
+export const dashboardPages: readonly Page[] = [adminPage.get('/admin', dashboardView)]

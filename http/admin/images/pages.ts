@@ -1,0 +1,89 @@
+/** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { isCleanText } from '../../../node/util/ids.ts'
+import { contentType, invalidRequest, readBytes, requireBody, requireType } from '../../common/input.ts'
+import {
+  imageFormSizeBytesMax,
+  imageUploadSizeBytesMax,
+  productFormSizeBytesMax,
+} from '../../common/limits.ts'
+import type { Page } from '../../ui/pages.ts'
+import { readForm, readMultipart } from '../../ui/pages.ts'
+import type { UploadedImage } from '../../images/uploads.ts'
+import type { AppContext } from '../../context.ts'
+import { adminPage } from '../login.ts'
+import type { AdminVisit } from '../login.ts'
+import type { Image } from './fields.ts'
+import { withImages } from './fields.ts'
+import { imageRow } from './section.ts'
+import { imageTypes } from './types.ts'
+
+/** If `remark` is set, the form is shown again with that message instead of being saved. */
+type ProductForm = { readonly draft: { readonly [name: string]: string }; readonly remark: string | null }
+
+const isFile = (value: unknown): value is File => value instanceof File
+
+async function uploadFile(shop: AppContext, file: File): Promise<UploadedImage> {
+  if (file.size > imageUploadSizeBytesMax)
+    throw new SoukError('too-large', 'a picture may have at most 20 MB')
+  return await shop.uploads.add(async () => new Uint8Array(await file.arrayBuffer()))
+}
+
+/** Uploads the valid files and reports the others in `remark`. */
+async function uploadAll(
+  shop: AppContext,
+  files: readonly File[],
+): Promise<{ images: Image[]; remark: string }> {
+  const images: Image[] = []
+  const refused: string[] = []
+  for (const file of files) {
+    try {
+      images.push({ src: (await uploadFile(shop, file)).src, alt: '' })
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      refused.push(`${file.name}: ${error.message}.`)
+    }
+  }
+  const count = images.length === 1 ? 'One picture is here.' : `${images.length} pictures are here.`
+  const next =
+    images.length === 0 ? 'No picture was added.' : `${count} Save the product to show it in the shop.`
+  return { images, remark: [...refused, next].join(' ') }
+}
+
+/** Reads the product form and uploads its attached images. @throws `unsupported-type`, `too-large`, `invalid-request` */
+export async function readProductForm({ shop, context }: AdminVisit): Promise<ProductForm> {
+  if (contentType(context) !== 'multipart/form-data') {
+    const fields = await readForm(context, productFormSizeBytesMax)
+    // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
+    const hasUnsentFiles = (fields['files'] ?? '') !== ''
+    const remark = hasUnsentFiles
+      ? 'Not saved yet. Choose the pictures again and press “Upload” first.'
+      : null
+    return { draft: withImages(fields), remark }
+  }
+  const form = await readMultipart(context, imageFormSizeBytesMax)
+  const files = form.getAll('files').filter(isFile)
+  const fields = [...form].filter((pair): pair is [string, string] => typeof pair[1] === 'string')
+  if (!fields.every(([, value]) => isCleanText(value))) throw invalidRequest('the form is not a text')
+  // An empty file input submits one nameless, empty file.
+  const { images, remark } = await uploadAll(
+    shop,
+    files.filter(({ size, name }) => size > 0 || name !== ''),
+  )
+  return { draft: withImages(Object.fromEntries(fields), images), remark }
+}
+
+/** Stores one uploaded image and responds with its form row as an HTML fragment. */
+async function receive({ shop, context }: AdminVisit): Promise<Response> {
+  await requireBody(context)
+  requireType(context, imageTypes)
+  const index = Number(context.req.query('index') ?? 0)
+  if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
+  const added = await shop.uploads.add(async () => await readBytes(context, imageUploadSizeBytesMax))
+  const remark = added.acks < added.wanted ? 'Only one server has this picture yet.' : ''
+  const row = await imageRow({ src: added.src, alt: '' }, index, remark)
+  return shop.responses.html(row.toString(), 201)
+}
+
+/** The route to which the product form's script uploads an image. */
+export const imageUploadPages: readonly Page[] = [adminPage.post('/admin/pictures', receive)]

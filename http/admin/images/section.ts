@@ -1,0 +1,91 @@
+/** The image section of the product form. A script adds drag-and-drop and reordering; the rest works without it. */
+import { html } from 'hono/html'
+import type { Html } from '../../ui/layout.ts'
+import { hidden } from '../../ui/components.ts'
+import { isPlaceholder, productImage } from '../../ui/image.ts'
+import type { Image } from './fields.ts'
+import { parseImages } from './fields.ts'
+import { imageTypes } from './types.ts'
+
+/** Renders the inputs of one image. `remark` is an optional warning. */
+export function imageRow({ src, alt }: Image, index: number, remark = ''): Html {
+  const name = `picture.${index}`
+  const number = index + 1
+  return html`<li>
+    ${productImage(src, alt, '', 'thumbnail')}
+    <div>
+      <input type="hidden" name="${name}.src" value="${src}" />
+      <input
+        name="${name}.alt"
+        value="${alt}"
+        maxlength="500"
+        placeholder="Alt text"
+        aria-label="Alt text of picture ${number}"
+      />
+      <div class="picture-tools">
+        <label class="place"
+          >Place <input type="number" name="${name}.place" value="${number}" min="1" max="250"
+        /></label>
+        <button
+          type="button"
+          class="move secondary outline"
+          value="-1"
+          aria-label="Move picture ${number} forward"
+        >
+          ↑
+        </button>
+        <button
+          type="button"
+          class="move secondary outline"
+          value="1"
+          aria-label="Move picture ${number} back"
+        >
+          ↓
+        </button>
+        <label><input type="checkbox" name="${name}.remove" value="yes" /> Remove</label>
+      </div>
+      ${remark === '' ? '' : html`<small class="wrong">${remark}</small>`}
+    </div>
+  </li>`
+}
+
+/** Renders the image section. `images` is the draft's `images` field, and `error` its validation message. */
+export function imageSection(images = '', title = '', error = ''): Html {
+  const known = parseImages(images)
+  const shown = known
+    .map((image, index) => ({ image, index }))
+    .filter(({ image }) => !isPlaceholder(image.src))
+  const placeholders = known
+    .map((image, index) => ({ ...image, index }))
+    .filter(({ src }) => isPlaceholder(src))
+  return html`<section class="box pictures" data-next="${known.length}">
+    <h2>Pictures</h2>
+    ${error === '' ? '' : html`<small class="wrong">${error}</small>`}
+    ${placeholders.map(({ src, alt, index }) => hidden({ [`picture.${index}.src`]: src, [`picture.${index}.alt`]: alt }))}
+    ${shown.length > 0 || title === '' ? '' : html`<div class="drawn">${productImage(null, title, '')}<small>The shop shows this drawing until there is a picture.</small></div>`}
+    <ol>
+      ${shown.map(({ image, index }) => imageRow(image, index))}
+    </ol>
+    <div class="drop">
+      <label
+        >Add pictures <small class="hint">or drop them anywhere on this page</small>
+        <input type="file" name="files" accept="${imageTypes.join()}" multiple
+      /></label>
+      <button
+        class="secondary outline upload"
+        name="step"
+        value="pictures"
+        formenctype="multipart/form-data"
+        formnovalidate
+      >
+        Upload
+      </button>
+    </div>
+    <ul class="uploads"></ul>
+    <p class="told" role="status"></p>
+    <details>
+      <summary>A picture at another address</summary>
+      <input name="picture.address" type="url" placeholder="https://" aria-label="Address of a picture" />
+    </details>
+  </section>`
+}

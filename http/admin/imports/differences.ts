@@ -1,0 +1,27 @@
+import { html } from 'hono/html'
+import type { ImportResponse } from '../../common/response-schemas.ts'
+import type { Html } from '../../ui/layout.ts'
+import { table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import { changeHtml } from '../products/changes.ts'
+import { productHref } from '../products/history.ts'
+
+/** The most rows that a preview table shows. The API returns more. */
+export const previewRowsMax = 500
+
+/** Renders the per-product diff of a dry run of an import or a bulk change. */
+export function differenceTable(
+  { words }: AppContext,
+  { diff = [] }: Pick<ImportResponse, 'diff'>,
+): Html | '' {
+  if (diff.length === 0) return ''
+  const rows = diff
+    .slice(0, previewRowsMax)
+    .map(({ handle, change, fields }) => [
+      change === 'created' ? handle : html`<a href="${productHref(handle)}">${handle}</a>`,
+      changeHtml(words, change, fields),
+    ])
+  return html`<h2>What would change</h2>
+    ${table('list differences', ['Product', 'What'], rows)}
+    ${diff.length > previewRowsMax ? html`<p>These are the first ${previewRowsMax}; the API tells more.</p>` : ''}`
+}

@@ -1,0 +1,185 @@
+import { randomUUID } from 'node:crypto'
+import type { Context } from 'hono'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { ImportResponse, ImportJob } from '../../common/response-schemas.ts'
+import { check, readQuery } from '../../common/input.ts'
+import { importFormSizeBytesMax } from '../../common/limits.ts'
+import { problemKinds } from '../../common/problems.ts'
+import { exportQuery, keyField } from '../../common/request-schemas.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { readMultipart, seeOther } from '../../ui/pages.ts'
+import { alert, hidden, table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import { adminPage } from '../login.ts'
+import { describeError, relativeTime } from '../components.ts'
+import { differenceTable, previewRowsMax } from './differences.ts'
+import { exportCatalog } from './export.ts'
+import { receiveImport } from './import.ts'
+
+const path = '/admin/import'
+
+function importHref(id: string): string {
+  return `/admin/imports/${id}`
+}
+
+function fileForm(): Html {
+  return html`<form method="post" action="${path}" enctype="multipart/form-data" class="box file work">
+    ${hidden({ key: randomUUID(), dryRun: 'true' })}
+    <label
+      >Products as Shopify’s CSV or as JSON Lines
+      <input type="file" name="file" accept=".csv,.jsonl" required
+    /></label>
+    <button>Look at it first</button>
+    <small>You see what would change, and nothing changes yet.</small>
+  </form>`
+}
+
+const importFields = z.object({
+  file: z.instanceof(File),
+  dryRun: z.literal('true').optional(),
+  key: keyField,
+})
+/** Allowance for multipart boundaries and the other form fields. */
+const multipartOverheadBytes = 8_192
+
+async function formFields(context: Context): Promise<z.output<typeof importFields>> {
+  const form = await readMultipart(context, importFormSizeBytesMax + multipartOverheadBytes)
+  return check(importFields, Object.fromEntries(form), 'form')
+}
+
+function rejectedTable({ rejected }: ImportResponse): Html | '' {
+  if (rejected.length === 0) return ''
+  const rows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [`Line ${line}`, reason])
+  return html`<h2>Mistakes in the file</h2>
+    ${table('list mistakes', [], rows)}`
+}
+
+function ignoredHtml({ ignoredColumns }: ImportResponse): Html | '' {
+  if (ignoredColumns === undefined) return ''
+  return html`<p>These columns are not imported: ${ignoredColumns.join(', ')}.</p>`
+}
+
+const headlines = {
+  reading: ['Reading the file', 'Reading the file'],
+  changing: ['Importing', 'Preparing the preview'],
+  done: ['Imported', 'Preview of the import'],
+  failed: ['The import failed', 'The preview failed'],
+} as const satisfies { [state in ImportJob['state']]: readonly [string, string] }
+
+function productsText(count: number): string {
+  return `${count.toLocaleString('en')} ${count === 1 ? 'product' : 'products'}`
+}
+
+function countsHtml({ created, updated, unchanged, rejectedLines, dryRun }: ImportJob): Html {
+  const parts = [
+    `${productsText(created)} ${dryRun ? 'would be new' : 'new'}`,
+    `${updated.toLocaleString('en')} ${dryRun ? 'would change' : 'changed'}`,
+    `${unchanged.toLocaleString('en')} as before`,
+    ...(rejectedLines === 0
+      ? []
+      : [`${rejectedLines.toLocaleString('en')} ${rejectedLines === 1 ? 'line' : 'lines'} left out`]),
+  ]
+  return html`<p class="counts">${parts.join(' · ')}</p>`
+}
+
+function confirmImportHtml({
+  id,
+  dryRun,
+  state,
+  created,
+  updated,
+  rejectedLines,
+  importedAs,
+}: ImportJob): Html | '' {
+  if (!dryRun || state !== 'done') return ''
+  if (importedAs !== undefined) return html`<p>This is <a href="${importHref(importedAs)}">imported</a>.</p>`
+  const count = created + updated
+  if (count === 0) return html`<p>There is nothing to import. <a href="${path}">Choose another file</a></p>`
+  return html`<form method="post" action="${importHref(id)}" class="agree">
+    <button>Import ${productsText(count)}</button>
+    ${rejectedLines === 0 ? '' : html`<small>The lines with mistakes are left out.</small>`}
+    <a href="${path}">Choose another file</a>
+  </form>`
+}
+
+/** While the import runs, htmx polls the page. Without JavaScript there is a reload link. */
+function jobView(shop: AppContext, job: ImportJob, message: string | null = null): View {
+  const { id, state, read, products, done, answer, problem, endedAt } = job
+  const title = headlines[state][job.dryRun ? 1 : 0]
+  const href = importHref(id)
+  const polling = `hx-get="${href}" hx-trigger="every 1s" hx-select="#import" hx-target="#import" hx-swap="outerHTML"`
+  const progress = html`<progress
+      aria-label="${title}"
+      ${products === 0 ? '' : raw(`value="${done}" max="${products}"`)}
+    ></progress>
+    <p>${products === 0 ? `${read} products read` : `${done} of ${products} products`}</p>
+    <noscript
+      ><p><a href="${href}">Look again</a></p></noscript
+    >`
+  const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
+    <h1>${title}</h1>
+    ${alert(message)} ${endedAt === null ? progress : ''}
+    ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${confirmImportHtml(job)}
+    ${answer === null ? '' : html`${ignoredHtml(answer)} ${rejectedTable(answer)} ${differenceTable(shop, answer)}`}
+    <p><a href="/admin/products">Products</a> · <a href="${path}">All imports</a></p>
+  </section>`
+  return { title, body }
+}
+
+async function importsView(shop: AppContext, message: string | null = null): Promise<View> {
+  const jobs = await shop.imports.newestFirst()
+  const rows = jobs.map((job) => [
+    html`<a href="${importHref(job.id)}">${headlines[job.state][job.dryRun ? 1 : 0]}</a>
+      <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
+    countsHtml(job),
+  ])
+  const body = html`<header class="page-head"><h1>Import products</h1></header>
+    ${alert(message)} ${fileForm()}
+    ${
+      rows.length === 0
+        ? ''
+        : html`<h2>Lately</h2>
+            ${table('list', [], rows)}`
+    }`
+  return { title: 'Import', body }
+}
+
+/** The admin pages for catalog import (upload, preview, confirm) and export. */
+export const importPages: readonly Page[] = [
+  adminPage.get(path, ({ shop }) => importsView(shop)),
+  adminPage.post(path, async ({ shop, context, staff }) => {
+    const { id } = await shop.imports.start(async () => {
+      const { file, dryRun, key } = await formFields(context)
+      const type = file.name.endsWith('.jsonl') ? 'application/jsonl' : 'text/csv'
+      const isPreview = dryRun !== undefined
+      const options = { type, key, by: staff.name, dryRun: isPreview, keepsFile: isPreview } as const
+      return await receiveImport(shop, [new Uint8Array(await file.arrayBuffer())], options)
+    })
+    return seeOther(shop, importHref(id))
+  }),
+  adminPage.get('/admin/imports/:id', async ({ shop, context }) =>
+    jobView(shop, await shop.imports.get(context.req.param('id') ?? '')),
+  ),
+  adminPage.post('/admin/imports/:id', async ({ shop, context, staff }) => {
+    const preview = context.req.param('id') ?? ''
+    try {
+      return seeOther(shop, importHref(await shop.imports.importPreviewed(preview, staff.name)))
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      const { status } = problemKinds[error.code]
+      const isGone = error.code === 'not-found'
+      if (!isGone && error.code !== 'outcome-unknown')
+        return { ...jobView(shop, await shop.imports.get(preview), describeError(error)), status }
+      const message = isGone
+        ? 'The server that had the file keeps it no longer. Choose the file again; nothing was changed.'
+        : describeError(error)
+      return { ...(await importsView(shop, message)), status }
+    }
+  }),
+  adminPage.get('/admin/export', ({ shop, context }) =>
+    exportCatalog(shop, context, readQuery(context, exportQuery).format),
+  ),
+]

@@ -1,0 +1,159 @@
+/** Authentication for the admin UI. Staff log in with an API key, which is then stored in a cookie. */
+import type { Context } from 'hono'
+import { getCookie } from 'hono/cookie'
+import { html } from 'hono/html'
+import { rolesFor, parseStaffName } from '../security/roles.ts'
+import type { Role, Staff } from '../security/roles.ts'
+import { render } from '../ui/layout.ts'
+import type { View } from '../ui/layout.ts'
+import { findLandingPath, mayOpen, adminLayout } from '../ui/admin-layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { createPageBuilder, readForm, seeOther, visitors, wantsPage } from '../ui/pages.ts'
+import { staffProblemView } from '../ui/problem-view.ts'
+import { reportError } from '../common/error-responses.ts'
+import { toQueryString } from '../ui/format.ts'
+import { alert, hidden } from '../ui/components.ts'
+import { waitForVersion } from '../common/versions.ts'
+import type { AppContext } from '../context.ts'
+
+const tokenCookie = 'souk_admin'
+const nameCookie = 'souk_admin_name'
+/** Holds the catalog version of the last response, for read-your-writes across nodes. */
+const versionCookie = 'souk_admin_version'
+/** Short, because replication lag is short and a new cluster at the same URL restarts at version 0. */
+const versionMaxAgeSeconds = 10
+
+/** A request to an admin page by an authenticated staff member. */
+export type AdminVisit = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
+
+/** Defines admin pages. Checks the origin (CSRF), the API key and the role, then renders the view in the admin layout. */
+export const adminPage = createPageBuilder<AdminVisit>(async (shop, context, handler, page) => {
+  shop.auth.requireSameOrigin(context)
+  const token = getCookie(context, tokenCookie)
+  const staff = token === undefined ? null : authenticateStaff({ shop, context }, token)
+  if (staff === null) return redirectToLogin(shop, context, token !== undefined)
+  // Redirect roles that may not open the dashboard to their first menu item.
+  if (page.path === '/admin' && !mayOpen(staff, page.path)) return seeOther(shop, findLandingPath(staff))
+  // Read-your-writes: the previous response may have come from a node that is ahead of this node.
+  const seen = Number(getCookie(context, versionCookie))
+  if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
+  const result = await runAuthorized({ shop, context, staff }, page, handler)
+  const { path } = context.req
+  const response =
+    result instanceof Response
+      ? result
+      : await render(shop, result, adminLayout(shop, { staff, path, q: result.q ?? '' }))
+  const version = String(shop.node.catalog.version())
+  response.headers.append(
+    'Set-Cookie',
+    shop.auth.createAdminCookie(context, versionCookie, version, versionMaxAgeSeconds),
+  )
+  return response
+})
+
+function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {
+  const title = 'Your key doesn’t allow this'
+  const body = html`<article class="problem">
+    <h1>${title}</h1>
+    <p>It has the role ${role}. This needs ${allowed.join(' or ')}.</p>
+    <p><a href="/admin" role="button" class="secondary">Back office</a></p>
+  </article>`
+  return { title, body, status: 403 }
+}
+
+/** Checks the role and runs the handler. An error becomes a view, so that it is shown inside the admin layout. */
+async function runAuthorized(
+  visit: AdminVisit,
+  { method, path }: Omit<Page, 'answer'>,
+  handler: (visit: AdminVisit) => View | Response | Promise<View | Response>,
+): Promise<View | Response> {
+  const { shop, context, staff } = visit
+  const allowed = rolesFor(method, path)
+  if (!allowed.includes(staff.role)) return forbiddenView(staff, allowed)
+  try {
+    return await handler(visit)
+  } catch (error) {
+    if (!wantsPage(context)) throw error
+    return staffProblemView(reportError(shop, context, error))
+  }
+}
+
+function authenticateStaff({ shop, context }: Omit<AdminVisit, 'staff'>, token: string): Staff | null {
+  return shop.auth.authenticateStaff(context, token, () => parseStaffName(getCookie(context, nameCookie)))
+}
+
+/** Redirects to the login page. A GET is resumed after login; a form submission is lost. */
+function redirectToLogin(shop: AppContext, context: Context, hadKey: boolean): Response {
+  const { method, path } = context.req
+  const next = method === 'GET' && path !== '/admin' ? { next: path } : {}
+  const over = hadKey ? { over: 'true' } : {}
+  return seeOther(
+    shop,
+    `/admin/log-on${toQueryString({ ...next, ...over })}`,
+    ...logoutCookies(shop, context),
+  )
+}
+
+/** Accepts only admin paths, to prevent an open redirect. */
+function safeRedirectPath(next: string | undefined): string {
+  return next !== undefined && /^\/admin(\/\w[\w.-]*)*$/.test(next) ? next : '/admin'
+}
+
+/** Returns the request's non-empty query parameters. */
+export function nonEmptyQuery(context: Context): { [name: string]: string } {
+  return Object.fromEntries(Object.entries(context.req.query()).filter(([, value]) => value !== ''))
+}
+
+/** `typed` is the submitted form or the initial query. The API key is never echoed. */
+function loginView(message: string | null, typed: { readonly [name: string]: string }): View {
+  const { next = '', name = '' } = typed
+  const body = html`<article class="narrow">
+    <h1>Back office</h1>
+    ${alert(message)}
+    <form method="post" action="/admin/log-on">
+      ${hidden({ next })}
+      <label
+        >Your key <input name="token" type="password" required autocomplete="off" />
+        <small>Whoever runs the shop makes you one. The administrator token is a key, too.</small>
+      </label>
+      <label
+        >Your name <input name="name" value="${name}" maxlength="60" autocomplete="name" />
+        <small>Only with the administrator token. Any other key knows who you are.</small>
+      </label>
+      <button>Enter</button>
+    </form>
+  </article>`
+  return { title: 'Back office', body }
+}
+
+/** The login and logout routes of the admin UI. */
+export const loginPages: readonly Page[] = [
+  visitors.get('/admin/log-on', ({ context }) => {
+    const query = context.req.query()
+    const isExpired = query['over'] !== undefined
+    return loginView(isExpired ? 'You are logged off, because your key is no longer valid.' : null, query)
+  }),
+  visitors.post('/admin/log-on', async ({ shop, context }) => {
+    const typed = await readForm(context)
+    const { token = '', name = '', next } = typed
+    if (authenticateStaff({ shop, context }, token.trim()) === null)
+      return { ...loginView('This key isn’t valid. Is it complete, or has it expired?', typed), status: 401 }
+    const cookies = { [tokenCookie]: token.trim(), [nameCookie]: parseStaffName(name) }
+    return seeOther(shop, safeRedirectPath(next), ...adminCookies(shop, context, cookies))
+  }),
+  visitors.post('/admin/log-off', ({ shop, context }) =>
+    seeOther(shop, '/', ...logoutCookies(shop, context)),
+  ),
+]
+
+function logoutCookies(shop: AppContext, context: Context): string[] {
+  return adminCookies(shop, context, { [tokenCookie]: null, [nameCookie]: null })
+}
+
+function adminCookies(
+  shop: AppContext,
+  context: Context,
+  values: { [name: string]: string | null },
+): string[] {
+  return Object.entries(values).map(([name, value]) => shop.auth.createAdminCookie(context, name, value))
+}

@@ -1,0 +1,103 @@
+import { html } from 'hono/html'
+import { z } from 'zod'
+import type { NodeApi } from '../../node/api.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import { parseNodeName } from '../../node/util/ids.ts'
+import type { NodeName } from '../../node/util/ids.ts'
+import { check, pathId } from '../common/input.ts'
+import { problemKinds } from '../common/problems.ts'
+import type { View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readForm, seeOther } from '../ui/pages.ts'
+import { alert, hidden } from '../ui/components.ts'
+import type { AdminVisit } from './login.ts'
+import { adminPage } from './login.ts'
+
+type Action = {
+  readonly title: (node: string) => string
+  readonly effect: string
+  readonly run: (cluster: NodeApi['cluster'], node: NodeName, confirm: string | undefined) => Promise<unknown>
+}
+
+const actions = {
+  primary: {
+    title: (node) => `Make ${node} the primary`,
+    effect: 'Orders wait for a few milliseconds and go on. No request fails.',
+    run: (cluster, node) => cluster.handOver(node),
+  },
+  drain: {
+    title: (node) => `Drain ${node}`,
+    effect:
+      'It gives its shoppers to other nodes, and is primary no longer. It keeps its data and its vote, and goes on running.',
+    run: (cluster, node) => cluster.patchMember(node, { draining: true }),
+  },
+  take: {
+    title: (node) => `Let ${node} take shoppers again`,
+    effect: 'It gets its share of the shoppers within seconds.',
+    run: (cluster, node) => cluster.patchMember(node, { draining: false }),
+  },
+  succeed: {
+    title: (node) => `The disk of ${node} is lost`,
+    effect:
+      'This allows a new node to take its name and its vote. Then start it with an empty directory. If the disk is not lost, start the node again instead.',
+    run: (cluster, node, confirm) =>
+      cluster.patchMember(node, { replaceable: true }, false, confirm === 'data-loss'),
+  },
+  remove: {
+    title: (node) => `Remove ${node} for good`,
+    effect:
+      'Once the other members have its images, the cluster forgets it, and another member takes its vote. Keep it running until its own cluster page says to stop it. It can come back only with an empty directory. Don’t remove a node that you will start again.',
+    run: (cluster, node, confirm) =>
+      cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss'),
+  },
+} as const satisfies { readonly [name: string]: Action }
+
+const actionSchema = z.enum(Object.keys(actions) as [keyof typeof actions])
+const formSchema = z.object({ confirm: z.enum(['one-disk', 'data-loss']).optional() })
+
+function parseAction({ context }: AdminVisit): { node: NodeName; action: Action; path: string } {
+  const node = pathId(context, 'node', parseNodeName, 'member')
+  const name = check(actionSchema, context.req.param('action'), 'action')
+  return { node, action: actions[name], path: `/admin/cluster/${node}/${name}` }
+}
+
+function confirmation(
+  { node, action: { title, effect }, path }: ReturnType<typeof parseAction>,
+  failure: { message: string; confirm: string | null } | null = null,
+): View {
+  const name = title(node)
+  const confirm = failure?.confirm ?? null
+  const agreed = confirm === null ? {} : { confirm }
+  const body = html`<article class="narrow">
+    <h1>${name}?</h1>
+    ${alert(failure?.message ?? null)}
+    <p>${effect}</p>
+    <form method="post" action="${path}">
+      ${hidden(agreed)}
+      <button>${confirm === null ? name : `${name} all the same`}</button>
+    </form>
+    <p><a href="/cluster">Back to the cluster</a></p>
+  </article>`
+  return { title: name, body }
+}
+
+/** The confirmation pages for operator actions on a member: primary transfer, drain, undrain, replace, remove. */
+export const memberPages: readonly Page[] = [
+  adminPage.get('/admin/cluster/:node/:action', (visit) => confirmation(parseAction(visit))),
+  adminPage.post('/admin/cluster/:node/:action', async (visit) => {
+    const { shop, context } = visit
+    const request = parseAction(visit)
+    const { confirm } = check(formSchema, await readForm(context), 'form')
+    try {
+      await request.action.run(shop.node.cluster, request.node, confirm)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      // The member is already gone, typically because this is a retry after a lost response.
+      if (error.code === 'not-found') return seeOther(shop, '/cluster')
+      const needed = error.code === 'needs-confirmation' ? String(error.data['confirm']) : null
+      const { status } = problemKinds[error.code]
+      return { ...confirmation(request, { message: error.message, confirm: needed }), status }
+    }
+    return seeOther(shop, '/cluster')
+  }),
+]

@@ -1,0 +1,136 @@
+/** Order components and helpers shared by the admin list, the detail page and printouts. */
+import { html } from 'hono/html'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
+import { parseOrderId } from '../../../node/util/ids.ts'
+import type { OpenOrders, OrderRecord, OrderStatus } from '../../../node/shop/orders/order.ts'
+import { isUnpaid } from '../../../node/shop/orders/order.ts'
+import { addressLines } from '../../accounts/address.ts'
+import { trackingUrl } from '../../common/carriers.ts'
+import { invalidRequest } from '../../common/input.ts'
+import { listLimitMax } from '../../common/limits.ts'
+import type { Html } from '../../ui/layout.ts'
+import type { AppContext } from '../../context.ts'
+import { describeError } from '../components.ts'
+
+/** The label of each order status in the admin UI. */
+export const statusLabels = {
+  pending: 'being placed',
+  placed: 'to ship',
+  paid: 'paid',
+  shipped: 'shipped',
+  cancelled: 'cancelled',
+  refunded: 'refunded',
+  refused: 'refused',
+} as const satisfies { [status in OrderStatus]: string }
+
+/** Returns whether the order can still be shipped or canceled. */
+export function isOpen({ status }: Pick<OrderRecord, 'status'>): boolean {
+  return status === 'placed' || status === 'paid'
+}
+
+/** Returns whether the order is open and, if the shop requires prepayment, paid. */
+export function isReadyToShip({ payments }: AppContext, order: OrderRecord): boolean {
+  return isOpen(order) && !(payments.requiresPrepayment && isUnpaid(order))
+}
+
+/** Returns the `open` filter value that selects the orders ready to ship. */
+export function readyToShipFilter({ payments }: AppContext): OpenOrders {
+  return payments.requiresPrepayment ? 'paid' : 'any'
+}
+
+/** The explanation of each reason for which an order can be refused. */
+export const refusalMessages = {
+  'price-changed': 'A price had changed since the shopper saw it.',
+  'not-for-sale': 'Something was no longer for sale.',
+  'cart-changed': 'The cart had changed meanwhile.',
+  'empty-cart': 'The cart was empty.',
+  'already-sold': 'The items were in another order already.',
+} as const satisfies { [reason in NonNullable<OrderRecord['reason']>]: string }
+
+/** Renders an order's status badge, plus badges for a due refund and a pending erasure. */
+export function statusBadge(shop: AppContext, order: OrderRecord): Html {
+  const { status, payment } = order
+  const name = isOpen(order) && !isReadyToShip(shop, order) ? 'to pay' : statusLabels[status]
+  return html`<span class="badge ${status}">${name}</span>
+    ${payment === 'refund-due' ? html`<span class="badge refund-due">to refund</span>` : ''}
+    ${order.erasure === undefined ? '' : html`<span class="badge">erasure pending</span>`}`
+}
+
+/** Returns the path of an order's admin page. */
+export function orderHref(id: OrderId): string {
+  return `/admin/orders/${id}`
+}
+
+/** Returns the order number, or the start of the id for an order that has none. */
+export function formatOrderNumber({ id, number }: OrderRecord): string {
+  return number ?? id.slice(0, 8)
+}
+
+/** Renders the order number as a link to the order's admin page. */
+export function orderLink(order: OrderRecord): Html {
+  return html`<a class="number" href="${orderHref(order.id)}">${formatOrderNumber(order)}</a>`
+}
+
+/** Returns the customer's name, falling back to the email. */
+export function formatCustomer({ contact }: OrderRecord): string {
+  return contact?.name ?? contact?.email ?? 'No name'
+}
+
+/** Renders the shipping address as lines separated by `<br>`. */
+export function addressHtml({ words }: Pick<AppContext, 'words'>, { contact = {} }: OrderRecord): Html {
+  const lines = addressLines(words, contact)
+  return html`${lines.map((line, index) => html`${index === 0 ? '' : html`<br />`}${line}`)}`
+}
+
+const itemsShownMax = 3
+
+/** Renders the first three order lines and a count of the rest. */
+export function itemsHtml({ lines }: OrderRecord): Html {
+  const rest = lines.length - itemsShownMax
+  return html`<ul class="items">
+    ${lines.slice(0, itemsShownMax).map(({ quantity, title }) => html`<li>${quantity} × ${title}</li>`)}
+    ${rest > 0 ? html`<li>and ${rest} more</li>` : ''}
+  </ul>`
+}
+
+/** Renders the carrier and tracking number, linked if the carrier's tracking URL is known. */
+export function shipmentHtml({ shipment }: OrderRecord): Html | '' {
+  if (shipment === undefined) return ''
+  const url = trackingUrl(shipment)
+  const { carrier, tracking } = shipment
+  return html`<small class="parcel">
+    ${carrier} ${url === null ? tracking : html`<a href="${url}" rel="noopener">${tracking}</a>`}
+  </small>`
+}
+
+const readConcurrency = 20
+
+/**
+ * Loads orders by id, sorted oldest first.
+ * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
+ */
+export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
+  if (ids.length > listLimitMax) throw invalidRequest(`choose at most ${listLimitMax} orders at once`)
+  const wanted = [...new Set(ids)].map((id) => {
+    try {
+      return parseOrderId(id)
+    } catch {
+      throw invalidRequest('form: pick: not an order')
+    }
+  })
+  const found: OrderRecord[] = []
+  for (let at = 0; at < wanted.length; at += readConcurrency) {
+    const some = wanted
+      .slice(at, at + readConcurrency)
+      .map(async (id) => (await shop.node.orders.get(id)).order)
+    found.push(...(await Promise.all(some)))
+  }
+  return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+}
+
+/** Returns a message that explains why an order change failed. Rethrows anything but a SoukError. */
+export function describeOrderError(error: unknown): string {
+  const { status } = (isSoukError(error) ? error.data : {}) as { status?: OrderStatus }
+  return status === undefined ? describeError(error) : `The order is ${statusLabels[status]} already.`
+}

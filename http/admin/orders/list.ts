@@ -1,0 +1,187 @@
+/** The admin order list, with filters and bulk actions for shipping and printing. */
+import { randomUUID } from 'node:crypto'
+import { getCookie } from 'hono/cookie'
+import { html } from 'hono/html'
+import type { OrderPage, OrderRecord } from '../../../node/shop/orders/order.ts'
+import { checkQuery } from '../../common/input.ts'
+import { adminOrdersQuery, orderExportQuery } from '../../common/request-schemas.ts'
+import { staleHeaders } from '../../common/serializers.ts'
+import { toQueryString } from '../../ui/format.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { seeOther } from '../../ui/pages.ts'
+import { hidden, nextPageLink, select, table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { AdminVisit } from '../login.ts'
+import { nonEmptyQuery, adminPage } from '../login.ts'
+import { rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
+import { exportOrders } from './export.ts'
+import {
+  statusBadge,
+  formatCustomer,
+  itemsHtml,
+  readyToShipFilter,
+  orderLink,
+  shipmentHtml,
+} from './components.ts'
+import { toOrderQuery } from './query.ts'
+
+type Filter = { readonly [name: string]: string }
+
+/** Stores the last filter, which is restored when the list is opened without a query. */
+const filterCookie = 'souk_admin_orders'
+const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
+const pageLength = 50
+
+const listTabs = (shop: AppContext): readonly (readonly [string, Filter])[] => [
+  ['To ship', { open: readyToShipFilter(shop) }],
+  ...(shop.payments.requiresPrepayment ? [['To pay', { open: 'unpaid' }] as const] : []),
+  ['Shipped', { status: 'shipped' }],
+  ['Cancelled', { status: 'cancelled' }],
+  ['To refund', { payment: 'refund-due' }],
+  ['Refunded', { status: 'refunded' }],
+  ['Refused', { status: 'refused' }],
+  ['All', {}],
+]
+/** The parameters that the tabs set. */
+const tabParams = ['status', 'payment', 'open'] as const
+
+/** Always includes `status`, even if empty (all orders), because a URL without a query restores the last filter. */
+function listHref(filter: Filter, change: Filter = {}): string {
+  const { status = '', ...rest } = { ...filter, ...change }
+  return `/admin/orders?${new URLSearchParams({ status, ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== '')) }).toString()}`
+}
+
+function filterForm(filter: Filter): Html {
+  const date = (name: string, label: string): Html =>
+    html`<label>${label} <input type="date" name="${name}" value="${filter[name] ?? ''}" /></label>`
+  const sorts = [
+    ['newest', 'Newest first'],
+    ['oldest', 'Oldest first'],
+  ] as const
+  const { status = '', payment, open, user } = filter
+  return html`<form class="filters" method="get" action="/admin/orders" aria-label="Find orders">
+    <input type="hidden" name="status" value="${status}" />${hidden({ payment, open, user })}
+    <input
+      type="search"
+      name="q"
+      value="${filter['q'] ?? ''}"
+      placeholder="Name, e-mail, product, note"
+      aria-label="Name, e-mail, product, note"
+    />
+    ${date('from', 'From')} ${date('to', 'Before')} ${select('sort', 'Order', sorts, filter['sort'])}
+    <button class="secondary">Show</button>
+  </form>`
+}
+
+function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
+  const { id, contact, total, currency, createdAt } = order
+  return [
+    rowCheckbox(id, order.number ?? 'this order'),
+    html`${orderLink(order)}<small>${relativeTime(shop, createdAt)}</small>`,
+    html`${formatCustomer(order)}<small>${contact?.name === undefined ? '' : contact.email}</small>`,
+    itemsHtml(order),
+    html`${statusBadge(shop, order)}${shipmentHtml(order)}`,
+    order.lines.length === 0 ? '' : shop.words.money(total, currency),
+  ]
+}
+
+const shipButtons = html`<button formaction="/admin/orders/ship">Ship</button>
+  <button class="secondary" formaction="/admin/orders/parcels">Ship with tracking numbers…</button>`
+
+/** The ship buttons appear only on tabs that can contain shippable orders. */
+const actions = ({ status = '', payment }: Filter): Html =>
+  html`<div class="actions" role="toolbar" aria-label="With the ticked orders">
+    <span class="count" role="status"></span>
+    ${payment === undefined && ['', 'placed', 'paid'].includes(status) ? shipButtons : ''}
+    <button
+      class="secondary outline"
+      name="sheet"
+      value="slip"
+      formaction="/admin/orders/print"
+      formtarget="_blank"
+    >
+      Packing slips
+    </button>
+    <button
+      class="secondary outline"
+      name="sheet"
+      value="invoice"
+      formaction="/admin/orders/print"
+      formtarget="_blank"
+    >
+      Invoices
+    </button>
+  </div>`
+
+function listHtml(shop: AppContext, found: OrderPage, filter: Filter): Html {
+  // A search scans a bounded number of orders per page, so an empty page may still have a next page.
+  if (found.items.length === 0)
+    return html`<p class="nothing">
+      ${found.next === null ? 'No orders here.' : 'None among the newest orders.'}
+    </p>`
+  const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
+  const rows = found.items.map((order) => orderRow(shop, order))
+  return html`<form method="post" class="picking" action="/admin/orders/ship">
+    ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
+    ${table('list orders amounts', heads, rows)}
+  </form>`
+}
+
+/** Renders the success notice after the redirect from bulk shipping. */
+function shippedNotice(count: string | undefined): Html | '' {
+  if (count === undefined || !/^\d{1,3}$/.test(count)) return ''
+  return html`<p class="notice done" role="status">
+    ${count === '1' ? '1 order is' : `${count} orders are`} shipped.
+  </p>`
+}
+
+/** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
+function restoreFilter(shop: AppContext, text: string | undefined): Filter {
+  const toShip = `open=${readyToShipFilter(shop)}&sort=oldest`
+  const given = Object.fromEntries(new URLSearchParams(text ?? toShip))
+  const known = Object.entries(given).filter(([name, value]) => filterNames.includes(name) && value !== '')
+  const isValid = adminOrdersQuery.safeParse(Object.fromEntries(known)).success
+  return isValid ? Object.fromEntries(known) : {}
+}
+
+async function ordersView({ shop, context }: AdminVisit): Promise<View | Response> {
+  if (Object.keys(context.req.query()).length === 0)
+    return seeOther(shop, listHref(restoreFilter(shop, getCookie(context, filterCookie))))
+  const { shipped, ...given } = nonEmptyQuery(context)
+  const { local: _local, ...query } = checkQuery({ limit: String(pageLength), ...given }, adminOrdersQuery)
+  const found = await shop.node.orders.list(toOrderQuery(query))
+  const filter = Object.fromEntries(filterNames.flatMap((name) => (given[name] ? [[name, given[name]]] : [])))
+  const links = listTabs(shop).map(([text, list]) => ({
+    href: listHref(filter, { status: '', payment: '', open: '', ...list }),
+    text,
+    isCurrent: tabParams.every((name) => filter[name] === list[name]),
+  }))
+  const exportHref = (format: string): string => `/admin/orders/export${toQueryString({ ...filter, format })}`
+  const { user } = filter
+  const body = html`<header class="page-head">
+      <h1>Orders</h1>
+      <p>Export <a href="${exportHref('csv')}">CSV</a> or <a href="${exportHref('jsonl')}">JSON Lines</a></p>
+    </header>
+    ${shippedNotice(shipped)} ${staleNotice(found)} ${tabs('Status', links)} ${filterForm(filter)}
+    ${user === undefined ? '' : html`<p class="chosen"><a href="${listHref(filter, { user: '' })}">One customer ×</a></p>`}
+    ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
+  const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
+  return { title: 'Orders', body, headers: { ...staleHeaders(found), 'Set-Cookie': cookie } }
+}
+
+/** Renders a warning if the orders were read without a quorum and may be stale. */
+export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
+  if (!stale) return ''
+  return html`<p class="notice" role="status">
+    The servers that decide orders can’t be reached right now. This is the latest that this server knows.
+  </p>`
+}
+
+/** The admin order list and its export. */
+export const orderListPages: readonly Page[] = [
+  adminPage.get('/admin/orders', ordersView),
+  adminPage.get('/admin/orders/export', ({ shop, context }) =>
+    exportOrders(shop, context, checkQuery(nonEmptyQuery(context), orderExportQuery)),
+  ),
+]

@@ -1,0 +1,75 @@
+/** Forms with which staff record payments and refunds. Souk moves no money; a payment provider or bank does. */
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { isUnpaid, referenceLengthMax } from '../../../node/shop/orders/order.ts'
+import { formatRevision } from '../../common/versions.ts'
+import type { Html } from '../../ui/layout.ts'
+import { hidden } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import { orderHref } from './components.ts'
+
+const paymentMessages = {
+  paid: 'It is paid.',
+  'refund-due': 'The shop has money that must go back to the shopper.',
+  refunded: 'The money went back.',
+} as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
+
+type PaymentAction = { readonly to: 'paid' | 'refunded'; readonly button: string; readonly hint: string }
+
+function paymentForm(
+  shop: AppContext,
+  order: OrderRecord,
+  { to, button, hint }: PaymentAction,
+  reference: string,
+): Html {
+  return html`<form method="post" action="${orderHref(order.id)}">
+    ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: to })}
+    <label
+      >Reference
+      <input
+        name="reference"
+        value="${reference}"
+        required
+        maxlength="${referenceLengthMax}"
+        autocomplete="off"
+      />
+      <small>${hint}</small>
+    </label>
+    <button class="secondary">${button}</button>
+  </form>`
+}
+
+const refunded: PaymentAction = {
+  to: 'refunded',
+  button: 'Mark as refunded',
+  hint: 'First give the money back, at your bank or provider. Then note what the refund is called there.',
+}
+const paid: PaymentAction = {
+  to: 'paid',
+  button: 'Mark as paid',
+  hint: 'The reference of the payment at your bank or provider.',
+}
+
+/** Renders an order's payment status and forms. `reference` restores the input after a failed submission. */
+export function paymentCard(shop: AppContext, order: OrderRecord, reference = ''): Html | '' {
+  const { words } = shop
+  const { payment, total, currency } = order
+  if (payment === undefined && !isUnpaid(order)) return ''
+  const amount = words.money(total, currency)
+  const refund = paymentForm(shop, order, refunded, reference)
+  return html`<section class="box payment">
+    <h2>Payment <small>${amount}</small></h2>
+    <p>${payment === undefined ? 'No payment is known.' : paymentMessages[payment]}</p>
+    ${payment === undefined ? paymentForm(shop, order, paid, reference) : ''}
+    ${payment === 'refund-due' ? refund : ''}
+    ${
+      payment === 'paid'
+        ? html`<details ${raw(reference === '' ? '' : 'open')}>
+            <summary>Refund</summary>
+            ${refund}
+          </details>`
+        : ''
+    }
+  </section>`
+}

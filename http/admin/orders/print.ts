@@ -1,0 +1,85 @@
+import { html } from 'hono/html'
+import { z } from 'zod'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { check, pathOrder } from '../../common/input.ts'
+import { productFormSizeBytesMax } from '../../common/limits.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { readForm } from '../../ui/pages.ts'
+import { table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import { adminPage } from '../login.ts'
+import { selectedIds } from '../components.ts'
+import { addressHtml, formatOrderNumber, loadOrders } from './components.ts'
+
+const sheetSchema = z.enum(['slip', 'invoice'])
+type Sheet = z.output<typeof sheetSchema>
+
+function packingTable({ words }: AppContext, { lines }: OrderRecord): Html {
+  const rows = lines.map(({ title, sku, quantity }) => [html`${title}<small>${sku}</small>`, quantity, '☐'])
+  const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => words.say(name))
+  return table('list lines', heads, rows)
+}
+
+function invoiceTable({ words }: AppContext, { lines, total, currency }: OrderRecord): Html {
+  const rows = lines.map(({ title, sku, quantity, unitPrice }) => [
+    html`${title}<small>${sku}</small>`,
+    quantity,
+    words.money(unitPrice, currency),
+    words.money(unitPrice * quantity, currency),
+  ])
+  const foot = html`<tfoot>
+    <tr>
+      <th scope="row" colspan="3">${words.say('sheet.total')}</th>
+      <td>${words.money(total, currency)}</td>
+    </tr>
+  </tfoot>`
+  const names = ['sheet.item', 'sheet.quantity', 'sheet.price', 'sheet.amount'] as const
+  const heads = names.map((name) => words.say(name))
+  return table('list amounts lines', heads, rows, foot)
+}
+
+/** Printouts go to the shopper, so they use the shop's locale and brand, unlike the rest of the admin UI. */
+function sheetHtml(shop: AppContext, order: OrderRecord, sheet: Sheet): Html {
+  const { words, branding: look } = shop
+  const { createdAt, note, payment, history } = order
+  const paid = payment === 'paid' ? history.find(({ status }) => status === 'paid') : undefined
+  const from = look.brand.footer?.text
+  return html`<article class="sheet" lang="${words.locale}">
+    <p class="from">${look.brand.name}</p>
+    <header>
+      <h1>${words.say(`sheet.${sheet}`)} <small>${formatOrderNumber(order)}</small></h1>
+      <p>${words.day(createdAt)}</p>
+    </header>
+    <address>${addressHtml(shop, order)}</address>
+    ${sheet === 'slip' ? packingTable(shop, order) : invoiceTable(shop, order)}
+    ${sheet === 'invoice' && paid !== undefined ? html`<p>${words.say('sheet.paid', { day: words.day(paid.at) })}</p>` : ''}
+    ${note === undefined ? '' : html`<p>${words.say('sheet.note', { note })}</p>`}
+    ${from === undefined ? '' : html`<footer>${from}</footer>`}
+  </article>`
+}
+
+function sheetsView(shop: AppContext, orders: readonly OrderRecord[], sheet: Sheet): View {
+  const pages = orders.length === 1 ? 'One page' : `${orders.length} pages, one for each order`
+  const body = html`<p class="on-screen">
+      <button class="print" hidden>Print</button>
+      ${orders.length === 0 ? 'Tick the orders first.' : `${pages}.`}
+    </p>
+    ${orders.map((order) => sheetHtml(shop, order, sheet))}`
+  return { title: sheet === 'slip' ? 'Packing slips' : 'Invoices', body }
+}
+
+/** Printable packing slips and invoices, one page per order, for a single order or a selection. */
+export const printPages: readonly Page[] = [
+  adminPage.post('/admin/orders/print', async ({ shop, context }) => {
+    const form = await readForm(context, productFormSizeBytesMax)
+    const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
+    return sheetsView(shop, await loadOrders(shop, selectedIds(form)), sheet)
+  }),
+  ...sheetSchema.options.map((sheet) =>
+    adminPage.get(`/admin/orders/:id/${sheet}`, async ({ shop, context }) => {
+      const { order } = await shop.node.orders.get(pathOrder(context))
+      return sheetsView(shop, [order], sheet)
+    }),
+  ),
+]

@@ -1,0 +1,137 @@
+/** Bulk shipping, with one log command per order. Failed orders are shown again with their errors and input. */
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { OrderId } from '../../../node/util/ids.ts'
+import type { OrderRecord, Shipment } from '../../../node/shop/orders/order.ts'
+import { carrierNames } from '../../common/carriers.ts'
+import { check, computeCommandId } from '../../common/input.ts'
+import { productFormSizeBytesMax } from '../../common/limits.ts'
+import { shipmentFields } from '../../common/request-schemas.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { readForm, seeOther } from '../../ui/pages.ts'
+import { alert, hidden, table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { AdminVisit } from '../login.ts'
+import { adminPage } from '../login.ts'
+import { rowCheckbox, selectAllCheckbox, selectedIds } from '../components.ts'
+import {
+  addressHtml,
+  statusBadge,
+  isOpen,
+  isReadyToShip,
+  itemsHtml,
+  orderLink,
+  loadOrders,
+  describeOrderError,
+} from './components.ts'
+
+type Form = { readonly [name: string]: string }
+
+/** Renders the carrier input, with the known carriers as suggestions. */
+export function carrierField(carrier = ''): Html {
+  return html`<label
+      >Carrier <input name="carrier" value="${carrier}" list="carriers" maxlength="100" autocomplete="off"
+    /></label>
+    <datalist id="carriers">${carrierNames.map((name) => html`<option value="${name}"></option>`)}</datalist>`
+}
+
+/** Builds a shipment from form fields, omitting empty ones. @throws `invalid-request` */
+export function parseShipment(carrier = '', tracking = ''): Shipment {
+  const given = Object.entries({ carrier, tracking }).filter(([, text]) => text.trim() !== '')
+  // A carrier without a tracking number is valid: the shopper still sees who delivers.
+  return check(shipmentFields, Object.fromEntries(given), 'form')
+}
+
+/** Accepts only order list URLs, to prevent an open redirect. */
+function returnHref({ back = '' }: Form): string {
+  return back.startsWith('/admin/orders?') ? back : '/admin/orders'
+}
+
+type Parcels = {
+  readonly orders: readonly OrderRecord[]
+  readonly form: Form
+  readonly message: string | null
+  readonly reasons: ReadonlyMap<OrderId, string>
+}
+
+function parcelsView(shop: AppContext, { orders, form, message, reasons }: Parcels): View {
+  const rows = orders.map((order) => {
+    const { id, number } = order
+    const reason = reasons.get(id)
+    return [
+      rowCheckbox(id, number ?? 'this order', true),
+      html`${orderLink(order)}${isReadyToShip(shop, order) ? '' : statusBadge(shop, order)}`,
+      addressHtml(shop, order),
+      itemsHtml(order),
+      html`<input
+          name="tracking.${id}"
+          value="${form[`tracking.${id}`] ?? ''}"
+          maxlength="100"
+          autocomplete="off"
+          aria-label="Tracking number of ${number ?? 'this order'}"
+          placeholder="Tracking number"
+        />${reason === undefined ? '' : html`<small class="wrong">${reason}</small>`}`,
+    ]
+  })
+  const heads = [selectAllCheckbox, 'Order', 'To', 'Items', 'Tracking number']
+  const title = reasons.size === 0 ? 'Ship orders' : 'Not all are shipped'
+  const body = html`<h1>${title}</h1>
+    ${alert(message)}
+    <form method="post" action="/admin/orders/ship" class="picking">
+      ${hidden({ key: randomUUID(), back: returnHref(form) })}
+      <div class="actions">
+        ${carrierField(form['carrier'])} <button>Ship</button> <span class="count" role="status"></span>
+        <a href="${returnHref(form)}">Back to the orders</a>
+      </div>
+      ${table('list parcels', heads, rows)}
+      <p><small>Tracking numbers may be left empty.</small></p>
+    </form>`
+  return { title, body }
+}
+
+function emptySelectionView(form: Form): View {
+  const body = html`<h1>No order is ticked</h1>
+    <p>Tick the orders first. <a href="${returnHref(form)}">Back to the orders</a></p>`
+  return { title: 'No order is ticked', body, status: 400 }
+}
+
+async function ship({ shop, context, staff }: AdminVisit): Promise<View | Response> {
+  const form = await readForm(context, productFormSizeBytesMax)
+  const ids = selectedIds(form)
+  if (ids.length === 0) return emptySelectionView(form)
+  const orders = await loadOrders(shop, ids)
+  const reasons = new Map<OrderId, string>()
+  for (const order of orders) {
+    const { id } = order
+    if (isOpen(order) && !isReadyToShip(shop, order)) {
+      reasons.set(id, 'It is not paid yet. On its own page you can ship it anyway.')
+      continue
+    }
+    try {
+      const shipment = parseShipment(form['carrier'], form[`tracking.${id}`])
+      const command = computeCommandId('ship', [form['key'] ?? '', id, shipment])
+      await shop.node.orders.change(id, { to: 'shipped', by: staff.name, shipment }, command)
+    } catch (error) {
+      reasons.set(id, describeOrderError(error))
+    }
+  }
+  const done = orders.length - reasons.size
+  const back = returnHref(form)
+  if (reasons.size === 0) return seeOther(shop, `${back}${back.includes('?') ? '&' : '?'}shipped=${done}`)
+  const left = (await loadOrders(shop, [...reasons.keys()])).filter(({ id }) => reasons.has(id))
+  const message = `${done === 0 ? 'No order was shipped' : `${done} of ${orders.length} orders are shipped`}. Here are the others, each with its reason.`
+  return { ...parcelsView(shop, { orders: left, form, message, reasons }), status: 409 }
+}
+
+/** The routes that ship selected orders, directly or through a form for tracking numbers. */
+export const shipPages: readonly Page[] = [
+  adminPage.post('/admin/orders/ship', ship),
+  adminPage.post('/admin/orders/parcels', async ({ shop, context }) => {
+    const form = await readForm(context, productFormSizeBytesMax)
+    if (selectedIds(form).length === 0) return emptySelectionView(form)
+    const orders = (await loadOrders(shop, selectedIds(form))).filter((order) => isReadyToShip(shop, order))
+    const message = orders.length === 0 ? 'None of the ticked orders waits to be shipped.' : null
+    return parcelsView(shop, { orders, form, message, reasons: new Map() })
+  }),
+]

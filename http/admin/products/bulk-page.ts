@@ -1,0 +1,177 @@
+/** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import { z } from 'zod'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { BulkResponse } from '../../common/response-schemas.ts'
+import { check, invalidRequest } from '../../common/input.ts'
+import { productFormSizeBytesMax } from '../../common/limits.ts'
+import { parsePrice } from '../../common/price.ts'
+import { toQueryString } from '../../ui/format.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { readForm } from '../../ui/pages.ts'
+import { alert, hidden, select } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { AdminVisit } from '../login.ts'
+import { adminPage } from '../login.ts'
+import { differenceTable } from '../imports/differences.ts'
+import { describeError, selectedIds } from '../components.ts'
+import { applyBulkChange } from './bulk.ts'
+import { productHref } from './history.ts'
+import { bulkBody } from './bulk-body.ts'
+import type { BulkBody } from './bulk-body.ts'
+
+const actions = [
+  ['active', 'Publish'],
+  ['draft', 'Make drafts'],
+  ['archived', 'Archive'],
+  ['price-percent', 'Change prices by percent'],
+  ['price-add', 'Add to prices'],
+  ['price-set', 'Set prices to'],
+] as const
+
+type Filter = { readonly [name: string]: string }
+
+/** Renders the toolbar that changes the selected products, or all products that match the filter. */
+export function bulkActions({ sort: _sort, ...filter }: Filter, total: number, currency: string): Html {
+  return html`<div class="actions work" role="toolbar" aria-label="Change many products">
+    ${hidden(filter)}
+    <span class="count" role="status"></span>
+    ${select('action', 'Change', actions)}
+    <input
+      name="value"
+      inputmode="decimal"
+      autocomplete="off"
+      aria-label="By how much: percent, or ${currency}"
+      placeholder="Like -10 or 12.50"
+    />
+    <button name="scope" value="ticked">Preview for the ticked</button>
+    <button name="scope" value="all" class="secondary outline">
+      Preview for all ${total.toLocaleString('en')}
+    </button>
+  </div>`
+}
+
+/** Parses a signed price to minor units. @throws `invalid-request` */
+function parseSignedAmount(shop: AppContext, text: string): number {
+  const { digits } = shop.node.catalog.currency()
+  const amount = parsePrice(text.replace(/^[-+]/, ''), digits)
+  if (typeof amount === 'string') throw invalidRequest(text === '' ? 'say by how much' : amount)
+  return text.startsWith('-') ? -amount : amount
+}
+
+function parseChange(shop: AppContext, action: string, value: string): unknown {
+  switch (action) {
+    case 'price-percent':
+      if (!/^[-+]?\d+(\.\d+)?$/.test(value)) throw invalidRequest('write the percentage like -10 or 7.5')
+      return { kind: action, percent: Number(value) }
+    case 'price-add':
+    case 'price-set':
+      return { kind: action, amount: parseSignedAmount(shop, value) }
+    default:
+      return { kind: 'status', status: action }
+  }
+}
+
+const formSchema = z.looseObject({
+  action: z.string().max(20),
+  value: z.string().trim().max(20).default(''),
+  scope: z.enum(['ticked', 'all']).default('all'),
+  version: z
+    .string()
+    .regex(/^\d{1,15}$/)
+    .optional(),
+  key: z.string().max(200).optional(),
+})
+const prices = ['minPrice', 'maxPrice']
+
+type BulkRequest = {
+  readonly body: BulkBody
+  readonly label: string
+  /** The submitted fields, which the confirmation form sends again. */
+  readonly form: Filter
+  readonly filter: Filter
+  readonly isPreview: boolean
+  readonly key: string | undefined
+}
+
+/** @throws `invalid-request` */
+function parseBulkForm(shop: AppContext, form: Filter): BulkRequest {
+  const { action, value, scope, version, key, ...rest } = check(formSchema, form, 'form')
+  const handles = selectedIds(form)
+  const filter = Object.fromEntries(
+    Object.entries(rest as Filter).filter(([name]) => !name.startsWith('pick.')),
+  )
+  if (scope === 'ticked' && handles.length === 0) throw invalidRequest('tick the products first')
+  const given = Object.entries(filter).map(([name, text]) => [
+    name,
+    prices.includes(name) ? Number(text) : text,
+  ])
+  const which = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
+  const seen = version === undefined ? {} : { catalogVersion: Number(version) }
+  const label = actions.find(([name]) => name === action)?.[1] ?? action
+  return {
+    body: check(bulkBody, { ...which, change: parseChange(shop, action, value), ...seen }, 'form'),
+    label: action === 'price-percent' ? `${label.replace(' by percent', '')} by ${value} %` : label,
+    form: { ...rest, ...form, scope },
+    filter,
+    // Only the confirmation form carries the catalog version.
+    isPreview: version === undefined,
+    key,
+  }
+}
+
+function skippedHtml({ rejected }: BulkResponse): Html | '' {
+  if (rejected.length === 0) return ''
+  const items = rejected
+    .slice(0, 500)
+    .map(({ handle, reason }) => html`<li><a href="${productHref(handle)}">${handle}</a>: ${reason}</li>`)
+  return html`<h2>Left as they are</h2>
+    <ul>
+      ${items}
+    </ul>`
+}
+
+function productsText(count: number): string {
+  return `${count.toLocaleString('en')} ${count === 1 ? 'product' : 'products'}`
+}
+
+async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
+  const form = await readForm(context, productFormSizeBytesMax)
+  const back = (filter: Filter): Html =>
+    html`<p><a href="/admin/products${toQueryString(filter)}">Back to the products</a></p>`
+  try {
+    const { body, label, form: asked, filter, isPreview, key } = parseBulkForm(shop, form)
+    const answer = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
+    const { updated, unchanged, rejected, catalogVersion } = answer
+    const agreed = { ...asked, version: String(catalogVersion), key: randomUUID() }
+    const agree = html`<form method="post" action="/admin/bulk" class="agree">
+      ${hidden(agreed)}<button>Change ${productsText(updated)}</button>
+    </form>`
+    const counted = [
+      `${productsText(updated)} ${isPreview ? 'would change' : 'changed'}`,
+      unchanged === 0 ? '' : `${unchanged} already so`,
+      rejected.length === 0 ? '' : `${rejected.length} left as they are`,
+    ].filter((text) => text !== '')
+    return {
+      title: label,
+      body: html`<h1>${label}: ${isPreview ? 'preview' : 'done'}</h1>
+        <p role="status">${counted.join(', ')}.</p>
+        ${isPreview && updated > 0 ? agree : ''} ${skippedHtml(answer)} ${differenceTable(shop, answer)}
+        ${back(filter)}`,
+    }
+  } catch (error) {
+    const isWrong = isSoukError(error) && error.code === 'invalid-request'
+    // Retrying with the same idempotency key resumes the change and applies nothing twice.
+    const again = html`<form method="post" action="/admin/bulk">
+      ${hidden(form)}<button>Try again</button>
+    </form>`
+    const body = html`<h1>Change products</h1>
+      ${alert(describeError(error))} ${isWrong ? '' : again} ${back({})}`
+    return { title: 'Products', body, status: isWrong ? 400 : 503 }
+  }
+}
+
+/** The route that previews and applies a bulk change. */
+export const bulkPages: readonly Page[] = [adminPage.post('/admin/bulk', bulkView)]

@@ -1,0 +1,142 @@
+import { html, raw } from 'hono/html'
+import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
+import type { Html } from '../../ui/layout.ts'
+import { hidden, select, table } from '../../ui/components.ts'
+import { optionColumnsMax } from '../imports/csv/columns.ts'
+import { imageSection } from '../images/section.ts'
+import type { Draft, Errors } from './draft.ts'
+import { readOptionColumns, findVariantRows, range, variantsMax } from './draft.ts'
+
+/** The number of empty rows for new variants. */
+const spareLines = 1
+const optionsMin = 2
+
+type Fields = { readonly draft: Draft; readonly errors: Errors }
+type FormOptions = Fields & {
+  readonly action: string
+  readonly key: string
+  readonly currency: string
+  /** The URL that previews the unsaved form as a storefront page. */
+  readonly preview: string
+  readonly categories: readonly string[]
+  /** Extra content for the sidebar. */
+  readonly aside: Html | ''
+}
+
+type Notes = { readonly attributes: Html; readonly notes: Html }
+
+/** Returns an input's error and help text, and the ARIA attributes that link the input to them. */
+function fieldNotes({ errors }: Fields, name: string, help = ''): Notes {
+  const error = errors[name]
+  const idSuffix = name.replaceAll('.', '-')
+  const ids = [error === undefined ? '' : `wrong-${idSuffix}`, help === '' ? '' : `help-${idSuffix}`].filter(
+    (id) => id !== '',
+  )
+  const described = ids.length === 0 ? '' : `aria-describedby="${ids.join(' ')}"`
+  return {
+    attributes: html`${raw(`${error === undefined ? '' : 'aria-invalid="true"'} ${described}`)}`,
+    notes: html`${error === undefined ? '' : html`<small class="wrong" id="wrong-${idSuffix}">${error}</small>`}
+    ${help === '' ? '' : html`<small id="help-${idSuffix}">${help}</small>`}`,
+  }
+}
+
+function input(fields: Fields, name: string, label: string, more = ''): Html {
+  const { attributes, notes } = fieldNotes(fields, name)
+  const value = fields.draft[name] ?? ''
+  return html`<label for="${name}">${label}</label>
+    <input id="${name}" name="${name}" value="${value}" ${raw(more)} ${attributes} />${notes}`
+}
+
+/** The value starts with an extra newline, because HTML parsers drop the first newline in a `<textarea>`. */
+function area(fields: Fields, name: string, label: string, more: string, help: string): Html {
+  const { attributes, notes } = fieldNotes(fields, name, help)
+  const value = `\n${fields.draft[name] ?? ''}`
+  return html`<div class="field">
+    <label for="${name}">${label}</label>
+    <textarea id="${name}" name="${name}" ${raw(more)} ${attributes}>${value}</textarea>${notes}
+  </div>`
+}
+
+function cell(fields: Fields, name: string, label: string, more = ''): Html {
+  const { attributes, notes } = fieldNotes(fields, name)
+  const value = fields.draft[name] ?? ''
+  return html`<input
+      name="${name}"
+      value="${value}"
+      aria-label="${label}"
+      placeholder="${label}"
+      ${raw(more)}
+      ${attributes}
+    />${notes}`
+}
+
+function optionsHtml(fields: Fields): Html {
+  const used = readOptionColumns(fields.draft).at(-1)?.column ?? -1
+  const columns = range(Math.min(optionColumnsMax, Math.max(optionsMin, used + 2)))
+  const rows = columns.map((column) => [
+    cell(fields, `option.${column}`, column === 0 ? 'Option, like Size' : 'Another option'),
+    cell(fields, `values.${column}`, column === 0 ? 'Its values, like S, M, L' : 'Its values'),
+  ])
+  return html`${table('options-edit', [], rows)}
+    <button class="secondary" name="step" value="variants" formnovalidate>Make variants from options</button>`
+}
+
+function variantsHtml(fields: Fields, currency: string): Html {
+  const { draft } = fields
+  const options = readOptionColumns(draft)
+  const count = Math.max(1, (findVariantRows(draft).at(-1) ?? -1) + 1 + spareLines)
+  const rows = range(Math.min(variantsMax + 1, count)).map((line) => [
+    ...options.map(({ name, column }) => cell(fields, `value.${line}.${column}`, name)),
+    cell(fields, `price.${line}`, 'Price', 'inputmode="decimal" class="amount"'),
+    cell(fields, `sku.${line}`, 'SKU'),
+    cell(fields, `name.${line}`, 'Own name', 'maxlength="500"'),
+  ])
+  const heads = [...options.map(({ name }) => name), `Price in ${currency}`, 'SKU', 'Name']
+  return html`${table('variants-edit', heads, rows)}
+    <small
+      >Clear a SKU to remove the variant. Without a name of its own, a variant is called by its values.</small
+    >`
+}
+
+/** Renders the product form with its values and errors. A draft without `version` is new and gets a handle input. */
+export function productForm(options: FormOptions): Html {
+  const { draft, action, key, currency, preview, categories, aside } = options
+  const { version, status } = draft
+  const statuses = productStatusSchema.options.map((name) => [name, name] as const)
+  const help = 'Plain text: an empty line begins a paragraph, lines with - make a list, **bold**. Or HTML.'
+  return html`<form method="post" action="${action}" class="product-edit">
+    ${hidden({ key, version })}
+    <div class="actions">
+      <button>Save</button>
+      <button class="secondary outline" formaction="${preview}" formtarget="_blank" formnovalidate>
+        Preview
+      </button>
+    </div>
+    <div class="columns">
+      <div>
+        <section class="box">
+          ${input(options, 'title', 'Title', 'required maxlength="500"')}
+          ${area(options, 'description', 'Description', 'rows="8" class="rich"', help)}
+        </section>
+        <section class="box">
+          <h2>Options and variants</h2>
+          ${optionsHtml(options)} ${variantsHtml(options, currency)}
+        </section>
+      </div>
+      <div>
+        <section class="box">
+          <label>Status ${select('status', 'Status', statuses, status)}</label>
+          ${fieldNotes(options, 'status').notes}
+          ${input(options, 'category', 'Category', 'maxlength="255" list="categories" autocomplete="off"')}
+          <datalist id="categories">
+            ${categories.map((name) => html`<option value="${name}"></option>`)}
+          </datalist>
+          ${input(options, 'vendor', 'Vendor', 'maxlength="255"')}
+          ${input(options, 'tags', 'Tags, separated by commas')}
+          ${version === undefined ? input(options, 'handle', 'Name in its web address', 'placeholder="made from the title"') : ''}
+        </section>
+        ${imageSection(draft['images'], draft['title'], options.errors['images'])} ${aside}
+      </div>
+    </div>
+  </form>`
+}

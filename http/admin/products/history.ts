@@ -1,0 +1,130 @@
+/** The product change history: admin pages, API endpoints and the buttons that restore a version. */
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { CatalogHistoryEntry, Product } from '../../../node/shop/catalog/product.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { Handle } from '../../../node/util/ids.ts'
+import type { Endpoint } from '../../endpoint.ts'
+import { administrator } from '../../endpoint.ts'
+import { catalogHistoryResponse, createListSchema } from '../../common/response-schemas.ts'
+import { checkQuery, pathHandle } from '../../common/input.ts'
+import { historyQuery, pageQuery } from '../../common/request-schemas.ts'
+import type { Html } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { hidden, nextPageLink, table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import { nonEmptyQuery, adminPage } from '../login.ts'
+import { relativeTime } from '../components.ts'
+import { changeHtml } from './changes.ts'
+
+/** The number of history entries below the product form. */
+const recentEntriesMax = 10
+
+/** Returns the path of a product's admin page. */
+export function productHref(handle: string): string {
+  return `/admin/products/${encodeURIComponent(handle)}`
+}
+
+function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
+  return html`${by}<small>${relativeTime(shop, at)}</small>`
+}
+
+function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Html {
+  if (items.length === 0) return html`<p class="nothing">No changes are kept.</p>`
+  const rows = items.map((entry) => [
+    authorHtml(shop, entry),
+    html`<a href="${productHref(entry.handle)}">${entry.handle}</a>`,
+    changeHtml(shop.words, entry.change, entry.fields),
+  ])
+  return table('list history', ['Who', 'Product', 'What'], rows)
+}
+
+/** Returns the product as of a catalog version, or null if that is unavailable. Nodes retain about 2,000 versions. */
+export function findProductVersion(shop: AppContext, handle: Handle, version: number): Product | null {
+  const text = shop.node.catalog.productAt(handle, version)
+  return text === null ? null : (JSON.parse(text) as Product)
+}
+
+/** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */
+function restoreForm(
+  shop: AppContext,
+  { handle, version }: CatalogHistoryEntry,
+  current: number | null,
+): Html | '' {
+  if (version === current || findProductVersion(shop, handle, version) === null) return ''
+  return html`<form method="post" action="${productHref(handle)}/back">
+    ${hidden({ key: randomUUID(), to: String(version), version: current === null ? '' : String(current) })}
+    <button class="secondary outline">Bring this back</button>
+  </form>`
+}
+
+/**
+ * Renders a product's recent history. Only voters store it, so without a reachable voter this shows a notice instead of
+ * failing the page.
+ */
+export async function productHistory(
+  shop: AppContext,
+  handle: Handle,
+  current: number | null,
+): Promise<Html> {
+  try {
+    const { items, next } = await shop.node.catalog.history({ handle, limit: recentEntriesMax })
+    const rows = items.map((entry) => [
+      authorHtml(shop, entry),
+      changeHtml(shop.words, entry.change, entry.fields),
+      entry.version === current ? html`<small>as it is now</small>` : restoreForm(shop, entry, current),
+    ])
+    return html`<section id="history">
+      <h2>History</h2>
+      ${rows.length === 0 ? html`<p class="nothing">No changes are kept.</p>` : table('list history', [], rows)}
+      ${nextPageLink('/admin/history', { handle }, next)}
+    </section>`
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'no-primary') throw error
+    return html`<section id="history">
+      <h2>History</h2>
+      <p>No server that knows the history can be reached.</p>
+    </section>`
+  }
+}
+
+/** The admin page that lists catalog changes. */
+export const historyPages: readonly Page[] = [
+  adminPage.get('/admin/history', async ({ shop, context }) => {
+    const query = checkQuery(nonEmptyQuery(context), historyQuery)
+    const { items, next } = await shop.node.catalog.history(omitUndefined(query))
+    const { handle, limit } = query
+    const all = html`<p class="chosen"><a href="/admin/history">Only ${handle} ×</a></p>`
+    const body = html`<header class="page-head"><h1>Changes of products</h1></header>
+      ${handle === undefined ? '' : all} ${historyTable(shop, items)}
+      ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
+    return { title: 'Changes', body }
+  }),
+]
+
+const historyEndpoint = {
+  answers: { 200: createListSchema(catalogHistoryResponse) },
+  problems: ['no-primary'],
+} as const
+
+/** The endpoints that list the changes of the catalog or of one product. */
+export const historyRoutes: readonly Endpoint[] = [
+  administrator.get('/api/admin/history', {
+    ...historyEndpoint,
+    summary: 'Changes of the catalog, the newest first (the last 200,000 are kept)',
+    query: historyQuery,
+    handler: async ({ shop, query }) =>
+      shop.responses.json(await shop.node.catalog.history(omitUndefined(query))),
+  }),
+  administrator.get('/api/admin/products/{handle}/history', {
+    ...historyEndpoint,
+    summary: 'Changes of one product, the newest first; also of one that is deleted',
+    query: pageQuery,
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context, query }) => {
+      const wanted = { ...omitUndefined(query), handle: pathHandle(context) }
+      return shop.responses.json(await shop.node.catalog.history(wanted))
+    },
+  }),
+]

@@ -1,0 +1,105 @@
+import { html } from 'hono/html'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
+import { activeFilters, facetPanel, parseFilterParams, toFilter } from '../../catalog/filters.ts'
+import { toProductQuery } from '../../catalog/routes.ts'
+import { checkQuery } from '../../common/input.ts'
+import { adminProductsQuery } from '../../common/request-schemas.ts'
+import { toQueryString } from '../../ui/format.ts'
+import { productImage } from '../../ui/image.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { hidden, nextPageLink, table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { AdminVisit } from '../login.ts'
+import { adminPage } from '../login.ts'
+import { rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
+import { bulkActions } from './bulk-page.ts'
+import { productHref } from './history.ts'
+
+const pageLength = 50
+
+function priceRange({ words }: AppContext, { variants }: Product): string {
+  const amounts = variants.map(({ price }) => price.amount)
+  const currency = variants[0]?.price.currency ?? 'USD'
+  const [lowest, highest] = [Math.min(...amounts), Math.max(...amounts)]
+  const money = (amount: number): string => words.money(amount, currency)
+  return lowest === highest ? money(lowest) : `${money(lowest)} – ${money(highest)}`
+}
+
+/** Returns the table cells that summarize a product in admin lists. */
+export function productRow(shop: AppContext, product: Product): Html[] {
+  const { handle, title, status, category, variants, images, updatedAt } = product
+  const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : `${variants.length} variants`
+  return [
+    html`<span class="thumb">${productImage(images[0]?.src, title, '')}</span>`,
+    html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
+    html`<span class="badge ${status}">${status}</span>`,
+    html`${category}`,
+    relativeTime(shop, updatedAt),
+    html`${priceRange(shop, product)}`,
+  ]
+}
+
+function productsView({ shop, context }: AdminVisit): View {
+  const { catalog } = shop.node
+  const currency = catalog.currency()
+  const given = { limit: String(pageLength), ...parseFilterParams(context.req.url, currency) }
+  const query = checkQuery(given, adminProductsQuery)
+  const wanted = toProductQuery(query, query.status)
+  const found = catalog.products(wanted)
+  const filter = toFilter(query)
+  const path = '/admin/products'
+  const panel = { path, filter, currency, words: shop.branding.english }
+  const links = [undefined, ...productStatusSchema.options].map((status) => ({
+    href: `${path}${toQueryString({ ...filter, status })}`,
+    text: status === undefined ? 'All' : `${status.slice(0, 1).toUpperCase()}${status.slice(1)}`,
+    isCurrent: status === query.status,
+  }))
+  const rows = found.items.map((text) => {
+    const product = JSON.parse(text) as Product
+    return [rowCheckbox(product.handle, product.title), ...productRow(shop, product)]
+  })
+  const { q: _q, ...others } = filter
+  const body = html`<header class="page-head">
+      <h1>Products <small>${found.total.toLocaleString('en')}</small></h1>
+      <div class="toolbar">
+        <a role="button" class="work" href="/admin/new">New product</a>
+        <a role="button" class="work secondary outline" href="/admin/import">Import</a>
+        <span
+          >Export <a href="/admin/export?format=csv">CSV</a> or
+          <a href="/admin/export?format=jsonl">JSON Lines</a></span
+        >
+      </div>
+    </header>
+    ${tabs('Status', links)}
+    <form class="filters" method="get" action="${path}" aria-label="Find products">
+      ${hidden(others)}
+      <input
+        type="search"
+        name="q"
+        value="${query.q ?? ''}"
+        placeholder="Search products"
+        aria-label="Search products"
+      />
+      <button class="secondary">Show</button>
+    </form>
+    <details class="narrow-down">
+      <summary>Narrow down</summary>
+      <div class="facets">${facetPanel(panel, catalog.facets(wanted))}</div>
+    </details>
+    ${activeFilters(panel)}
+    ${
+      rows.length === 0
+        ? html`<p class="nothing">No products here.</p>`
+        : html`<form method="post" action="/admin/bulk" class="picking">
+            ${bulkActions(filter, found.total, currency.code)}
+            ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Changed', 'Price'], rows)}
+          </form>`
+    }
+    ${nextPageLink(path, filter, found.next)}`
+  return { title: 'Products', body }
+}
+
+/** The admin product list, with search, facets and bulk actions. */
+export const productListPages: readonly Page[] = [adminPage.get('/admin/products', productsView)]

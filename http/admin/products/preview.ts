@@ -1,0 +1,61 @@
+import { html } from 'hono/html'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import type { Handle } from '../../../node/util/ids.ts'
+import { catalogPages } from '../../catalog/pages.ts'
+import { pathHandle } from '../../common/input.ts'
+import type { Page } from '../../ui/pages.ts'
+import type { AppContext } from '../../context.ts'
+import type { AdminVisit } from '../login.ts'
+import { adminPage } from '../login.ts'
+import { readProductForm } from '../images/pages.ts'
+import { toProductFields } from './input.ts'
+import { readDraft } from './draft.ts'
+
+const productPath = '/products/:handle'
+
+/** Returns a context whose catalog serves the unsaved product under its handle. */
+function withUnsavedProduct(shop: AppContext, product: Product): AppContext {
+  const { node } = shop
+  const text = JSON.stringify(product)
+  const catalog = new Proxy(node.catalog, {
+    get: (target, name) => {
+      if (name === 'productJson')
+        return (handle: Handle) => (handle === product.handle ? text : target.productJson(handle))
+      const value: unknown = Reflect.get(target, name, target)
+      return typeof value === 'function' ? (value.bind(target) as unknown) : value
+    },
+  })
+  return { ...shop, node: { ...node, catalog } }
+}
+
+async function preview(visit: AdminVisit, handle: Handle, before: Product | null) {
+  const { shop, context } = visit
+  const { catalog } = shop.node
+  const { draft } = await readProductForm(visit)
+  const read = readDraft(draft, before, catalog.currency())
+  if ('errors' in read) {
+    const body = html`<h1>There is no preview yet</h1>
+      <p>The form has something that can’t be saved:</p>
+      <ul>
+        ${Object.values(read.errors).map((error) => html`<li>${error}</li>`)}
+      </ul>
+      <p>Close this page, and look at the form again.</p>`
+    return { title: 'Preview', body, status: 400 }
+  }
+  const fields = toProductFields(read.body, catalog.currency())
+  const stamps = { catalogVersion: catalog.version(), updatedAt: new Date(shop.now()).toISOString() }
+  const product: Product = { ...fields, status: 'active', handle, ...stamps }
+  const page = catalogPages.find(({ path }) => path === productPath)
+  if (page === undefined) throw new Error('the shop has no page for products')
+  return await page.answer(withUnsavedProduct(shop, product), context)
+}
+
+/** The route that renders an unsaved product form as its storefront page. */
+export const previewPages: readonly Page[] = [
+  // The form of a new product posts to the placeholder handle `-`.
+  adminPage.post('/admin/products/:handle/preview', (visit) => {
+    const handle = pathHandle(visit.context)
+    const text = visit.shop.node.catalog.productJson(handle)
+    return preview(visit, handle, text === null ? null : (JSON.parse(text) as Product))
+  }),
+]

@@ -1,0 +1,95 @@
+/** A variant row of the product form. `values` has one entry per option, empty if the variant has no value for it. */
+export type VariantRow = {
+  readonly sku: string
+  readonly name: string
+  readonly price: string
+  readonly values: readonly string[]
+}
+
+function cartesianProduct(values: readonly (readonly string[])[]): string[][] {
+  return values.reduce<string[][]>(
+    (all, own) => all.flatMap((one) => own.map((value) => [...one, value])),
+    [[]],
+  )
+}
+
+function toSkuCode(value: string): string {
+  return value
+    .toUpperCase()
+    .replace(/[^\p{L}\p{N}]+/gu, '-')
+    .replace(/^-|-$/g, '')
+}
+
+function toSkuSuffix(values: readonly string[]): string {
+  return values
+    .filter((value) => value !== '')
+    .map((value) => `-${toSkuCode(value)}`)
+    .join('')
+}
+
+/** Returns the prefix that existing SKUs have before their option codes, or a prefix derived from the handle. */
+function findSkuPrefix(lines: readonly VariantRow[], handle: string): string {
+  for (const { sku, values } of lines) {
+    const suffix = toSkuSuffix(values)
+    if (sku !== '' && sku.toUpperCase().endsWith(suffix)) return sku.slice(0, sku.length - suffix.length)
+  }
+  return toSkuCode(handle)
+}
+
+function isFree(sku: string, taken: ReadonlySet<string>): boolean {
+  return !taken.has(sku.toUpperCase())
+}
+
+function claimUniqueSku(wanted: string, taken: Set<string>): string {
+  let sku = wanted
+  for (let number = 2; !isFree(sku, taken); number += 1) sku = `${wanted}-${number}`
+  taken.add(sku.toUpperCase())
+  return sku
+}
+
+/** Returns the price of the row that shares the most option values. */
+function suggestPrice(values: readonly string[], lines: readonly VariantRow[]): string {
+  let best = { likeness: -1, price: '' }
+  for (const line of lines) {
+    const likeness = line.values.filter((value, option) => value === values[option]).length
+    if (line.price !== '' && likeness > best.likeness) best = { likeness, price: line.price }
+  }
+  return best.price
+}
+
+/**
+ * Returns a row for every combination of option values, keeping existing rows and proposing a SKU and price for new rows.
+ * Null if there would be more than `linesMax`.
+ */
+export function buildVariantMatrix(
+  values: readonly (readonly string[])[],
+  lines: readonly VariantRow[],
+  { handle, linesMax }: { readonly handle: string; readonly linesMax: number },
+): VariantRow[] | null {
+  const count = values.reduce((product, own) => product * own.length, 1)
+  if (count > linesMax) return null
+  const combinations = cartesianProduct(values)
+  const left = new Set(lines)
+  const kept = new Map<string[], VariantRow>()
+  const keep = (fits: (own: string, wanted: string | undefined) => boolean): void => {
+    for (const wanted of combinations.filter((combination) => !kept.has(combination))) {
+      const line = [...left].find((one) => one.values.every((value, option) => fits(value, wanted[option])))
+      if (line === undefined) continue
+      left.delete(line)
+      kept.set(wanted, line)
+    }
+  }
+  keep((own, wanted) => own === wanted)
+  // A variant that predates an option takes the first compatible combination.
+  keep((own, wanted) => own === '' || own === wanted)
+  const taken = new Set(lines.map(({ sku }) => sku.toUpperCase()))
+  const stem = findSkuPrefix(lines, handle)
+  const made = combinations.map((wanted) => {
+    const line = kept.get(wanted)
+    if (line !== undefined && line.sku !== '') return { ...line, values: wanted }
+    const price = line?.price || suggestPrice(wanted, lines)
+    return { sku: claimUniqueSku(`${stem}${toSkuSuffix(wanted)}`, taken), name: '', price, values: wanted }
+  })
+  const others = [...left].filter(({ sku }) => sku !== '')
+  return made.length + others.length > linesMax ? null : [...made, ...others]
+}

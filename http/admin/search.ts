@@ -1,0 +1,90 @@
+import { html } from 'hono/html'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import type { OrderPage, OrderRecord } from '../../node/shop/orders/order.ts'
+import { toProductQuery } from '../catalog/routes.ts'
+import { checkQuery } from '../common/input.ts'
+import { adminProductsQuery } from '../common/request-schemas.ts'
+import { toQueryString } from '../ui/format.ts'
+import { mayOpen } from '../ui/admin-layout.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { seeOther } from '../ui/pages.ts'
+import { table } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
+import type { AdminVisit } from './login.ts'
+import { adminPage } from './login.ts'
+import { statusBadge, formatCustomer, itemsHtml, orderHref, orderLink } from './orders/components.ts'
+import { relativeTime } from './components.ts'
+import { productRow } from './products/list.ts'
+
+const shownMax = 10
+/** Bounds the search: each page scans at most 5,000 orders. */
+const orderPagesMax = 10
+/** Matches `S-000123` or only its digits. The caller strips spaces, since long numbers are dictated in groups. */
+const numberPattern = /^(?:s-?)?(\d{1,14})$/i
+const numberDigits = 6
+
+async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderRecord | undefined> {
+  const digits = numberPattern.exec(q.replaceAll(' ', ''))?.[1]
+  if (digits === undefined) return undefined
+  const number = `S-${String(Number(digits)).padStart(numberDigits, '0')}`
+  return (await shop.node.orders.list({ number, limit: 1 })).items[0]
+}
+
+async function searchOrders(shop: AppContext, q: string): Promise<Pick<OrderPage, 'items' | 'next'>> {
+  const items: OrderRecord[] = []
+  let next: string | null = null
+  for (let page = 0; page < orderPagesMax && items.length < shownMax; page += 1) {
+    const cursor: { cursor?: string } = next === null ? {} : { cursor: next }
+    const found = await shop.node.orders.list({ q, limit: shownMax, ...cursor })
+    items.push(...found.items)
+    next = found.next
+    if (next === null) break
+  }
+  return { items: items.slice(0, shownMax), next }
+}
+
+function section(
+  title: string,
+  href: string,
+  rows: readonly (readonly (Html | string | number)[])[],
+  isMore: boolean,
+): Html {
+  return html`<section>
+    <h2>${title}</h2>
+    ${rows.length === 0 ? html`<p class="nothing">None found.</p>` : table('list brief amounts', [], rows)}
+    ${isMore ? html`<p><a href="${href}">Look through all ${title.toLowerCase()}</a></p>` : ''}
+  </section>`
+}
+
+async function ordersSection(shop: AppContext, q: string): Promise<Html> {
+  const orders = await searchOrders(shop, q)
+  const rows = orders.items.map((order) => [
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    formatCustomer(order),
+    itemsHtml(order),
+    statusBadge(shop, order),
+    shop.words.money(order.total, order.currency),
+  ])
+  return section('Orders', `/admin/orders${toQueryString({ q })}`, rows, orders.next !== null)
+}
+
+async function searchView({ shop, context, staff }: AdminVisit): Promise<View | Response> {
+  const { q = '' } = checkQuery(
+    { q: context.req.query('q')?.trim() ?? '' },
+    adminProductsQuery.pick({ q: true }),
+  )
+  if (q === '') return seeOther(shop, '/admin')
+  const seesOrders = mayOpen(staff, '/admin/orders')
+  const numbered = seesOrders ? await findOrderByNumber(shop, q) : undefined
+  if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
+  const products = shop.node.catalog.products(toProductQuery({ q, limit: shownMax }, undefined))
+  const productRows = products.items.map((text) => productRow(shop, JSON.parse(text) as Product))
+  const body = html`<h1>“${q}”</h1>
+    ${seesOrders ? await ordersSection(shop, q) : ''}
+    ${section('Products', `/admin/products${toQueryString({ q })}`, productRows, products.next !== null)}`
+  return { title: q, body, q }
+}
+
+/** The admin search page, which finds products, and orders by number, name, email or content. */
+export const searchPages: readonly Page[] = [adminPage.get('/admin/search', searchView)]

@@ -1,0 +1,155 @@
+/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts and a rich-text editor. */
+
+for (const list of document.querySelectorAll('form.picking')) {
+  const all = list.querySelector('.pick-all')
+  const boxes = [...list.querySelectorAll('tbody input[type=checkbox]')]
+  const count = list.querySelector('.count')
+  let last = null
+  const updateSelection = () => {
+    const ticked = boxes.filter(({ checked }) => checked).length
+    if (count !== null) count.textContent = ticked === 0 ? '' : `${ticked} ticked`
+    if (all === null) return
+    all.checked = ticked > 0 && ticked === boxes.length
+    all.indeterminate = ticked > 0 && ticked < boxes.length
+  }
+  if (all !== null) {
+    all.hidden = false
+    all.addEventListener('change', () => {
+      for (const box of boxes) box.checked = all.checked
+      updateSelection()
+    })
+  }
+  list.addEventListener('click', ({ target, shiftKey }) => {
+    const index = boxes.indexOf(target)
+    if (index === -1) return
+    if (shiftKey && last !== null)
+      for (const box of boxes.slice(Math.min(index, last), Math.max(index, last)))
+        box.checked = target.checked
+    last = index
+    updateSelection()
+  })
+  updateSelection()
+  // After Back, the browser restores the checkboxes only after this script has run.
+  addEventListener('pageshow', updateSelection)
+}
+
+addEventListener('keydown', (event) => {
+  const isTyping = event.target.matches?.('input, textarea, select, [contenteditable]') === true
+  if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey || event.altKey) return
+  event.preventDefault()
+  document.querySelector('.office-bar [type=search]')?.focus()
+})
+
+for (const button of document.querySelectorAll('button.print')) {
+  button.hidden = false
+  button.addEventListener('click', () => print())
+}
+
+/** The tags allowed in a description. Must match the server's sanitizer. */
+const allowedTags = new Set(
+  'P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV HR'.split(
+    ' ',
+  ),
+)
+
+/** Strips disallowed elements and attributes. Parsing with DOMParser is safe: it runs no scripts and loads no resources. */
+function sanitize(html) {
+  const { body } = new DOMParser().parseFromString(html, 'text/html')
+  let isWhole = true
+  for (const element of body.querySelectorAll('*')) {
+    if (!allowedTags.has(element.tagName)) {
+      const isText = !['SCRIPT', 'STYLE', 'TEMPLATE'].includes(element.tagName)
+      isWhole &&= !isText
+      if (isText) element.replaceWith(...element.childNodes)
+      else element.remove()
+      continue
+    }
+    for (const { name, value } of Array.from(element.attributes)) {
+      const isKept =
+        ['colspan', 'rowspan'].includes(name) || (name === 'href' && /^(https?:|mailto:|\/)/i.test(value))
+      if (!isKept) element.removeAttribute(name)
+    }
+  }
+  return { html: body.innerHTML, isWhole }
+}
+
+const tools = [
+  ['B', 'Bold', 'bold'],
+  ['I', 'Italic', 'italic'],
+  ['H', 'Heading', 'formatBlock', 'h3'],
+  ['¶', 'Paragraph', 'formatBlock', 'p'],
+  ['•', 'List', 'insertUnorderedList'],
+  ['1.', 'List with numbers: 1., 2., 3.', 'insertOrderedList'],
+  ['⌫', 'Without format', 'removeFormat'],
+]
+
+function toolButton(text, title, run) {
+  const button = document.createElement('button')
+  button.type = 'button'
+  button.textContent = text
+  button.title = title
+  button.setAttribute('aria-label', title)
+  // Prevents the click from clearing the editor's selection.
+  button.addEventListener('mousedown', (event) => event.preventDefault())
+  button.addEventListener('click', run)
+  return button
+}
+
+/**
+ * Adds a rich-text editor in front of a textarea. The textarea remains the submitted field and serves as the HTML source
+ * view.
+ */
+function attachEditor(area) {
+  const { html, isWhole } = sanitize(area.value)
+  const field = area.closest('.field')
+  const editor = document.createElement('div')
+  editor.className = 'editor'
+  editor.contentEditable = 'true'
+  editor.setAttribute('role', 'textbox')
+  editor.setAttribute('aria-multiline', 'true')
+  editor.setAttribute('aria-labelledby', 'description-name')
+  editor.innerHTML = html
+  // Browsers do not wrap the first line in a paragraph.
+  editor.addEventListener('focus', () => {
+    if (editor.innerHTML !== '') return
+    editor.innerHTML = '<p><br></p>'
+    getSelection().collapse(editor.firstChild, 0)
+  })
+  editor.addEventListener('input', () => {
+    area.value = editor.textContent.trim() === '' ? '' : editor.innerHTML
+  })
+  editor.addEventListener('paste', (event) => {
+    const pasted = event.clipboardData.getData('text/html')
+    if (pasted === '') return
+    event.preventDefault()
+    document.execCommand('insertHTML', false, sanitize(pasted).html)
+  })
+  const bar = document.createElement('div')
+  bar.className = 'tools'
+  bar.setAttribute('role', 'toolbar')
+  bar.setAttribute('aria-label', 'Format')
+  const show = (isRich) => {
+    field.hidden = isRich
+    name.hidden = !isRich
+    editor.hidden = !isRich
+    for (const button of bar.querySelectorAll('button:not(.html)')) button.disabled = !isRich
+    source.setAttribute('aria-pressed', String(!isRich))
+  }
+  for (const [text, title, command, value] of tools)
+    bar.append(toolButton(text, title, () => document.execCommand(command, false, value)))
+  const source = toolButton('HTML', 'Edit as HTML', () => {
+    if (!field.hidden) editor.innerHTML = sanitize(area.value).html
+    show(!field.hidden)
+  })
+  source.className = 'html'
+  bar.append(source)
+  const name = document.createElement('div')
+  name.id = 'description-name'
+  name.textContent = field.querySelector('label').textContent
+  field.before(name, bar, editor)
+  document.execCommand('defaultParagraphSeparator', false, 'p')
+  // Start in the HTML view if the description has markup that the editor would drop on the first keystroke.
+  show(isWhole)
+}
+
+for (const area of document.querySelectorAll('textarea.rich')) attachEditor(area)

@@ -1,0 +1,168 @@
+/** Progressive enhancement for images in the product form: drag-and-drop upload, and reordering by mouse or keyboard. */
+const section = document.querySelector('.pictures')
+const list = section.querySelector('ol')
+const uploads = section.querySelector('.uploads')
+const chooser = section.querySelector('input[type=file]')
+/** Two uploads at a time, so that one is transferred while the server processes the other. */
+const concurrentUploadsMax = 2
+const triesMax = 4
+/** Statuses that are worth a retry. 0 is a network error. */
+const retryableStatuses = new Set([0, 502, 503, 504])
+let nextIndex = Number(section.dataset.next)
+let running = 0
+let arrived = 0
+const waiting = []
+
+section.classList.add('live')
+section.querySelector('.upload').remove()
+
+function announce(text) {
+  section.querySelector('.told').textContent = text
+}
+
+function send(file, index, progress) {
+  return new Promise((resolve) => {
+    const request = new XMLHttpRequest()
+    request.open('POST', `/admin/pictures?index=${index}`)
+    request.setRequestHeader('Content-Type', file.type || 'application/octet-stream')
+    request.upload.addEventListener('progress', ({ loaded, total }) => {
+      progress.value = loaded / total
+      // Show indeterminate progress while the server resizes the image.
+      if (loaded === total) progress.removeAttribute('value')
+    })
+    request.addEventListener('loadend', () => resolve(request))
+    request.send(file)
+  })
+}
+
+function describeFailure({ status, responseText, responseURL }) {
+  if (status === 0) return 'The shop can’t be reached.'
+  if (responseURL.includes('/log-on')) return 'Log on again in another window, then add it again.'
+  try {
+    return `${JSON.parse(responseText).detail}.`
+  } catch {
+    return 'This did not work.'
+  }
+}
+
+async function upload(file) {
+  const row = document.createElement('li')
+  const progress = document.createElement('progress')
+  progress.max = 1
+  progress.value = 0
+  progress.setAttribute('aria-label', file.name)
+  row.append(file.name, progress)
+  uploads.append(row)
+  const index = nextIndex++
+  let request = await send(file, index, progress)
+  for (let tries = 1; retryableStatuses.has(request.status) && tries < triesMax; tries += 1) {
+    await new Promise((resolve) => setTimeout(resolve, tries * 1000))
+    request = await send(file, index, progress)
+  }
+  if (request.status !== 201) {
+    row.className = 'wrong'
+    row.replaceChildren(`${file.name}: ${describeFailure(request)}`)
+    return
+  }
+  row.remove()
+  section.querySelector('.drawn')?.remove()
+  insert(request.responseText, index)
+  renumber()
+  arrived += 1
+}
+
+/** Inserts the row in the order in which the files were chosen, regardless of which upload finishes first. */
+function insert(html, index) {
+  const later = [...list.children].find(({ dataset }) => Number(dataset.index) > index)
+  if (later === undefined) list.insertAdjacentHTML('beforeend', html)
+  else later.insertAdjacentHTML('beforebegin', html)
+  const row = later === undefined ? list.lastElementChild : later.previousElementSibling
+  row.dataset.index = index
+}
+
+async function work() {
+  running += 1
+  for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) await upload(file)
+  running -= 1
+  if (running > 0 || arrived === 0) return
+  announce(
+    `${arrived === 1 ? 'One picture is' : `${arrived} pictures are`} here. Save the product to show ${arrived === 1 ? 'it' : 'them'} in the shop.`,
+  )
+  arrived = 0
+}
+
+function enqueue(files) {
+  waiting.push(...files)
+  while (running < concurrentUploadsMax && waiting.length > 0) void work()
+}
+
+chooser.addEventListener('change', () => {
+  enqueue(chooser.files)
+  chooser.value = ''
+})
+
+const hasFiles = ({ dataTransfer }) => dataTransfer?.types.includes('Files') === true
+addEventListener('dragover', (event) => {
+  if (!hasFiles(event)) return
+  event.preventDefault()
+  section.classList.add('over')
+})
+addEventListener('dragleave', ({ relatedTarget }) => {
+  if (relatedTarget === null) section.classList.remove('over')
+})
+addEventListener('drop', (event) => {
+  if (!hasFiles(event)) return
+  event.preventDefault()
+  section.classList.remove('over')
+  enqueue(event.dataTransfer.files)
+})
+
+// Saving now would omit the images that are still uploading.
+section.closest('form').addEventListener('submit', (event) => {
+  if (running === 0) return
+  event.preventDefault()
+  announce('Pictures are still arriving. Save in a moment.')
+})
+
+/** Updates each row's position field to match the visible order. */
+function renumber() {
+  for (const [place, row] of [...list.children].entries()) {
+    row.draggable = true
+    row.querySelector('[name$=".place"]').value = place + 1
+  }
+}
+
+list.addEventListener('click', ({ target }) => {
+  const button = target.closest('.move')
+  if (button === null) return
+  const row = button.closest('li')
+  const other = button.value === '1' ? row.nextElementSibling : row.previousElementSibling
+  if (other === null) return
+  if (button.value === '1') other.after(row)
+  else other.before(row)
+  renumber()
+  button.focus()
+  announce(`This is picture ${[...list.children].indexOf(row) + 1} of ${list.children.length} now.`)
+})
+
+let dragged = null
+list.addEventListener('dragstart', (event) => {
+  // Leave the native dragging of text in inputs alone.
+  if (event.target.tagName === 'INPUT') return
+  dragged = event.target.closest('li')
+  event.dataTransfer.effectAllowed = 'move'
+})
+list.addEventListener('dragover', (event) => {
+  const row = event.target.closest('li')
+  if (dragged === null || row === null) return
+  event.preventDefault()
+  if (row === dragged) return
+  const { top, height } = row.getBoundingClientRect()
+  if (event.clientY < top + height / 2) row.before(dragged)
+  else row.after(dragged)
+})
+list.addEventListener('dragend', () => {
+  dragged = null
+  renumber()
+})
+renumber()

@@ -1,0 +1,63 @@
+import type { NodeApi } from '../../node/api.ts'
+import { Emitter } from '../../node/util/emitter.ts'
+import { validateMessage } from '../i18n/check.ts'
+import { Words } from '../i18n/messages.ts'
+import { brandSetting, resolveBrand, themeSetting } from './brand.ts'
+import type { Brand, ResolvedBrand } from './brand.ts'
+import { contentPagesSetting } from './content-page.ts'
+import type { ContentPage } from './content-page.ts'
+
+/** The current brand, content pages and messages, updated whenever the settings change. */
+export class Branding {
+  readonly changed = new Emitter()
+  /** Messages for the admin UI, which is always in English. */
+  readonly english: Words
+  readonly #currencyDigits: () => number
+  readonly #settings: NodeApi['settings']
+  #sources: readonly [theme: Brand, brand: Brand]
+  #brand: ResolvedBrand
+  #words: Words
+
+  constructor({ settings, catalog }: Pick<NodeApi, 'settings' | 'catalog'>) {
+    this.#currencyDigits = () => catalog.currency().digits
+    this.english = new Words('en', this.#currencyDigits)
+    this.#settings = settings
+    this.#sources = this.#read()
+    this.#brand = resolveBrand(...this.#sources)
+    this.#words = createMessages(this.#brand, this.#currencyDigits)
+    settings.onChange(() => this.#refresh())
+  }
+
+  get brand(): ResolvedBrand {
+    return this.#brand
+  }
+
+  /** The content pages, in footer order. */
+  get pages(): readonly ContentPage[] {
+    return this.#settings.read(contentPagesSetting).value
+  }
+
+  get words(): Words {
+    return this.#words
+  }
+
+  #read(): [theme: Brand, brand: Brand] {
+    return [this.#settings.read(themeSetting).value, this.#settings.read(brandSetting).value]
+  }
+
+  #refresh(): void {
+    const sources = this.#read()
+    // The change event also fires for unrelated settings.
+    if (sources.every((source, index) => source === this.#sources[index])) return
+    this.#sources = sources
+    this.#brand = resolveBrand(...sources)
+    this.#words = createMessages(this.#brand, this.#currencyDigits)
+    this.changed.emit()
+  }
+}
+
+/** Skips text overrides that another release accepted but that are invalid in this release. */
+function createMessages({ locale, texts }: ResolvedBrand, currencyDigits: () => number): Words {
+  const usable = Object.entries(texts).filter(([name, text]) => validateMessage(name, text) === null)
+  return new Words(locale, currencyDigits, Object.fromEntries(usable))
+}

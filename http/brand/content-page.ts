@@ -1,0 +1,46 @@
+/** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
+import { z } from '@hono/zod-openapi'
+import { isCleanText } from '../../node/util/ids.ts'
+import type { Setting } from '../../node/shop/settings/setting.ts'
+
+/** The maximum number of content pages. */
+export const contentPagesMax = 20
+/** The maximum length of a content page's title. */
+export const titleLengthMax = 100
+/** The maximum length of a page's HTML, chosen so that all pages fit into one setting. */
+export const contentLengthMax = 18_000
+
+const contentPageSchema = z.strictObject({
+  name: z
+    .string()
+    .regex(/^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u, 'letters, digits and dashes')
+    .openapi({ description: 'In its address: `/pages/imprint`', example: 'imprint' }),
+  title: z.string().trim().min(1).max(titleLengthMax).refine(isCleanText, 'not a text'),
+  text: z.string().max(contentLengthMax).refine(isCleanText, 'not a text').openapi({ description: 'HTML' }),
+})
+/** A merchant-written page. `name` is its URL slug and `text` is HTML. */
+export type ContentPage = z.output<typeof contentPageSchema>
+
+/** Validates a list of content pages with unique names. */
+export const contentPagesSchema = z
+  .array(contentPageSchema)
+  .max(contentPagesMax)
+  .refine(
+    (pages) => new Set(pages.map(({ name }) => name)).size === pages.length,
+    'two pages have the same address',
+  )
+
+/** Stored names are not checked again: a node whose runtime has an older Unicode version would reject all pages for one letter. */
+const storedPagesSchema = z.array(z.object({ ...contentPageSchema.shape, name: z.string() }))
+
+/** The setting that holds all content pages. */
+export const contentPagesSetting: Setting<ContentPage[]> = {
+  name: 'pages',
+  schema: storedPagesSchema,
+  initial: [],
+}
+
+/** Returns the storefront path of a content page. */
+export function contentPageHref({ name }: Pick<ContentPage, 'name'>): string {
+  return `/pages/${encodeURIComponent(name)}`
+}

@@ -1,0 +1,74 @@
+import { promisify } from 'node:util'
+import { brotliCompress, brotliCompressSync, constants, gzip, gzipSync } from 'node:zlib'
+
+/** A supported Content-Encoding. */
+export type Encoding = 'br' | 'gzip'
+
+/** Smaller texts fit into one network packet anyway. */
+const lengthMin = 1_200
+/** Levels for per-request compression: 0.2 ms per page. The next level takes twice as long and saves only 5%. */
+const fast = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 3 } }, gzip: { level: 3 } } as const
+/** Levels for static files, which are compressed once. */
+const best = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 11 } }, gzip: { level: 9 } } as const
+
+const compressors = { br: promisify(brotliCompress), gzip: promisify(gzip) } as const
+
+/** Caches the choice per Accept-Encoding value. Browsers send few distinct values. */
+const encodingCache = new Map<string, Encoding | null>()
+const encodingCacheSizeMax = 100
+
+/** Returns the best supported encoding in an Accept-Encoding header, or null if there is none. */
+export function negotiateEncoding(accepted: string | string[] | undefined): Encoding | null {
+  if (typeof accepted !== 'string') return null
+  let encoding = encodingCache.get(accepted)
+  if (encoding === undefined) {
+    const names = accepted
+      .toLowerCase()
+      .split(',')
+      .filter((item) => !/;\s*q=0(\.0*)?\s*$/.test(item))
+      .map((item) => item.split(';', 1)[0]?.trim())
+    encoding = names.includes('br') ? 'br' : names.includes('gzip') ? 'gzip' : null
+    if (encodingCache.size >= encodingCacheSizeMax) encodingCache.clear()
+    encodingCache.set(accepted, encoding)
+  }
+  return encoding
+}
+
+/** Returns whether a body is large enough to benefit from compression. */
+export function isWorthCompressing(text: string | Uint8Array): boolean {
+  return text.length >= lengthMin
+}
+
+/** Compresses synchronously at a low level, for dynamic responses. */
+export function compressFast(text: string | Uint8Array, encoding: Encoding): Buffer<ArrayBuffer> {
+  return encoding === 'br' ? brotliCompressSync(text, fast.br) : gzipSync(text, fast.gzip)
+}
+
+/** Compresses at the highest level on the thread pool, for static files. */
+export async function compressBest(bytes: Uint8Array, encoding: Encoding): Promise<Buffer<ArrayBuffer>> {
+  return encoding === 'br' ? await compressors.br(bytes, best.br) : await compressors.gzip(bytes, best.gzip)
+}
+
+/** The body texts of compressible responses, because a Response exposes its body only as a stream. */
+const texts = new WeakMap<Response, string>()
+
+/** Registers the response's body text for `compressResponse`, and returns the response. */
+export function markCompressible(response: Response, text: string): Response {
+  texts.set(response, text)
+  return response
+}
+
+/** Returns the number of characters of a response that is marked as compressible, otherwise 0. */
+export function textLength(response: Response): number {
+  return texts.get(response)?.length ?? 0
+}
+
+/** Compresses the response if it is marked as compressible and the Accept-Encoding header `accepted` allows it. */
+export function compressResponse(response: Response, accepted: string | string[] | undefined): Response {
+  const text = texts.get(response)
+  const encoding = text === undefined ? null : negotiateEncoding(accepted)
+  if (text === undefined || encoding === null) return response
+  const { status, headers } = response
+  headers.set('Content-Encoding', encoding)
+  return new Response(compressFast(text, encoding), { status, headers })
+}

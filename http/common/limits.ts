@@ -1,0 +1,160 @@
+/** The default limit of a request body. A cart change or an order has a few kB. */
+export const jsonSizeBytesMax = 64 * 1024
+/** The limit of a product as JSON, equal to that of one catalog change. */
+export const productSizeBytesMax = 512 * 1024
+/** The limit of the product form. Percent-encoding can triple the size. */
+export const productFormSizeBytesMax = 3 * productSizeBytesMax
+/** The limit of an import through the API, which is spooled to disk: a million products as CSV. */
+export const importSizeBytesMax = 1024 * 1024 * 1024
+/** The limit of an import through the admin form, which is held in memory. */
+export const importFormSizeBytesMax = 64 * 1024 * 1024
+/** The limit of one uploaded image. The largest phone photos have about 20 MB. */
+export const imageUploadSizeBytesMax = 20 * 1024 * 1024
+/** The limit of a form with several images, which is held in memory. With JavaScript, images are uploaded one by one. */
+export const imageFormSizeBytesMax = 64 * 1024 * 1024
+/** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */
+export const imagePixelsMax = 50_000_000
+/** The limit of concurrent image uploads. Each is held in memory. */
+export const uploadsMax = 8
+/** The limit of products per import. Their handles are held in memory, at about 100 bytes each. */
+export const importProductsMax = 1_000_000
+/** The limit of concurrent imports. They share one log, so more would not be faster. */
+export const concurrentImportsMax = 2
+/** How many import jobs a node retains, with their results. */
+export const retainedImportJobsMax = 20
+/** How many files of import previews a node retains on disk. */
+export const previewFilesMax = 4
+/** How long a node retains the file of an import preview. */
+export const previewFileRetentionMs = 30 * 60_000
+/**
+ * The most imported products per log entry. Applying a batch blocks each node for about 10 ms. Half the batch size would
+ * cost 20% more time per product.
+ */
+export const importBatchProductsMax = 100
+/** The size limit of an import's log entry. */
+export const importBatchSizeBytesMax = 128 * 1024
+/** How many import batches are pipelined: one commits while another is applied. More would only delay shoppers. */
+export const importBatchesInFlightMax = 2
+/** The most products for which a dry run reports a field-by-field diff. */
+export const importDiffMax = 1_000
+/** The nesting limit of request JSON. No valid body is deeper. */
+export const jsonDepthMax = 16
+/** The largest page size of a list. */
+export const listLimitMax = 200
+/** The default page size of a list. */
+export const listLimitDefault = 24
+/** The length limit of an idempotency key, in characters. */
+export const idempotencyKeyLengthMax = 200
+/** How many orders an export reads at a time. */
+export const orderExportPageMax = listLimitMax
+/** The largest page size of the event feed. A page of large events ends earlier. */
+export const eventsPageMax = 1_000
+/** The default page size of the event feed. */
+export const eventsPageDefault = 100
+/** The length limit of a pagination cursor, which holds a sort key and a handle. */
+export const cursorLengthMax = 2_000
+/** The length limit of a search query, in characters. */
+export const queryTextLengthMax = 200
+/** The most rejected lines that an import reports individually. */
+export const rejectedLinesMax = 10_000
+/** The size limit of an import's rejected lines and diff, which must fit into one RPC frame. */
+export const importDetailsSizeBytesMax = 2 * 1024 * 1024
+
+/** How long a session token is valid. A guest also expires by --guest-cart-days. */
+export const sessionLifetimeMs = 30 * 86_400_000
+/** How long a payment link is valid. A rotation of the secret must retain the old key this long (docs/operating.md). */
+export const paymentLinkLifetimeMs = sessionLifetimeMs
+
+/** How long a password reset link is valid. It is short, because someone else may read the mailbox later. */
+export const passwordLinkLifetimeMs = 3_600_000
+
+/** The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients. */
+export const heartbeatMs = 15_000
+/** How often streams revalidate their session, so that they close within a second of a logout. */
+export const sessionCheckMs = 500
+/**
+ * The limits of open event streams per node. They are separate, so that anonymous clients cannot starve accounts and staff.
+ */
+export const streamsMax = { guest: 1_500, account: 1_000, visitor: 200, administrator: 100 } as const
+/** The limit of open event streams per user: a few tabs on a few devices. */
+export const streamsPerUserMax = 16
+/** The most users whose replay buffer is retained after their last stream has closed. */
+export const idleChannelsMax = 2_000
+/** The most events that are buffered for a client that reconnects with Last-Event-ID. */
+export const replayEventsMax = 32
+/** The limit of a replay buffer's total length, in characters. Each cart event contains the whole cart. */
+export const replayLengthMax = 64 * 1024
+/** How long a replay buffer is retained after its last stream has closed. */
+export const replayLifetimeMs = 60_000
+/** How many bytes may queue for a slow client before its stream is closed. It reconnects and gets a snapshot. */
+export const streamQueueSizeBytesMax = 256 * 1024
+
+/** The window in which failed logins are counted. */
+export const loginWindowMs = 300_000
+/** The limit of failed logins per account and IP address in `loginWindowMs`. */
+export const loginFailuresMax = 20
+/** An account counts as under attack from this many failed logins across all IP addresses. */
+export const attackedAccountFailuresMin = 100
+/** The limit of failed logins per IP address for an account under attack. It still lets the owner log in. */
+export const attackedAccountLoginFailuresMax = 3
+/** The limit of wrong admin tokens and API keys per IP address in `adminGuessWindowMs`. */
+export const adminGuessesMax = 30
+/** The window in which wrong admin tokens and API keys are counted. */
+export const adminGuessWindowMs = 60_000
+
+/** The limit of API keys. They are stored in one setting, at about 300 bytes each. */
+export const keysMax = 500
+/** How long a retry of the request that created an API key still returns its secret. */
+export const keyShownAgainMs = 86_400_000
+
+/** How long an import retries a batch. An election takes a second or two. */
+export const importRetryMs = 10_000
+/** The delay between retries of an import batch. */
+export const importRetryPauseMs = 250
+
+/** The timeouts and minimum transfer rates for slow clients. */
+export const defaultTimeouts = {
+  /** The timeout for a request's headers. */
+  headersMs: 10_000,
+  /** The timeout for a request body other than an upload: 64 KiB at 52 kbit/s. */
+  bodyMs: 10_000,
+  /** An upload's throughput is averaged over this window, so that a short stall is tolerated. */
+  importWindowMs: 30_000,
+  importBytesPerSecondMin: 4_000,
+  /** The timeout for a whole upload: the largest import at 2.4 Mbit/s. */
+  importMs: 3_600_000,
+  /**
+   * The timeout for a client that does not read its response. Node reports only completed writes, so large writes get extra
+   * time.
+   */
+  responseMs: 30_000,
+  responseBytesPerSecondMin: 10_000,
+  /**
+   * How long a connection stays open after an early response. A client that is still sending would lose the response in a
+   * reset.
+   */
+  lingerMs: 500,
+  /** How often the timeouts are checked. */
+  checkIntervalMs: 1_000,
+}
+/** The shape of `defaultTimeouts`. */
+export type Timeouts = Readonly<typeof defaultTimeouts>
+/** The idle timeout of keep-alive connections. It exceeds that of common proxies, so that they close first. */
+export const keepAliveTimeoutMs = 65_000
+/**
+ * How long one event loop tick serves new requests before it sheds the rest. That is enough for a worthwhile group commit,
+ * and for several hundred shoppers.
+ */
+export const tickBudgetMs = 150
+/** How many requests per tick are always served. A long tick with fewer requests is not caused by overload. */
+export const tickRequestsMin = 64
+/** The limit of requests that wait for the disk or another member, at about 20 kB each. */
+export const requestsInFlightMax = 2_000
+/** The minimum interval between repeats of a warning that clients can trigger. */
+export const throttledLogIntervalMs = 10_000
+/** The limit of open connections per node, at about 10 kB each. */
+export const connectionsMax = 10_000
+/** The size limit of a request's headers. */
+export const headersSizeBytesMax = 16 * 1024
+/** How long a stopping node waits for requests in flight. */
+export const closeGraceMs = 10_000

@@ -1,0 +1,396 @@
+/** The schemas of request queries, headers and bodies. They also generate the OpenAPI document. */
+import { z } from '@hono/zod-openapi'
+import { currencySchema, priceAmountMax } from '../../node/util/money.ts'
+import { idSchema } from '../../node/util/id-schemas.ts'
+import { logLevels } from '../../node/util/log-level.ts'
+import { addressLengthMax } from '../../node/shop/accounts/account.ts'
+import {
+  noteLengthMax,
+  openOrdersSchema,
+  orderPaymentSchema,
+  orderStatusSchema,
+  referenceLengthMax,
+} from '../../node/shop/orders/order.ts'
+import { productFieldsSchema, productStatusSchema } from '../../node/shop/catalog/product.ts'
+import { quantityMax, shownCartLengthMax } from '../../node/shop/carts/cart.ts'
+import type { Handle, Sku } from '../../node/util/ids.ts'
+import { parseHandle, parseNodeName, parseSku, parseUserId } from '../../node/util/ids.ts'
+import { cursorLengthMax, listLimitDefault, listLimitMax, queryTextLengthMax } from './limits.ts'
+
+const text = { type: 'string' } as const
+/** The length limit of category, vendor, tag and option names. */
+const nameLengthMax = 255
+/** The node's id schemas cannot be reused: only schemas created after the OpenAPI extension has loaded have `.openapi`. */
+const skuField = idSchema<Sku>(parseSku).openapi({ ...text, description: 'Stock keeping unit' })
+/** The handle of a product in a request body. */
+export const handleField = idSchema<Handle>(parseHandle).openapi({
+  ...text,
+  description: 'Name of a product in addresses',
+})
+
+/** An idempotency key in a form. */
+export const keyField = z.string().regex(/^[\x21-\x7e]{1,200}$/)
+/** The optional Idempotency-Key header. */
+export const keyHeader = z.object({ 'Idempotency-Key': z.string().min(1).max(200).optional() })
+/** The request headers of a catalog change. */
+export const changeHeaders = z
+  .object({
+    'Souk-Admin': z.string().min(1).max(60).optional().openapi({
+      description:
+        'With the administrator token: your name for the history (percent-encoded UTF-8); default `admin`. Any other key has its own name',
+    }),
+  })
+  .extend(keyHeader.shape)
+
+const flagSchema = z
+  .enum(['true', 'false', '1', '0', ''])
+  .transform((value) => value === 'true' || value === '1' || value === '')
+  .openapi({ type: 'boolean' })
+
+const limitSchema = z
+  .string()
+  .regex(/^\d{1,4}$/, `a whole number from 1 to ${listLimitMax}`)
+  .transform(Number)
+  .pipe(z.int().min(1).max(listLimitMax))
+  .default(listLimitDefault)
+  .openapi({ type: 'integer', minimum: 1, maximum: listLimitMax, default: listLimitDefault })
+
+/** The query parameters for cursor pagination. */
+export const pageQuery = z.object({
+  limit: limitSchema,
+  cursor: z.string().min(1).max(cursorLengthMax).optional(),
+})
+
+/** A price in a query, in minor units. */
+function priceQuery(description: string) {
+  return z
+    .string()
+    .regex(/^\d{1,10}$/, `minor units, a whole number up to ${priceAmountMax}`)
+    .transform(Number)
+    .pipe(z.int().min(0).max(priceAmountMax))
+    .optional()
+    .openapi({ type: 'integer', minimum: 0, maximum: priceAmountMax, description })
+}
+
+/** The text of a search. */
+export const filterText = z.string().max(queryTextLengthMax).optional()
+/** The category, tag or vendor to filter by. */
+export const filterName = z.string().max(nameLengthMax).optional()
+/** The query of the product list: search, filters, facets and sorting. */
+export const productsQuery = pageQuery.extend({
+  q: filterText.openapi({
+    description:
+      'Words to search for: all must occur. Accents, case and endings don’t matter, and words of three letters may be beginnings. ' +
+      'A handle, a SKU or its beginning finds its product, too',
+  }),
+  nearest: flagSchema.optional().openapi({
+    description:
+      'When no product has all words of `q`: finds what comes nearest, such as another spelling, and adds `nearest`',
+  }),
+  category: filterName,
+  tag: filterName,
+  vendor: filterName,
+  minPrice: priceQuery('Minor units; the price of the cheapest variant is this or more'),
+  maxPrice: priceQuery('Minor units; the price of the cheapest variant is this or less'),
+  facets: flagSchema.optional().openapi({
+    description:
+      'Adds `facets`: categories, vendors, tags and price bands to choose from, each with the `total` that this query ' +
+      'would have with that choice',
+  }),
+  sort: z
+    .enum(['relevance', 'title', 'price', '-price', 'newest'])
+    .optional()
+    .openapi({ description: 'Default: relevance with `q`, else title. Prices: the lowest variant' }),
+})
+/** The query for search suggestions. */
+export const suggestionsQuery = z.object({
+  q: z.string().max(queryTextLengthMax).openapi({ description: 'The text typed so far' }),
+})
+/** The query of the admin's product list, which can also filter by status. */
+export const adminProductsQuery = productsQuery.extend({ status: productStatusSchema.optional() })
+/** The query of a shopper's order list. */
+export const ordersQuery = pageQuery.extend({ status: orderStatusSchema.optional() })
+/** A date (midnight UTC) or a timestamp, normalized to the ISO format that the log stores. */
+const timestampSchema = z
+  .union([z.iso.date(), z.iso.datetime({ offset: true })])
+  .transform((text) => new Date(text).toISOString())
+  .openapi({ type: 'string', description: 'RFC 3339: a day (UTC) or a moment with its offset' })
+/** Parses an RFC 3339 date or timestamp to an ISO string in UTC. Returns undefined if it is invalid. */
+export function parseTimestamp(text: string | undefined): string | undefined {
+  return timestampSchema.safeParse(text).data
+}
+/** The query of the cluster event list. */
+export const clusterEventsQuery = z.object({
+  after: timestampSchema.optional().openapi({ description: 'The `at` of an event: only what came after it' }),
+  limit: limitSchema,
+})
+/** The filters for orders. An order must match all that are given. */
+export const orderFilterQuery = z.object({
+  status: orderStatusSchema.optional(),
+  payment: orderPaymentSchema.optional(),
+  open: openOrdersSchema.optional().openapi({
+    description:
+      'Neither shipped nor cancelled: `any`, `unpaid`, or `paid`, to which those belong that cost nothing',
+  }),
+  user: idSchema(parseUserId).optional().openapi(text),
+  number: z.string().min(1).max(40).optional().openapi({ description: 'The readable number, exactly' }),
+  q: z.string().min(1).max(queryTextLengthMax).optional().openapi({
+    description:
+      'Part of number, title, SKU, contact or note. A page looks at 5,000 orders, so it may hold fewer than `limit` and still have a `next`',
+  }),
+  from: timestampSchema.optional(),
+  to: timestampSchema.optional(),
+  sort: z.enum(['newest', 'oldest']).optional().openapi({ description: 'Default: newest' }),
+})
+/** The query of the admin's order list. */
+export const adminOrdersQuery = pageQuery
+  .extend(orderFilterQuery.shape)
+  .extend({ local: flagSchema.optional() })
+/** The `local` flag, which reads this node's copy instead of making a linearizable read. */
+export const localQuery = z.object({ local: flagSchema.optional() })
+/** The query of the catalog's history. */
+export const historyQuery = pageQuery.extend({
+  handle: idSchema(parseHandle)
+    .optional()
+    .openapi({
+      ...text,
+      maxLength: 255,
+      description: 'Only changes of this product',
+    }),
+})
+/** The query of a catalog import. */
+export const importQuery = z.object({ dryRun: flagSchema.optional() })
+/** The query of an export. */
+export const exportQuery = z.object({ format: z.enum(['csv', 'jsonl']).default('csv') })
+/** The query of the order export. */
+export const orderExportQuery = orderFilterQuery.extend(exportQuery.shape)
+
+/** A field of a response that a client may send back with PUT or PATCH, and that only the shop sets. */
+export const readOnlyField = z
+  .unknown()
+  .optional()
+  .openapi({ description: 'Read-only. Accepted so that a response can be sent back; it changes nothing' })
+/** A field of a response that repeats the last segment of the path. Handlers check it with `requireSameAsPath`. */
+export const pathField = z
+  .string()
+  .optional()
+  .openapi({ description: 'If present, it must be the one in the path' })
+
+/** A validated e-mail in a request body. */
+export const emailField = z
+  .string()
+  .trim()
+  .max(254)
+  .pipe(z.email('not an e-mail address'))
+  .openapi({ type: 'string', format: 'email' })
+
+/** The body of a registration. */
+export const accountBody = z
+  .strictObject({
+    email: emailField,
+    password: z.string().min(8, 'at least 8 characters').max(200, 'at most 200 characters'),
+    name: z.string().trim().min(1).max(200).optional(),
+  })
+  .openapi('NewAccount')
+
+/** The body of a login. */
+export const loginBody = z
+  .strictObject({ email: z.string().min(1).max(254), password: z.string().min(1).max(200) })
+  .openapi('LogOn')
+
+const knownPassword = loginBody.shape.password
+/** The body of a password change. */
+export const passwordBody = z
+  .strictObject({ current: knownPassword, password: accountBody.shape.password })
+  .openapi('NewPassword')
+/** The body that requests a password reset. */
+export const resetRequestBody = z.strictObject({ email: emailField }).openapi('ForgottenPassword')
+/** The body that completes a password reset. */
+export const resetBody = z
+  .strictObject({ token: z.string().min(1).max(2_000), password: accountBody.shape.password })
+  .openapi('ResetPassword')
+/** The body that confirms the deletion of an account. */
+export const deleteAccountBody = z.strictObject({ password: knownPassword }).openapi('DeleteAccount')
+/** The query of a logout. */
+export const logoutQuery = z.strictObject({
+  everywhere: flagSchema.optional().openapi({ description: 'All sessions of this user, on every device' }),
+})
+
+/** The body that adds an item to the cart. */
+export const addItemBody = z
+  .strictObject({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })
+  .openapi('AddItem')
+/** The body that sets the quantity of a cart item. */
+export const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
+
+const addressShape = {
+  name: z.string().max(200).optional(),
+  address: z.string().max(addressLengthMax).optional().openapi({
+    description: 'Street and number, or the whole address when the fields below are absent',
+  }),
+  postalCode: z.string().max(20).optional(),
+  city: z.string().max(200).optional(),
+  region: z.string().max(200).optional().openapi({ description: 'State or province' }),
+  country: z
+    .string()
+    .regex(/^[A-Z]{2}$/, 'two capital letters')
+    .optional()
+    .openapi({ description: 'ISO 3166-1, two letters' }),
+  phone: z.string().max(40).optional(),
+}
+/** The body that saves a postal address. */
+export const addressBody = z.strictObject({ ...addressShape, id: pathField }).openapi('Address')
+const contact = z.strictObject({ ...addressShape, email: z.string().max(254).optional() }).openapi('Contact')
+
+/** The body that places an order. */
+export const orderBody = z
+  .strictObject({
+    hash: z
+      .string()
+      .min(1)
+      .max(shownCartLengthMax)
+      .openapi({ description: 'The `hash` of the cart answer agreed to, as it is, or `*`' }),
+    contact: contact.optional().openapi({
+      description: 'The order’s recipient. The shop’s own checkout requires name, e-mail and address',
+    }),
+    note: z.string().max(noteLengthMax).optional(),
+  })
+  .openapi('NewOrder')
+
+const parcelText = z.string().trim().min(1).max(100)
+/** The carrier and tracking number of a shipment. */
+export const shipmentFields = z
+  .strictObject({ carrier: parcelText.optional(), tracking: parcelText.optional() })
+  .openapi('Shipment')
+/** The request headers of an order change. */
+export const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).extend({
+  'If-Match': z.string().optional().openapi({ description: 'The `ETag` of the order that you read' }),
+})
+/**
+ * The body that changes an order's status. It accepts every status, and the order state machine rejects invalid transitions
+ * with `conflict`.
+ */
+export const orderStatusBody = z
+  .strictObject({
+    status: orderStatusSchema,
+    reference: z.string().trim().min(1).max(referenceLengthMax).optional().openapi({
+      description:
+        'Your own id of this change. `paid` and `refunded` need that of the payment or refund. Repeated, it is one change. `refunded` stands for a whole payment; there are no partial refunds',
+    }),
+    shipment: shipmentFields
+      .optional()
+      .openapi({ description: 'With `shipped`; also for an order that is shipped' }),
+  })
+  .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
+    path: ['shipment'],
+    message: 'only with the status shipped',
+  })
+  .openapi('OrderStatus')
+/** The body of a primary transfer. */
+export const primaryTransferBody = z
+  .strictObject({
+    node: idSchema(parseNodeName)
+      .optional()
+      .openapi({ ...text, minLength: 1, maxLength: 63 }),
+  })
+  .openapi('HandOver')
+/** The body that sets a log level. */
+export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
+/** The body that changes a cluster member. */
+export const memberBody = z
+  .strictObject({
+    eligible: z.boolean().optional(),
+    draining: z.boolean().optional(),
+    capacity: z.number().min(0).max(1_000).optional(),
+    replaceable: z.boolean().optional().openapi({
+      description:
+        'Its disk is lost: the next node that joins under its name takes its place. Only while it is down',
+    }),
+  })
+  .refine((patch) => Object.keys(patch).length > 0, 'eligible, draining, capacity or replaceable')
+  .openapi('MemberPatch')
+
+/** Trimmed like CSV fields, so that an export round-trips. */
+const trimmed = z.string().trim().max(nameLengthMax)
+const name = trimmed.min(1)
+const fields = productFieldsSchema.shape
+const variantBody = z.strictObject({
+  sku: skuField,
+  title: z.string().max(500).optional(),
+  options: z.record(name, name).default({}),
+  price: z.strictObject({
+    amount: z.int().min(0).max(priceAmountMax),
+    currency: currencySchema,
+    digits: z
+      .int()
+      .optional()
+      .openapi({ description: 'If present, it must equal the `digits` of the shop’s amounts' }),
+  }),
+})
+/** CSV separates tags by commas. */
+const tagsField = z
+  .array(
+    z
+      .string()
+      .trim()
+      .min(1)
+      .max(nameLengthMax)
+      .regex(/^[^,]*$/, 'a tag has no comma'),
+  )
+  .max(250)
+const imagesField = z
+  .array(z.strictObject({ src: z.string().trim().min(1).max(2_000), alt: z.string().max(500).default('') }))
+  .max(250)
+
+const bodyFields = {
+  handle: handleField.optional(),
+  title: fields.title,
+  description: fields.description,
+  vendor: trimmed,
+  category: trimmed,
+  tags: tagsField,
+  images: imagesField,
+  status: fields.status,
+  options: z.array(z.strictObject({ name, values: z.array(name).max(500) })).max(10),
+  variants: z.array(variantBody).min(1).max(500),
+  catalogVersion: readOnlyField,
+  updatedAt: readOnlyField,
+}
+/** The body that replaces a product (PUT). An absent field gets its default. */
+export const productBody = z
+  .strictObject({
+    ...bodyFields,
+    description: bodyFields.description.default(''),
+    vendor: bodyFields.vendor.default(''),
+    category: bodyFields.category.default(''),
+    tags: tagsField.default([]),
+    images: imagesField.default([]),
+    status: bodyFields.status.default('active'),
+    options: bodyFields.options.optional(),
+  })
+  .openapi('ProductBody')
+/** A validated `productBody`. */
+export type ProductBody = z.output<typeof productBody>
+
+/** The body that patches a product (JSON Merge Patch, RFC 7396). `null` resets a field that has a default. */
+export const productPatchBody = z
+  .strictObject({
+    handle: bodyFields.handle,
+    title: bodyFields.title.optional(),
+    description: bodyFields.description.nullable().optional(),
+    vendor: bodyFields.vendor.nullable().optional(),
+    category: bodyFields.category.nullable().optional(),
+    tags: tagsField.nullable().optional(),
+    images: imagesField.nullable().optional(),
+    status: bodyFields.status.nullable().optional(),
+    options: bodyFields.options.nullable().optional(),
+    variants: bodyFields.variants.optional(),
+    catalogVersion: readOnlyField,
+    updatedAt: readOnlyField,
+  })
+  .openapi('ProductPatch')
+/** A validated `productPatchBody`. */
+export type ProductPatchBody = z.output<typeof productPatchBody>
+
+/** One line of a JSON Lines import. */
+export const productLine = productPatchBody.extend({ handle: handleField })

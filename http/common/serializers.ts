@@ -1,0 +1,150 @@
+import { z } from 'zod'
+import type { Currency } from '../../node/util/currencies.ts'
+import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/orders/order.ts'
+import type { Assignment } from '../../node/api.ts'
+import type { CartView } from '../../node/shop/carts/cart.ts'
+import type { UserInfo } from '../../node/shop/accounts/account.ts'
+import type { AppContext } from '../context.ts'
+import { formatRevision } from './versions.ts'
+import { trackingUrl } from './carriers.ts'
+import { cartResponse, orderResponse } from './response-schemas.ts'
+import type { moneyResponse } from './response-schemas.ts'
+
+type Money = z.output<typeof moneyResponse>
+
+/** Returns an amount in minor units as the API shows it. */
+export function serializeMoney(amount: number, { code, digits }: Currency): Money {
+  return { amount, currency: code, digits }
+}
+
+/** Nothing else in a product matches: options are strings, and quotes inside strings are escaped. */
+const storedPrice = /"price":\{"amount":\d+,"currency":"[A-Z]{3}"/g
+
+/**
+ * Returns the stored JSON of products as the API shows it, with `digits` in each price. The stored JSON lacks them because the
+ * catalog's digest covers it. It is not parsed, because that would dominate the cost of a list.
+ */
+export function serializeProduct(storedJson: string, { digits }: Currency): string {
+  return storedJson.replace(storedPrice, `$&,"digits":${digits}`)
+}
+
+/** Copies only the fields that the schema declares, so that internal fields do not leak. */
+function pick({ shape }: z.ZodObject, record: { readonly [name: string]: unknown }): object {
+  const document: { [name: string]: unknown } = {}
+  for (const name in shape) if (record[name] !== undefined) document[name] = record[name]
+  return document
+}
+
+/** Serializes a cart for the API. */
+export function serializeCart(cart: CartView, currency: Currency): object {
+  const items = cart.items.map((item) => ({
+    ...item,
+    unitPrice: serializeMoney(item.unitPrice, currency),
+    lineTotal: serializeMoney(item.lineTotal, currency),
+    ...(item.previousPrice === undefined
+      ? {}
+      : { previousPrice: serializeMoney(item.previousPrice, currency) }),
+  }))
+  return pick(cartResponse, { ...cart, items, total: serializeMoney(cart.total, currency) })
+}
+
+/** Serializes an order for staff and integrations. */
+export function serializeOrder(order: OrderRecord, currency: Currency): object {
+  const lines = order.lines.map(({ unitPrice, ...line }) => ({
+    ...line,
+    unitPrice: serializeMoney(unitPrice, currency),
+    lineTotal: serializeMoney(unitPrice * line.quantity, currency),
+  }))
+  const url = trackingUrl(order.shipment ?? {})
+  const shipment = url === null ? order.shipment : { ...order.shipment, url }
+  return pick(orderResponse, { ...order, lines, shipment, total: serializeMoney(order.total, currency) })
+}
+
+/** Serializes an order for its shopper, without staff names, payment references and the erasure flag. */
+export function serializeOrderForShopper(
+  { erasure: _erasure, ...order }: OrderRecord,
+  currency: Currency,
+): object {
+  return serializeOrder(
+    {
+      ...order,
+      history: order.history.map(({ status, at, by }) => ({ status, at, by })),
+    },
+    currency,
+  )
+}
+
+/** Adds `paymentUrl` to a serialized order if it awaits payment at the payment page. */
+export function withPaymentUrl({ payments }: AppContext, order: OrderRecord, document: object): object {
+  const paymentUrl = payments.urlFor(order)
+  return paymentUrl === null ? document : { ...document, paymentUrl }
+}
+
+/** Returns the ETag header of an order, which is its revision. */
+export function orderHeaders(shop: AppContext, order: OrderRecord): { [name: string]: string } {
+  return { ETag: `"${formatRevision(shop, order)}"` }
+}
+
+/** Returns the Souk-Stale header if no quorum confirmed the read, otherwise no headers. */
+export function staleHeaders({ stale }: { readonly stale: boolean }): { [name: string]: string } {
+  return stale ? { 'Souk-Stale': 'true' } : {}
+}
+
+function markStale(
+  shop: AppContext,
+  document: object,
+  found: { readonly stale: boolean },
+  headers: { readonly [name: string]: string } = {},
+): Response {
+  const marked = found.stale ? { ...document, stale: true } : document
+  return shop.responses.json(marked, 200, { ...headers, ...staleHeaders(found) })
+}
+
+type OrderSerializer = typeof serializeOrder
+
+/** Returns the response for one order, with its ETag, payment URL and stale marker. */
+export function toOrderResponse(
+  shop: AppContext,
+  found: OrderReadResult,
+  serialize: OrderSerializer,
+): Response {
+  const { order } = found
+  const document = serialize(order, shop.node.catalog.currency())
+  return markStale(shop, withPaymentUrl(shop, order, document), found, orderHeaders(shop, order))
+}
+
+/** Returns the response for a page of orders, with its stale marker. */
+export function toOrderPageResponse(shop: AppContext, page: OrderPage, serialize: OrderSerializer): Response {
+  const currency = shop.node.catalog.currency()
+  return markStale(
+    shop,
+    { items: page.items.map((order) => serialize(order, currency)), next: page.next },
+    page,
+  )
+}
+
+/** Serializes the price changes that caused an order to be refused. */
+export function serializeOrderChanges({ changes = [] }: OrderRecord, currency: Currency): object[] {
+  return changes.map((change) => serializeChange(change, currency))
+}
+
+const refusedChange = z.object({ sku: z.string(), old: z.number().nullable(), new: z.number().nullable() })
+
+function serializeChange(change: z.output<typeof refusedChange>, currency: Currency): object {
+  const toMoney = (amount: number | null): Money | null =>
+    amount === null ? null : serializeMoney(amount, currency)
+  return { sku: change.sku, old: toMoney(change.old), new: toMoney(change.new) }
+}
+
+/** Serializes the `changes` in the error of a rejected cart change. If `raw` is malformed, it lists only `sku`. */
+export function serializeCartErrorChanges(raw: unknown, sku: string, currency: Currency): object[] {
+  const parsed = z.array(refusedChange).safeParse(raw)
+  const changes = parsed.success ? parsed.data : [{ sku, old: null, new: null }]
+  return changes.map((change) => serializeChange(change, currency))
+}
+
+/** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
+export function serializeSession(token: string | null, user: UserInfo, assignment: Assignment): object {
+  const { home, epoch, serverSet } = assignment
+  return { ...(token === null ? {} : { token }), user, home, epoch, serverSet }
+}

@@ -1,0 +1,79 @@
+import { ServerResponse } from 'node:http'
+import type { IncomingMessage, OutgoingHttpHeaders, Server } from 'node:http'
+import { Server as Listener } from 'node:net'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import type { ConnectionLimiter } from './security/connection-limiter.ts'
+import { closeGraceMs } from './common/limits.ts'
+
+/** An event loop iteration this short, with no new connection, shows that the accept queue is empty. */
+const idleIterationMs = 0.05
+/** Limits the wait for an empty accept queue, which a busy process may never have. */
+const acceptQueueWaitMs = 200
+/** By this time, a keep-alive client has sent any request that it had ready. */
+const idleAfterMs = 250
+const pollIntervalMs = 25
+
+/**
+ * Stops listening once the accept queue is empty, because the kernel would reset queued connections. Open connections stay
+ * open.
+ */
+export async function closePort(listener: Listener): Promise<void> {
+  let accepted = 0
+  const count = (): void => void (accepted += 1)
+  listener.on('connection', count)
+  const deadlineMs = performance.now() + acceptQueueWaitMs
+  for (let beganMs = performance.now(); beganMs < deadlineMs; beganMs = performance.now()) {
+    const before = accepted
+    await nextTurn()
+    if (accepted === before && performance.now() - beganMs < idleIterationMs) break
+  }
+  listener.off('connection', count)
+  // `http.Server.close` would also close idle connections, on which a request may be in transit.
+  Listener.prototype.close.call(listener)
+}
+
+/** Shuts down an HTTP server without failing requests that are in flight or in transit. */
+export class GracefulShutdown {
+  readonly #connections: ConnectionLimiter
+  #isLeaving = false
+
+  constructor(connections: ConnectionLimiter) {
+    this.#connections = connections
+  }
+
+  get isLeaving(): boolean {
+    return this.#isLeaving
+  }
+
+  /** Makes every further response close its connection, so that clients move to other nodes. */
+  leave(): void {
+    this.#isLeaving = true
+  }
+
+  /** Waits up to `closeGraceMs` for the requests in flight. Resolves when all connections are closed. */
+  async close(server: Server): Promise<void> {
+    this.leave()
+    await closePort(server)
+    const beganMs = performance.now()
+    while (this.#connections.size > 0) {
+      const sinceMs = performance.now() - beganMs
+      if (sinceMs > closeGraceMs) this.#connections.closeAll()
+      else if (sinceMs > idleAfterMs) server.closeIdleConnections()
+      await sleep(pollIntervalMs)
+    }
+    // Clears the server's internal timer for connection timeouts.
+    server.close()
+  }
+}
+
+/**
+ * Returns a response class that disables keep-alive once the shutdown has begun, also for requests that arrived earlier.
+ */
+export function createResponseClass(shutdown: GracefulShutdown): typeof ServerResponse {
+  return class<Request extends IncomingMessage> extends ServerResponse<Request> {
+    override writeHead(status: number, reason?: unknown, headers?: unknown): this {
+      if (shutdown.isLeaving) this.shouldKeepAlive = false
+      return super.writeHead(status, reason as string, headers as OutgoingHttpHeaders)
+    }
+  }
+}

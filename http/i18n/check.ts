@@ -1,0 +1,61 @@
+/** Validates a merchant's overrides of the built-in messages. */
+import { IntlMessageFormat } from 'intl-messageformat'
+import en from './en.json' with { type: 'json' }
+import type { TextName } from './messages.ts'
+
+function isTextName(name: string): name is TextName {
+  return Object.hasOwn(en, name)
+}
+
+type Part = {
+  readonly type: number
+  readonly value?: unknown
+  readonly options?: { readonly [name: string]: { readonly value: readonly Part[] } }
+}
+
+const [plain, literal, hash] = [1, 0, 7]
+const reasons: { readonly [code: string]: string } = {
+  EXPECT_ARGUMENT_CLOSING_BRACE: 'a “{” has no “}”',
+  UNCLOSED_QUOTE_IN_ARGUMENT_STYLE: 'a quote is not closed',
+  EMPTY_ARGUMENT: 'there is nothing between “{” and “}”',
+  MISSING_OTHER_CLAUSE: 'a plural or a choice needs the case “other {…}”',
+  MALFORMED_ARGUMENT: 'the name between “{” and “}” can’t be read',
+  UNMATCHED_CLOSING_TAG: 'a tag is closed that was not opened',
+}
+
+/** Lists each placeholder that a message uses, as `name:type` with the type number of the ICU AST. */
+function listPlaceholders(parts: readonly Part[]): string[] {
+  return parts.flatMap(({ type, value, options = {} }) =>
+    type === literal || type === hash
+      ? []
+      : [
+          `${String(value)}:${type}`,
+          ...Object.values(options).flatMap((option) => listPlaceholders(option.value)),
+        ],
+  )
+}
+
+function parseMessage(text: string): readonly Part[] {
+  return new IntlMessageFormat(text, 'en', undefined, { ignoreTag: true }).getAst() as readonly Part[]
+}
+
+/** Returns why `text` cannot override the message `name`, as a sentence without a period, or null if it can. */
+export function validateMessage(name: string, text: string): string | null {
+  if (!isTextName(name)) return 'there is no text of this name'
+  let uses: string[]
+  try {
+    uses = listPlaceholders(parseMessage(text))
+  } catch (error) {
+    const code = error instanceof Error ? error.message : ''
+    return reasons[code] ?? `it is no ICU message (${code})`
+  }
+  const known = new Set(listPlaceholders(parseMessage(en[name])))
+  const values = [...new Set([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))]
+  const unknown = uses.find((use) => !known.has(use) && !values.some((value) => use === `${value}:${plain}`))
+  if (unknown === undefined) return null
+  const value = unknown.slice(0, unknown.lastIndexOf(':'))
+  if (values.includes(value)) return `{${value}} can’t be used in this way here`
+  const choice =
+    values.length === 0 ? 'this text has none' : `this text has ${values.map((one) => `{${one}}`).join(', ')}`
+  return `there is no {${value}} here: ${choice}`
+}

@@ -1,0 +1,74 @@
+import type { OutputInfo } from 'sharp'
+import { SoukError } from '../../node/util/errors.ts'
+import { imageWidths } from '../../node/shop/images/image.ts'
+import type { ImageSize } from '../../node/shop/images/image.ts'
+import { imagePixelsMax } from '../common/limits.ts'
+
+const sideMax = Math.max(...imageWidths)
+/** WebP quality. Nearly indistinguishable from the original, at about a fifth of the size of a typical JPEG. */
+const quality = 80
+/** The allowlist of libvips loaders. SVG is excluded because it can contain scripts and reference files and URLs. */
+const loaders = ['Jpeg', 'Png', 'Webp', 'Heif', 'Nsgif'].map((format) => `VipsForeignLoad${format}`)
+
+type Sharp = (typeof import('sharp'))['default']
+let loading: Promise<Sharp> | null = null
+
+/** Loaded lazily: this saves memory in a shop without uploads, and a node without the native binary can still serve. */
+async function loadSharp(): Promise<Sharp> {
+  const { default: sharp } = await import('sharp')
+  sharp.cache(false)
+  sharp.block({ operation: ['VipsForeignLoad'] })
+  sharp.unblock({ operation: loaders })
+  return sharp
+}
+
+async function getSharp(): Promise<Sharp> {
+  try {
+    return await (loading ??= loadSharp())
+  } catch (cause) {
+    throw new SoukError('overloaded', 'this server can’t read pictures; another one may', {}, { cause })
+  }
+}
+
+function toDecodeError(cause: unknown): SoukError {
+  const isTooLarge = cause instanceof Error && /pixel limit/.test(cause.message)
+  return isTooLarge
+    ? new SoukError('too-large', `a picture may have at most ${imagePixelsMax / 1_000_000} megapixels`)
+    : new SoukError(
+        'invalid-request',
+        'this is no picture, or a damaged one: JPEG, PNG, WebP, AVIF or GIF',
+        {},
+        { cause },
+      )
+}
+
+/** Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed. */
+async function decode(sharp: Sharp, bytes: Uint8Array): Promise<{ data: Buffer; info: OutputInfo }> {
+  const inside = { width: sideMax, height: sideMax, fit: 'inside', withoutEnlargement: true } as const
+  try {
+    const image = sharp(bytes, { limitInputPixels: imagePixelsMax, failOn: 'error' })
+    return await image.autoOrient().resize(inside).raw().toBuffer({ resolveWithObject: true })
+  } catch (error) {
+    throw toDecodeError(error)
+  }
+}
+
+/**
+ * Encodes an image as WebP in every responsive width, smallest first. Strips metadata (EXIF, GPS) and keeps only the first
+ * frame of an animation.
+ * @throws `invalid-request`, `too-large`, `overloaded` if sharp cannot be loaded
+ */
+export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
+  const sharp = await getSharp()
+  const { data, info } = await decode(sharp, bytes)
+  const { width, height, channels } = info
+  const sizes: ImageSize[] = []
+  for (const each of [...imageWidths.filter((one) => one < width), width]) {
+    const made = await sharp(data, { raw: { width, height, channels } })
+      .resize({ width: each })
+      .webp({ quality, alphaQuality: quality })
+      .toBuffer({ resolveWithObject: true })
+    sizes.push({ width: each, height: made.info.height, bytes: made.data })
+  }
+  return sizes
+}

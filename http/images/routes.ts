@@ -1,0 +1,53 @@
+import type { Context } from 'hono'
+import { SoukError } from '../../node/util/errors.ts'
+import { imageNameSchema } from '../../node/shop/images/image.ts'
+import { markCompressible } from '../common/compression.ts'
+import { serve } from '../requests.ts'
+import type { AppContext } from '../context.ts'
+import { drawingOf } from './drawings/drawing.ts'
+
+/** Image URLs are content-addressed, so they can be cached forever. */
+const cacheImmutable = 'public, max-age=31536000, immutable'
+/** Placeholders may change with a release. */
+const cacheOneDay = 'public, max-age=86400'
+
+/** Returns the width in a file name such as `640.webp` or `2048x1536.webp`, or null. */
+function parseWidth(file: string): number | null {
+  const [, width] = /^(\d{1,5})(?:x\d{1,5})?\.webp$/.exec(file) ?? []
+  return width === undefined ? null : Number(width)
+}
+
+function imageNotFound(): SoukError {
+  return new SoukError('not-found', 'there is no such picture')
+}
+
+/** Registers the routes that serve uploaded images and generated placeholders. */
+export function imageRoutes(shop: AppContext): void {
+  const { responses: answers, node } = shop
+  const serveImage = async ({ req }: Context): Promise<Response> => {
+    const { data: name } = imageNameSchema.safeParse(req.param('name'))
+    const width = parseWidth(req.param('file') ?? '')
+    if (name === undefined || width === null) throw imageNotFound()
+    const size = await node.images.size(name, width)
+    if (size === null) throw imageNotFound()
+    return answers.raw(new Uint8Array(size.bytes), 200, {
+      'Content-Type': 'image/webp',
+      'Cache-Control': cacheImmutable,
+      'X-Content-Type-Options': 'nosniff',
+    })
+  }
+  const servePlaceholder = ({ req }: Context): Response => {
+    const name = (req.param('name') ?? '').replace(/\.svg$/, '')
+    const text = drawingOf(name)
+    const headers = {
+      'Content-Type': 'image/svg+xml',
+      'Cache-Control': cacheOneDay,
+      Vary: 'Accept-Encoding',
+      'X-Content-Type-Options': 'nosniff',
+      'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'",
+    }
+    return markCompressible(answers.raw(text, 200, headers), text)
+  }
+  serve(shop, 'get', '/pictures/:name/:file', serveImage)
+  serve(shop, 'get', '/drawings/:name', servePlaceholder)
+}

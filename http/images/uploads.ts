@@ -1,0 +1,52 @@
+import { SoukError } from '../../node/util/errors.ts'
+import type { NodeApi } from '../../node/api.ts'
+import { formatImageUrl } from '../../node/shop/images/image.ts'
+import type { ImageSize } from '../../node/shop/images/image.ts'
+import { uploadsMax } from '../common/limits.ts'
+import { resizeImage } from './resize.ts'
+
+/** A stored image. `src` is its URL for products; `acks` of the `wanted` replicas have stored it. */
+export type UploadedImage = {
+  readonly src: string
+  readonly width: number
+  readonly height: number
+  readonly acks: number
+  readonly wanted: number
+}
+
+/** Resizes and stores uploaded images, with a limit on concurrent uploads. */
+export class ImageUploader {
+  readonly #images: NodeApi['images']
+  #count = 0
+  /** Serializes resizing, to leave the other CPU cores to shoppers. */
+  #resizeQueue: Promise<unknown> = Promise.resolve()
+
+  constructor(images: NodeApi['images']) {
+    this.#images = images
+  }
+
+  /**
+   * Resizes and stores an image. Calls `read` only after admission, which bounds memory use.
+   * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
+   */
+  async add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {
+    if (this.#count >= uploadsMax)
+      throw new SoukError('overloaded', 'too many pictures arrive at once', {}, { retryAfterSeconds: 2 })
+    this.#count += 1
+    try {
+      const bytes = await read()
+      const sizes = await this.#resize(bytes)
+      const { name, acks, wanted } = await this.#images.add(sizes)
+      const { width, height } = sizes.at(-1) as ImageSize
+      return { src: formatImageUrl({ name, width, height }), width, height, acks, wanted }
+    } finally {
+      this.#count -= 1
+    }
+  }
+
+  async #resize(bytes: Uint8Array): Promise<ImageSize[]> {
+    const made = this.#resizeQueue.then(async () => await resizeImage(bytes))
+    this.#resizeQueue = made.catch(() => undefined)
+    return await made
+  }
+}

@@ -1,0 +1,266 @@
+import { createHash, timingSafeEqual } from 'node:crypto'
+import type { Context } from 'hono'
+import { generateCookie, getCookie } from 'hono/cookie'
+import type { CookieOptions } from 'hono/utils/cookie'
+import { SoukError } from '../../node/util/errors.ts'
+import type { Logger } from '../../node/util/clock.ts'
+import type { NodeApi } from '../../node/api.ts'
+import { WindowCounter } from './window-counter.ts'
+import { getIncoming } from './client-ip.ts'
+import type { ClientIpResolver } from './client-ip.ts'
+import { ThrottledLog } from './throttled-log.ts'
+import { adminGuessWindowMs, adminGuessesMax } from '../common/limits.ts'
+import type { ApiKeys } from './api-keys.ts'
+import type { Role, Staff } from './roles.ts'
+import { parseStaffName, defaultAdminName } from './roles.ts'
+import { isSessionToken } from './tokens.ts'
+import type { SessionClaims, SessionTokens } from './tokens.ts'
+
+/** The name of the cookie that holds a shopper's session token. */
+export const sessionCookie = 'souk_session'
+
+/** Header values are Latin-1 (RFC 9110, section 5.5), so other letters are percent-encoded. */
+function decodeName(raw: string): string | undefined {
+  try {
+    return decodeURIComponent(raw)
+  } catch {
+    return undefined
+  }
+}
+
+/** The result of authenticating a request. */
+export type Credentials =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'invalid' }
+  | { readonly kind: 'staff'; readonly staff: Staff }
+  | ({ readonly kind: 'session' } & AuthenticatedShopper)
+
+/** A shopper's session token with its verified claims. */
+export type Shopper = { readonly token: string; readonly claims: SessionClaims }
+/**
+ * An authenticated shopper. If `byCookie` is true, the token came in an HttpOnly cookie and must not appear in a response
+ * body.
+ */
+export type AuthenticatedShopper = Shopper & { readonly byCookie: boolean }
+
+const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
+
+/** Returns the bearer token: undefined without an Authorization header, null if the header is malformed. */
+function readBearerToken(context: Context): string | null | undefined {
+  const authorization = context.req.header('authorization')
+  if (authorization === undefined) return undefined
+  return /^Bearer +(\S+) *$/i.exec(authorization)?.[1] ?? null
+}
+
+/** Returns `staff`. @throws `forbidden` if its role is not in `allowed`. */
+export function requireRole(staff: Staff, allowed: readonly Role[]): Staff {
+  if (allowed.includes(staff.role)) return staff
+  throw new SoukError(
+    'forbidden',
+    `this needs a key with the role ${allowed.join(' or ')}; yours is ${staff.role}`,
+  )
+}
+
+function sha256(text: string): Buffer {
+  return createHash('sha256').update(text).digest()
+}
+
+/** Authenticates requests as a shopper or as staff, checks for CSRF, and creates session cookies. */
+export class Authenticator {
+  readonly #node: NodeApi
+  readonly #tokens: SessionTokens
+  readonly #keys: ApiKeys
+  #adminHash: Buffer
+  readonly #clients: ClientIpResolver
+  readonly #publicHost: string | null
+  readonly #now: () => number
+  readonly #guesses = new WindowCounter(adminGuessWindowMs)
+  readonly #guessLog: ThrottledLog
+
+  constructor(
+    node: NodeApi,
+    tokens: SessionTokens,
+    options: {
+      adminToken: string
+      keys: ApiKeys
+      clients: ClientIpResolver
+      publicUrl: string | null
+      now: () => number
+      logger: Logger
+    },
+  ) {
+    this.#node = node
+    this.#tokens = tokens
+    this.#keys = options.keys
+    this.#adminHash = sha256(options.adminToken)
+    this.#clients = options.clients
+    this.#publicHost = options.publicUrl === null ? null : new URL(options.publicUrl).host
+    this.#now = options.now
+    this.#guessLog = new ThrottledLog(options.logger, 'somebody sends wrong keys for the back office')
+  }
+
+  /** Replaces the admin token. The previous token stops working immediately. */
+  setAdminToken(token: string): void {
+    this.#adminHash = sha256(token)
+  }
+
+  /**
+   * Returns the staff identity for an API key or the admin token, or null if `token` is neither. The admin token may be
+   * shared, so `name` supplies its user's name.
+   *
+   * @throws `too-many-requests` after too many wrong tokens from this IP address, even if `token` is valid. `behind` if
+   * this node may have missed the key's revocation.
+   */
+  authenticateStaff(context: Context, token: string, name: () => string | null): Staff | null {
+    const address = this.#clients.resolve(getIncoming(context))
+    this.#guesses.requireBelow(address, adminGuessesMax)
+    if (this.#isAdminToken(token)) return { name: name() ?? defaultAdminName, role: 'operator', ends: null }
+    const key = this.#keys.find(token)
+    if (key !== null) {
+      if (!this.#keys.isCurrent())
+        throw new SoukError(
+          'behind',
+          'this node is out of touch with the primary, so it accepts no API keys; use another node, or the administrator token',
+          {},
+          { retryAfterSeconds: 1 },
+        )
+      this.#keys.recordUse(key)
+      return { name: key.name, role: key.role, ends: key.ends }
+    }
+    const guess = `${address} ${sha256(token).toString('base64url')}`
+    // Count each distinct wrong token once: a client that retries a revoked token is not guessing.
+    if (this.#guesses.count(guess) === 0) this.#guesses.increment(address)
+    this.#guesses.increment(guess)
+    this.#guessLog.record({ address })
+    return null
+  }
+
+  #isAdminToken(token: string): boolean {
+    return timingSafeEqual(sha256(token), this.#adminHash)
+  }
+
+  /** Returns a function that checks whether the request's key is still valid with the same role, for long-lived streams. */
+  createKeyCheck(context: Context): () => boolean {
+    const token = readBearerToken(context) ?? ''
+    const role = this.#keys.find(token)?.role
+    return () =>
+      this.#isAdminToken(token) ||
+      (role !== undefined && this.#keys.isCurrent() && this.#keys.find(token)?.role === role)
+  }
+
+  /** Returns whether the session is neither expired nor revoked. */
+  isSessionValid(claims: SessionClaims): boolean {
+    const { users } = this.#node
+    return claims.expiresAtMs > this.#now() && !users.isRevoked(claims) && !users.isExpired(claims.user)
+  }
+
+  /**
+   * Authenticates a request. The Authorization header takes precedence over the cookie.
+   *
+   * @throws `forbidden` for a cross-site write that relies on the cookie (CSRF).
+   */
+  authenticate(context: Context): Credentials {
+    const token = readBearerToken(context)
+    if (token !== undefined) {
+      if (token === null) return { kind: 'invalid' }
+      if (isSessionToken(token)) return this.#authenticateSession(token, false)
+      const staff = this.authenticateStaff(context, token, () => this.#readAdminName(context))
+      return staff === null ? { kind: 'invalid' } : { kind: 'staff', staff }
+    }
+    const cookie = getCookie(context, sessionCookie)
+    if (cookie === undefined) return { kind: 'none' }
+    this.requireSameOrigin(context)
+    return this.#authenticateSession(cookie, true)
+  }
+
+  #authenticateSession(token: string, byCookie: boolean): Credentials {
+    const claims = this.#tokens.read(token)
+    if (claims === null || !this.isSessionValid(claims)) return { kind: 'invalid' }
+    return { kind: 'session', byCookie, token, claims }
+  }
+
+  /**
+   * Protects against CSRF: an unsafe request must be same-origin according to Sec-Fetch-Site or Origin. A client that sends
+   * neither header is not a browser, and passes.
+   *
+   * @throws `forbidden` for a cross-origin request.
+   */
+  requireSameOrigin(context: Context): void {
+    if (safeMethods.has(context.req.method)) return
+    const site = context.req.header('sec-fetch-site')
+    if (site === 'same-origin' || site === 'none') return
+    const origin = context.req.header('origin')
+    if (site === undefined && (origin === undefined || this.#isOwnOrigin(context, origin))) return
+    throw new SoukError('forbidden', 'a cookie is not taken from a page of another site; send a bearer token')
+  }
+
+  #isOwnOrigin(context: Context, origin: string): boolean {
+    const host = URL.parse(origin)?.host
+    if (host === undefined) return false
+    // A proxy may have rewritten Host, while Origin still has the public host.
+    return host === new URL(context.req.url).host || host === this.#publicHost
+  }
+
+  /** Returns the request's shopper. @throws `unauthorized` without a valid session, `forbidden` for staff credentials. */
+  requireShopper(context: Context): AuthenticatedShopper {
+    const credentials = this.authenticate(context)
+    if (credentials.kind === 'session') return credentials
+    if (credentials.kind === 'staff')
+      throw new SoukError('forbidden', 'a key of the staff has no cart and no orders; send a session token')
+    const isMissing = credentials.kind === 'none'
+    throw new SoukError(
+      'unauthorized',
+      isMissing ? 'this needs a session token' : 'the token is no longer valid',
+    )
+  }
+
+  /**
+   * Returns the request's staff identity. Only bearer tokens count.
+   *
+   * @throws `unauthorized` without a valid key, `forbidden` for a shopper or a role that is not in `allowed`.
+   */
+  requireStaff(context: Context, allowed: readonly Role[]): Staff {
+    const credentials = this.authenticate(context)
+    if (credentials.kind === 'staff') return requireRole(credentials.staff, allowed)
+    if (credentials.kind === 'session') throw new SoukError('forbidden', 'this is for administrators')
+    const isMissing = credentials.kind === 'none'
+    const why = isMissing
+      ? 'this needs a key, or the administrator token'
+      : 'this key is unknown, revoked or expired'
+    throw new SoukError('unauthorized', why)
+  }
+
+  /** Returns the name in the Souk-Admin header, or null without one. @throws `invalid-request` if it is malformed. */
+  #readAdminName(context: Context): string | null {
+    const raw = context.req.header('souk-admin')
+    if (raw === undefined) return null
+    const name = parseStaffName(decodeName(raw))
+    if (name !== null) return name
+    throw new SoukError('invalid-request', "Souk-Admin: 1 to 60 letters, digits, spaces and .,'_@-")
+  }
+
+  /** Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie. */
+  createSessionCookie(context: Context, shopper: Shopper | null): string {
+    const restMs = shopper === null ? 0 : shopper.claims.expiresAtMs - this.#now()
+    const maxAge = Math.max(0, Math.floor(restMs / 1_000))
+    return this.#setCookie(context, sessionCookie, shopper?.token ?? '', {
+      sameSite: 'Lax',
+      path: '/',
+      maxAge,
+    })
+  }
+
+  /**
+   * Returns a Set-Cookie value scoped to /admin. A null `value` deletes the cookie. Without `maxAge` (seconds), it lasts
+   * until the browser closes.
+   */
+  createAdminCookie(context: Context, name: string, value: string | null, maxAge?: number): string {
+    const age = value === null ? { maxAge: 0 } : maxAge === undefined ? {} : { maxAge }
+    return this.#setCookie(context, name, value ?? '', { sameSite: 'Strict', path: '/admin', ...age })
+  }
+
+  #setCookie(context: Context, name: string, value: string, options: CookieOptions): string {
+    const secure = this.#clients.isSecure(getIncoming(context))
+    return generateCookie(name, value, { httpOnly: true, secure, ...options })
+  }
+}

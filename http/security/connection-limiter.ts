@@ -1,0 +1,104 @@
+import type { Socket } from 'node:net'
+import type { Logger } from '../../node/util/clock.ts'
+import { connectionsMax } from '../common/limits.ts'
+import type { Timeouts } from '../common/limits.ts'
+import type { ClientIpResolver } from './client-ip.ts'
+import { ConcurrencyLimiter } from './concurrency-limiter.ts'
+import { ThrottledLog } from './throttled-log.ts'
+
+type SendProgress = { sentBytes: number; sinceMs: number }
+type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }
+
+/** `bytesWritten` includes bytes that are still buffered in memory. */
+function countSentBytes({ bytesWritten, writableLength }: Socket): number {
+  return bytesWritten - writableLength
+}
+
+function addTraffic({ receivedBytes, sentBytes }: Traffic, socket: Socket): Traffic {
+  return { receivedBytes: receivedBytes + socket.bytesRead, sentBytes: sentBytes + countSentBytes(socket) }
+}
+
+/** Limits open connections per IP address and per node, and closes connections whose client stops reading. */
+export class ConnectionLimiter {
+  readonly #clients: ClientIpResolver
+  readonly #slots: ConcurrencyLimiter
+  readonly #timeouts: Timeouts
+  readonly #open = new Map<Socket, SendProgress>()
+  #closedTraffic: Traffic = { receivedBytes: 0, sentBytes: 0 }
+  readonly #refusedLog: ThrottledLog
+  readonly #stalledLog: ThrottledLog
+
+  constructor(
+    { clients, logger }: { clients: ClientIpResolver; logger: Logger },
+    perAddressMax: number,
+    timeouts: Timeouts,
+  ) {
+    this.#clients = clients
+    this.#slots = new ConcurrencyLimiter(perAddressMax)
+    this.#timeouts = timeouts
+    this.#refusedLog = new ThrottledLog(
+      logger,
+      'refused connections: their address has as many as it may have',
+    )
+    this.#stalledLog = new ThrottledLog(logger, 'closed connections: their clients did not read the answers')
+  }
+
+  get size(): number {
+    return this.#open.size
+  }
+
+  /** The bytes received and sent since the node started. */
+  get traffic(): Traffic {
+    return [...this.#open.keys()].reduce(addTraffic, this.#closedTraffic)
+  }
+
+  /**
+   * Tracks a new connection, or destroys it if its IP address or the node is at the limit. Trusted proxies have no per-IP
+   * limit.
+   */
+  add(socket: Socket): void {
+    if (this.#open.size >= connectionsMax) {
+      socket.destroy()
+      return
+    }
+    const { remoteAddress } = socket
+    const address = this.#clients.resolve({ headers: {}, socket: { remoteAddress } })
+    const isProxy = this.#clients.isProxy(remoteAddress)
+    if (!isProxy && !this.#slots.tryAcquire(address)) {
+      this.#refusedLog.record({ address })
+      socket.destroy()
+      return
+    }
+    this.#open.set(socket, { sentBytes: 0, sinceMs: performance.now() })
+    socket.once('close', () => {
+      this.#open.delete(socket)
+      this.#closedTraffic = addTraffic(this.#closedTraffic, socket)
+      if (!isProxy) this.#slots.release(address)
+    })
+  }
+
+  /** Closes connections whose pending output has made no progress for too long. Call it periodically. */
+  sweep(): void {
+    const nowMs = performance.now()
+    for (const [socket, sending] of this.#open) {
+      const { writableLength } = socket
+      const sentBytes = countSentBytes(socket)
+      if (writableLength === 0 || sentBytes !== sending.sentBytes) {
+        sending.sentBytes = sentBytes
+        sending.sinceMs = nowMs
+      } else if (nowMs - sending.sinceMs > this.#allowedMs(writableLength)) {
+        this.#stalledLog.record({ address: this.#clients.resolve({ headers: {}, socket }) })
+        socket.destroy()
+      }
+    }
+  }
+
+  closeAll(): void {
+    for (const socket of this.#open.keys()) socket.destroy()
+  }
+
+  #allowedMs(sizeBytes: number): number {
+    const { responseMs: answerMs, responseBytesPerSecondMin: answerBytesPerSecondMin } = this.#timeouts
+    return answerMs + (sizeBytes / answerBytesPerSecondMin) * 1_000
+  }
+}

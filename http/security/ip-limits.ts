@@ -1,0 +1,44 @@
+/** Limits per client IP address. Offices and mobile carriers put many shoppers behind one address (NAT). */
+
+export type IpLimits = {
+  /** Concurrent connections. */
+  readonly connections: number
+  /** Requests whose body is still arriving. */
+  readonly bodies: number
+  /** Concurrent event streams of shoppers. `visitorStreams` limits anonymous streams of cluster events. */
+  readonly streams: number
+  readonly visitorStreams: number
+  /** Failed logins in five minutes, across all accounts. */
+  readonly loginFailures: number
+  /** Failed order lookups by number and e-mail. */
+  readonly orderNumbersPerHour: number
+  /** Password reset requests. Each commits a log entry and may trigger an e-mail to a third party. */
+  readonly passwordLinksPerHour: number
+  readonly registrationsPerHour: number
+  readonly guestsPerHour: number
+}
+
+/**
+ * Returns the limits for `shoppers` behind one IP address (--shoppers-per-address). The estimates for 1,000 shoppers:
+ * - 150 load a page within the keep-alive timeout of 65 s, with up to six connections each: 900 connections.
+ * - 33 cart changes per second, whose bodies take 0.3 s on a phone: 10 pending bodies. 500 cover a stall and cost 32 MB.
+ * - 150 have a page open, some in two tabs: 200 streams. Operators need 20 streams of cluster events.
+ * - Two mistyped passwords per minute: 10 in five minutes. The limit of 300 allows one guess per second.
+ * - 20 order lookups per hour. Order numbers are sequential, so this limit must stay low.
+ * - 20 forget their password per hour, and some ask twice: 40.
+ * - All register in the hour in which the shop opens: 1,000, doubled for headroom.
+ * - All visit once per hour without cookies: 1,000 guests, times ten for scripts.
+ */
+export function computeIpLimits(shoppers: number): IpLimits {
+  return {
+    connections: shoppers,
+    bodies: Math.ceil(shoppers / 2),
+    streams: Math.ceil(shoppers / 5),
+    visitorStreams: Math.ceil(shoppers / 50),
+    loginFailures: Math.ceil(shoppers * 0.3),
+    orderNumbersPerHour: Math.ceil(shoppers / 50),
+    passwordLinksPerHour: Math.ceil(shoppers / 25),
+    registrationsPerHour: 2 * shoppers,
+    guestsPerHour: 10 * shoppers,
+  }
+}

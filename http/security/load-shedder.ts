@@ -1,0 +1,85 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { SoukError } from '../../node/util/errors.ts'
+import type { Logger } from '../../node/util/clock.ts'
+import type { NodeApi } from '../../node/api.ts'
+import { ThrottledLog } from './throttled-log.ts'
+import { StaticError } from './static-errors.ts'
+import type { StaticErrorContext } from './static-errors.ts'
+import { requestsInFlightMax, tickBudgetMs, tickRequestsMin } from '../common/limits.ts'
+import type { RequestMetrics } from '../common/metrics.ts'
+
+/** Paths that operators need during an overload. */
+const exemptPaths =
+  /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-(level|on)))(\?|$)/
+
+const overloaded = new StaticError(
+  new SoukError('overloaded', 'this server has more to do than it can handle; nothing was done'),
+  'Try again in a moment.',
+)
+
+/** Sheds load: rejects requests that the node cannot serve in time with 503 `overloaded`, so that the others stay fast. */
+export class LoadShedder {
+  readonly #context: StaticErrorContext
+  readonly #log: ThrottledLog
+  readonly #nowMs: () => number
+  #isInTick = false
+  #tickBeganMs = 0
+  #requestsInTick = 0
+  #inFlight = 0
+
+  /** `nowMs` is monotonic. */
+  constructor(
+    node: NodeApi,
+    metrics: RequestMetrics,
+    logger: Logger,
+    nowMs: () => number = () => performance.now(),
+  ) {
+    this.#context = { node, metrics }
+    const message = 'more requests arrive than this node can serve; the rest are refused (503 overloaded)'
+    this.#log = new ThrottledLog(logger, message, nowMs)
+    this.#nowMs = nowMs
+  }
+
+  /** The number of requests whose response has not begun. */
+  get inFlight(): number {
+    return this.#inFlight
+  }
+
+  /**
+   * Returns whether to reject the request. Call it once per request, before any other work. Each event loop tick reads all
+   * requests that arrived during the previous tick, serves them for `tickBudgetMs`, and sheds the rest.
+   */
+  shouldShed(url: string): boolean {
+    if (!this.#isInTick) this.#beginTick()
+    this.#requestsInTick += 1
+    const isLate = this.#requestsInTick > tickRequestsMin && this.#nowMs() - this.#tickBeganMs > tickBudgetMs
+    return (isLate || this.#inFlight >= requestsInFlightMax) && !exemptPaths.test(url)
+  }
+
+  readonly #endTick = (): void => {
+    this.#isInTick = false
+  }
+
+  #beginTick(): void {
+    this.#isInTick = true
+    this.#requestsInTick = 0
+    this.#tickBeganMs = this.#nowMs()
+    // Immediates run after all ready sockets have been read.
+    setImmediate(this.#endTick)
+  }
+
+  /** Counts a request as in flight until `response` settles. */
+  async count<T>(response: Promise<T>): Promise<T> {
+    this.#inFlight += 1
+    try {
+      return await response
+    } finally {
+      this.#inFlight -= 1
+    }
+  }
+
+  reject(request: IncomingMessage, response: ServerResponse): void {
+    overloaded.send(this.#context, request, response)
+    this.#log.record({ inFlight: this.#inFlight })
+  }
+}

@@ -1,0 +1,65 @@
+/** Charges requests to the budgets of their clients. */
+import type { Context } from 'hono'
+import { isSoukError } from '../../node/util/errors.ts'
+import { textLength } from '../common/compression.ts'
+import type { AppContext } from '../context.ts'
+import type { Credentials } from './auth.ts'
+import type { Budget } from './budgets.ts'
+import { getIncoming } from './client-ip.ts'
+import type { Client } from './rate-limiter.ts'
+import type { Cost } from './route-costs.ts'
+
+type Handler = (context: Context) => Response | Promise<Response>
+
+/** Authenticates without throwing. The route itself reports invalid credentials. */
+function readCredentials({ auth: gate }: AppContext, context: Context): Credentials {
+  try {
+    return gate.authenticate(context)
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    return { kind: 'invalid' }
+  }
+}
+
+/**
+ * Charges the fixed cost of a request, and returns the client that was charged. A request with an API key is never
+ * rejected.
+ *
+ * @throws `too-many-requests` if the client has used up one of the budgets.
+ */
+export function admit(shop: AppContext, context: Context, { budget, ms, counts }: Cost): Client {
+  const { limiter, clientIps: clients } = shop
+  const credentials = counts === undefined ? null : readCredentials(shop, context)
+  const user = credentials?.kind === 'session' ? credentials.claims.user : undefined
+  const client = { address: clients.resolve(getIncoming(context)), user }
+  const needed: Budget[] = counts === undefined ? [budget] : [budget, counts]
+  const usedUp = needed.find((name) => limiter.waitMs(name, client) > 0)
+  if (usedUp !== undefined && readCredentials(shop, context).kind !== 'staff') limiter.require(usedUp, client)
+  limiter.charge(budget, client, ms)
+  if (counts !== undefined) limiter.charge(counts, client, 1)
+  return client
+}
+
+/** Wraps a handler, so that each request is admitted first, and is charged for its time and for the size of its response. */
+export function metered(shop: AppContext, cost: Cost, handler: Handler): Handler {
+  const { limiter } = shop
+  const { budget, failureMs = 0 } = cost
+  const run = (context: Context, client: Client): Response | Promise<Response> => {
+    const chargeSize = (response: Response): Response => {
+      limiter.chargeResponse(budget, client, textLength(response))
+      return response
+    }
+    const result = limiter.measure(budget, client, () => handler(context))
+    if (!(result instanceof Promise)) return chargeSize(result)
+    return result.then(chargeSize, (error: unknown) => {
+      limiter.charge(budget, client, failureMs)
+      throw error
+    })
+  }
+  if (budget !== 'search') return (context) => run(context, admit(shop, context, cost))
+  return (context) => {
+    admit(shop, context, cost)
+    // The client's earlier searches may use up the budget while this one waits.
+    return shop.searches.run(() => run(context, admit(shop, context, { budget, ms: 0 })))
+  }
+}

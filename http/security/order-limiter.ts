@@ -1,0 +1,70 @@
+/** Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency key. */
+import type { NodeApi } from '../../node/api.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import type { OrderId, UserId } from '../../node/util/ids.ts'
+import { LruMap } from '../../node/util/lru.ts'
+import type { PlaceOrderResult, OrderRequest } from '../../node/shop/orders/order.ts'
+import type { Client, RateLimiter } from './rate-limiter.ts'
+
+/** About 150 bytes each. Recognizing the retry of an evicted order costs a read. */
+const rememberedOrdersMax = 10_000
+/** Every ten order lines are charged as one more order, because they take as much storage. */
+const linesPerOrder = 10
+
+const budgets = ['orders', 'refusedOrders'] as const
+
+type Shopper = Client & { readonly user: UserId }
+
+/** Charges each idempotency key once: one order when it is admitted, and its lines or its refusal when the outcome is known. */
+export class OrderLimiter {
+  readonly #limiter: RateLimiter
+  readonly #orders: NodeApi['orders']
+  readonly #admitted = new LruMap<OrderId, { isOutcomeCharged: boolean }>(rememberedOrdersMax)
+
+  constructor(limiter: RateLimiter, orders: NodeApi['orders']) {
+    this.#limiter = limiter
+    this.#orders = orders
+  }
+
+  /**
+   * Places an order through `NodeApi.orders.place`.
+   *
+   * @throws `too-many-requests` for a new idempotency key beyond the budgets, and the errors of `orders.place`.
+   */
+  async place(shopper: Shopper, request: OrderRequest): Promise<PlaceOrderResult> {
+    const { user } = shopper
+    const id = this.#orders.computeId(user, request.key)
+    const admission =
+      this.#admitted.get(id) ?? this.#admit(shopper, id) ?? (await this.#admitRetry(shopper, id))
+    const result = await this.#orders.place(user, request)
+    if (admission.isOutcomeCharged) return result
+    admission.isOutcomeCharged = true
+    const { status, lines } = result.order
+    this.#limiter.charge('orders', shopper, Math.floor(lines.length / linesPerOrder))
+    if (status === 'refused') this.#limiter.charge('refusedOrders', shopper, 1)
+    else if (status === 'placed') this.#limiter.reset('refusedOrders', user)
+    return result
+  }
+
+  /** Returns null if a budget is used up. */
+  #admit(shopper: Shopper, id: OrderId): { isOutcomeCharged: boolean } | null {
+    if (budgets.some((budget) => this.#limiter.waitMs(budget, shopper) > 0)) return null
+    this.#limiter.charge('orders', shopper, 1)
+    const admission = { isOutcomeCharged: false }
+    this.#admitted.set(id, admission)
+    return admission
+  }
+
+  /** Admits a request beyond the budgets if its order exists, because another node may have admitted the key. */
+  async #admitRetry(shopper: Shopper, id: OrderId): Promise<{ isOutcomeCharged: boolean }> {
+    try {
+      await this.#orders.get(id, shopper.user)
+      return { isOutcomeCharged: true }
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'not-found') throw error
+    }
+    for (const budget of budgets) this.#limiter.require(budget, shopper)
+    // The budgets have recovered during the read.
+    return this.#admit(shopper, id) ?? { isOutcomeCharged: false }
+  }
+}

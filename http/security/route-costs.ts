@@ -1,0 +1,132 @@
+/** The cost of every route that needs no API key. rate-limits.test.ts fails for a route that is missing here. */
+import type { CountBudget, TimeBudget } from './budgets.ts'
+
+/** What one request is charged, besides the measured time of its handler's synchronous part and the size of its response. */
+export type Cost = {
+  readonly budget: TimeBudget
+  /** An estimate of the time that cannot be measured: after an `await`, or at other members. */
+  readonly ms: number
+  /** The extra time that is charged if the handler fails. */
+  readonly failureMs?: number
+  /** A budget from which the request also takes one token. */
+  readonly counts?: CountBudget
+}
+
+/** A read of this node's memory or disk. */
+const local = { budget: 'shop', ms: 0.2 } as const
+/** A request to the home server or to a voter. */
+const remote = { budget: 'shop', ms: 1 } as const
+
+const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]])[] = [
+  // Rate-limiting a health check would make the load balancer take a healthy node out of service.
+  ['free', ['GET /healthz', 'GET /readyz']],
+  [
+    { budget: 'search', ms: 0.2 },
+    [
+      'GET /',
+      'GET /suggestions',
+      'GET /sitemap.xml',
+      'GET /api/products',
+      'GET /api/suggestions',
+      'GET /api/categories',
+    ],
+  ],
+  [{ budget: 'files', ms: 0.1 }, ['GET /assets/{name}', 'GET /drawings/{name}', 'GET /robots.txt']],
+  // An image that this node lacks is requested from every member.
+  [{ budget: 'files', ms: 0.3, failureMs: 20 }, ['GET /pictures/{name}/{file}']],
+  [{ budget: 'system', ms: 5 }, ['GET /metrics']],
+  [
+    { budget: 'system', ms: 0.2 },
+    [
+      'GET /cluster',
+      'GET /docs',
+      'GET /problems',
+      'GET /problems/{name}',
+      'GET /openapi.json',
+      'GET /api/cluster',
+      'GET /api/cluster/events',
+      'GET /api/cluster/history',
+      'GET /admin/log-on',
+      'POST /admin/log-on',
+      'POST /admin/log-off',
+    ],
+  ],
+  [local, ['GET /products/{handle}', 'GET /pages/{name}', 'GET /find-order', 'GET /api/products/{handle}']],
+  [
+    remote,
+    [
+      'GET /cart',
+      'GET /checkout',
+      'GET /orders/{id}',
+      'GET /orders/{id}/pay',
+      'GET /log-on',
+      'GET /register',
+      'GET /forgot',
+      'GET /new-password',
+      'GET /account',
+      'GET /account/addresses/new',
+      'GET /account/addresses/{address}',
+      'GET /api/cart',
+      'GET /api/events',
+      'GET /api/session',
+      'GET /api/account/addresses',
+      'GET /api/orders/{id}',
+      'GET /api/payments/{reference}',
+    ],
+  ],
+  // A page of orders can have 2 MB.
+  [{ budget: 'shop', ms: 10 }, ['GET /orders', 'GET /api/orders']],
+  // `AttemptLimiter` counts these per hour.
+  [remote, ['POST /find-order', 'POST /forgot', 'POST /api/password-resets', 'POST /api/guests']],
+  // Logout is not counted: a session ends only once, so the limits on new sessions bound these writes.
+  [remote, ['POST /log-off', 'POST /account/log-off', 'DELETE /api/session']],
+  // `OrderLimiter` counts these, because it must distinguish a retry from a new order. Each retry of a refused order prices
+  // the cart again.
+  [{ budget: 'shop', ms: 3, failureMs: 20 }, ['POST /checkout', 'POST /api/orders']],
+  [
+    { ...remote, counts: 'cartChanges' },
+    [
+      'POST /cart/items',
+      'POST /cart/change',
+      'POST /orders/{id}/again',
+      'POST /api/cart/items',
+      'PUT /api/cart/items/{sku}',
+      'DELETE /api/cart/items/{sku}',
+      'DELETE /api/cart',
+    ],
+  ],
+  [
+    { ...remote, counts: 'accountChanges' },
+    [
+      'POST /orders/{id}/cancel',
+      'POST /account/addresses/{address}',
+      'POST /account/addresses/{address}/delete',
+      'POST /api/orders/{id}/cancel',
+      'PUT /api/account/addresses/{id}',
+      'DELETE /api/account/addresses/{id}',
+    ],
+  ],
+  [
+    { ...remote, counts: 'passwords' },
+    [
+      'POST /log-on',
+      'POST /register',
+      'POST /new-password',
+      'POST /account/password',
+      'POST /account/delete',
+      'POST /api/session',
+      'POST /api/accounts',
+      'POST /api/password-resets/finish',
+      'PUT /api/account/password',
+      'DELETE /api/account',
+    ],
+  ],
+]
+
+/** Costs by `METHOD /path/{parameter}`. */
+export const routeCosts: ReadonlyMap<string, Cost | 'free'> = new Map(
+  groups.flatMap(([cost, routes]) => routes.map((route) => [route, cost] as const)),
+)
+
+/** The cost of waiting for the catalog version that a request names, on any route. The request stays in memory meanwhile. */
+export const versionWaitCost: Cost = { budget: 'shop', ms: 10 }

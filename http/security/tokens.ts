@@ -1,0 +1,129 @@
+/** Signed tokens for sessions, payment references and password resets. Any node verifies them locally. */
+import { randomUUID } from 'node:crypto'
+import { z } from 'zod'
+import type { LogIndex, UserId } from '../../node/util/ids.ts'
+import type { Emitter } from '../../node/util/emitter.ts'
+import { isGuest } from '../../node/util/ids.ts'
+import { LruMap } from '../../node/util/lru.ts'
+import { userIdSchema } from '../../node/util/id-schemas.ts'
+import { sessionLifetimeMs } from '../common/limits.ts'
+
+/** The purposes of tokens, each with its version prefix. */
+const versions = { session: 's1', payment: 'p1', password: 'w1' } as const
+type Label = keyof typeof versions
+
+/** Signs and verifies with the cluster's keyring. Signatures are base64url. */
+export interface TokenSigner {
+  /** Returns one signature per signing key. */
+  sign(label: Label | 'key', payload: string): readonly string[]
+  /** Returns whether any of the signatures matches any signing key, in constant time. */
+  verify(label: Label, payload: string, signatures: readonly string[]): boolean
+  /** Emitted when the signing keys change. */
+  readonly changed: Emitter
+}
+
+/** The contents of a session token. */
+export type SessionClaims = {
+  readonly id: string
+  readonly user: UserId
+  /** The account's `sessionsSince` when this session began; 0 for a guest. */
+  readonly since: LogIndex
+  /** The cluster in which an account's session began; null for a guest, and in tokens of earlier releases. */
+  readonly cluster: string | null
+  readonly issuedAtMs: number
+  readonly expiresAtMs: number
+}
+
+/** The size of the cache of verified tokens: a few megabytes. */
+const verifiedMax = 10_000
+/** No valid token is longer. */
+const tokenLengthMax = 2_000
+
+/**
+ * Returns the token `VERSION.PAYLOAD.SIGNATURE…`. During a rotation of the secret, it has one signature per signing key.
+ */
+export function signToken(signer: TokenSigner, label: Label, payload: object): string {
+  const signed = `${versions[label]}.${Buffer.from(JSON.stringify(payload)).toString('base64url')}`
+  return [signed, ...signer.sign(label, signed)].join('.')
+}
+
+/** Returns the token's payload, or null if its version prefix or signature is invalid. */
+export function verifyToken(signer: TokenSigner, label: Label, raw: string): unknown {
+  if (raw.length > tokenLengthMax) return null
+  const [given, payload, ...signatures] = raw.split('.')
+  if (given !== versions[label] || !payload) return null
+  if (!signer.verify(label, `${given}.${payload}`, signatures)) return null
+  return JSON.parse(Buffer.from(payload, 'base64url').toString('utf8'))
+}
+
+/**
+ * Returns whether `raw` has the prefix of a session token, without verifying it. Startup rejects an admin token with this
+ * prefix.
+ */
+export function isSessionToken(raw: string): boolean {
+  return raw.startsWith(`${versions.session}.`)
+}
+
+const sessionSchema = z.object({
+  t: z.string().min(1),
+  u: userIdSchema,
+  k: z.enum(['guest', 'account']),
+  g: z.int().min(0),
+  i: z.number(),
+  e: z.number(),
+  c: z.string().optional(),
+})
+
+/** Issues and verifies stateless session tokens. */
+export class SessionTokens {
+  readonly #signer: TokenSigner
+  readonly #now: () => number
+  readonly #cluster: () => string
+  /** Caches verified tokens, because a shopper sends the same one with every request. */
+  readonly #verified = new LruMap<string, SessionClaims>(verifiedMax)
+
+  constructor(signer: TokenSigner, now: () => number, cluster: () => string) {
+    this.#signer = signer
+    this.#now = now
+    this.#cluster = cluster
+    signer.changed.on(() => this.#verified.clear())
+  }
+
+  /** Issues a token for a new session. `since` is the account's `sessionsSince`. */
+  issue(user: UserId, since: LogIndex): { token: string; claims: SessionClaims } {
+    const issuedAtMs = this.#now()
+    const expiresAtMs = issuedAtMs + sessionLifetimeMs
+    const cluster = isGuest(user) ? null : this.#cluster()
+    const claims = { id: randomUUID(), user, since, cluster, issuedAtMs, expiresAtMs }
+    return { token: this.#write(claims), claims }
+  }
+
+  #write(claims: SessionClaims): string {
+    const kind = isGuest(claims.user) ? 'guest' : 'account'
+    const { id: t, user: u, since: g, issuedAtMs: i, expiresAtMs: e, cluster } = claims
+    return signToken(this.#signer, 'session', {
+      t,
+      u,
+      k: kind,
+      g,
+      i,
+      e,
+      ...(cluster === null ? {} : { c: cluster }),
+    })
+  }
+
+  /** Returns the token's claims, or null if it is forged or expired. The caller must check for revocation. */
+  read(raw: string): SessionClaims | null {
+    const claims = this.#verified.get(raw) ?? this.#verify(raw)
+    return claims !== null && claims.expiresAtMs > this.#now() ? claims : null
+  }
+
+  #verify(raw: string): SessionClaims | null {
+    const parsed = sessionSchema.safeParse(verifyToken(this.#signer, 'session', raw))
+    if (!parsed.success) return null
+    const { t, u, g, i, e, c: cluster = null } = parsed.data
+    const claims = { id: t, user: u, since: g, cluster, issuedAtMs: i, expiresAtMs: e }
+    this.#verified.set(raw, claims)
+    return claims
+  }
+}

@@ -1,0 +1,153 @@
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import type { LogoType } from '../brand/brand.ts'
+import { paletteStyles } from '../brand/colors.ts'
+import type { Branding } from '../brand/branding.ts'
+import { negotiateEncoding, isWorthCompressing, compressBest } from '../common/compression.ts'
+import type { Encoding } from '../common/compression.ts'
+import { waitingPage } from './waiting-page.ts'
+
+const types: { readonly [ending: string]: string } = {
+  css: 'text/css; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+  svg: 'image/svg+xml',
+  png: 'image/png',
+  webp: 'image/webp',
+  jpg: 'image/jpeg',
+  woff2: 'font/woff2',
+}
+const own = (name: string): string => new URL(`../assets/${name}`, import.meta.url).href
+const styles = (...names: readonly string[]): string[] => names.map((name) => own(`styles/${name}.css`))
+const font = (name: string): string[] => [
+  import.meta.resolve(`@fontsource-variable/figtree/files/figtree-${name}-wght-normal.woff2`),
+]
+/** The source files of each asset. A stylesheet may reference the assets listed before it. */
+const sources: { readonly [name: string]: readonly string[] } = {
+  'figtree.woff2': font('latin'),
+  'figtree-more.woff2': font('latin-ext'),
+  'shop.css': [
+    import.meta.resolve('@picocss/pico/css/pico.min.css'),
+    ...styles('base', 'frame', 'parts', 'catalog', 'search', 'product', 'cart', 'checkout'),
+  ],
+  'admin.css': styles('admin', 'admin-lists', 'admin-images', 'admin-keys', 'admin-webhooks', 'sheets'),
+  'cluster.css': styles('cluster'),
+  'htmx.js': [import.meta.resolve('htmx.org/dist/htmx.min.js')],
+  'shop.js': [own('shop.js'), own('choices.js'), own('cart.js'), own('search.js')],
+  'admin.js': [own('admin.js')],
+  'images.js': [own('images.js')],
+  'worker.js': [own('worker.js')],
+  'cluster.js': [own('cluster.js')],
+  'souk.svg': [own('souk.svg')],
+}
+/** The admin pages ignore the merchant's branding. */
+const adminColors = { accent: '#1c5d57', paper: '#f6f6f4' }
+
+class Asset {
+  readonly bytes: Uint8Array<ArrayBuffer>
+  readonly type: string
+  readonly hash: string
+  readonly #compressed = new Map<Encoding, Promise<Uint8Array<ArrayBuffer>>>()
+
+  constructor(name: string, text: string | Uint8Array) {
+    this.bytes = new Uint8Array(Buffer.from(text))
+    this.type = types[name.slice(name.lastIndexOf('.') + 1)] ?? ''
+    this.hash = createHash('sha256').update(this.bytes).digest('hex').slice(0, 12)
+  }
+
+  /** Returns null if the client accepts no compression, or if the asset is small or already compressed (images, fonts). */
+  encodingFor(accepted: string | undefined): Encoding | null {
+    const isText = this.type.startsWith('text/') || this.type.endsWith('+xml')
+    return isText && isWorthCompressing(this.bytes) ? negotiateEncoding(accepted) : null
+  }
+
+  /** Returns the compressed bytes, which are cached after the first request. */
+  compress(encoding: Encoding): Promise<Uint8Array<ArrayBuffer>> {
+    const packed = this.#compressed.get(encoding) ?? compressBest(this.bytes, encoding)
+    this.#compressed.set(encoding, packed)
+    return packed
+  }
+}
+
+const cacheForever = 'public, max-age=31536000, immutable'
+/** For URLs without a content hash, whose content may change with a release. */
+const cacheForADay = 'public, max-age=86400'
+
+const logoNames = {
+  'image/svg+xml': 'logo.svg',
+  'image/png': 'logo.png',
+  'image/webp': 'logo.webp',
+  'image/jpeg': 'logo.jpg',
+} as const satisfies { readonly [type in LogoType]: string }
+
+type Files = ReadonlyMap<string, Asset>
+
+let shipped: Files | null = null
+
+/** Returns the built-in assets, which are read on first use. */
+function shippedFiles(): Files {
+  const read = (urls: readonly string[]): Buffer =>
+    Buffer.concat(urls.map((url) => readFileSync(fileURLToPath(url))))
+  shipped ??= new Map(Object.entries(sources).map(([name, urls]) => [name, new Asset(name, read(urls))]))
+  return shipped
+}
+
+/** Returns the asset's URL with a content hash, so that browsers can cache it forever. */
+function toAssetUrl(files: Files, name: string): string {
+  const hash = files.get(name)?.hash
+  return hash === undefined ? `/assets/${name}` : `/assets/${name.replace(/\.\w+$/, `-${hash}$&`)}`
+}
+
+/** Builds all assets with the merchant's branding applied. */
+function buildFiles({ brand, words }: Branding): Files {
+  const files = new Map(shippedFiles())
+  const readText = (name: string): string => Buffer.from(files.get(name)?.bytes ?? '').toString()
+  const put = (name: string, text: string | Uint8Array): void => void files.set(name, new Asset(name, text))
+  const rewriteUrls = (css: string): string =>
+    css.replace(/\/assets\/([\w.-]+)/g, (_, name: string) => toAssetUrl(files, name))
+  put('shop.css', rewriteUrls(readText('shop.css')) + paletteStyles(brand))
+  put('admin.css', readText('admin.css') + paletteStyles(adminColors))
+  put(
+    'worker.js',
+    `const waitingPage = ${JSON.stringify(waitingPage(brand, words))}\n${readText('worker.js')}`,
+  )
+  if (brand.logo !== undefined) put(logoNames[brand.logo.type], Buffer.from(brand.logo.base64, 'base64'))
+  return files
+}
+
+/** The stylesheets, scripts, fonts and logo. They are rebuilt when the branding changes. */
+export class Assets {
+  readonly #branding: Branding
+  #cache: Files | null = null
+
+  constructor(branding: Branding) {
+    this.#branding = branding
+    branding.changed.on(() => (this.#cache = null))
+  }
+
+  get #files(): Files {
+    this.#cache ??= buildFiles(this.#branding)
+    return this.#cache
+  }
+
+  /** Returns the content-hashed URL of an asset. */
+  url(name: string): string {
+    return toAssetUrl(this.#files, name)
+  }
+
+  /** Returns the URL of the merchant's logo, or of Souk's if there is none. */
+  logoUrl(): string {
+    const { logo } = this.#branding.brand
+    return this.url(logo === undefined ? 'souk.svg' : logoNames[logo.type])
+  }
+
+  find(fileName: string): { readonly asset: Asset; readonly cacheControl: string } | null {
+    const plain = this.#files.get(fileName)
+    if (plain !== undefined) return { asset: plain, cacheControl: cacheForADay }
+    const [, stem = '', hash, ending = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
+    const asset = this.#files.get(stem + ending)
+    if (asset === undefined) return null
+    // The hash may belong to another release during a rolling upgrade, so a mismatch must not be cached.
+    return { asset, cacheControl: asset.hash === hash ? cacheForever : 'no-cache' }
+  }
+}

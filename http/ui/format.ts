@@ -1,0 +1,62 @@
+import { createRequire } from 'node:module'
+import { raw } from 'hono/html'
+import type sanitizeHtml from 'sanitize-html'
+import type { Html } from './layout.ts'
+
+const load = createRequire(import.meta.url)
+
+/** Sanitizes HTML. The library is loaded on first use, to keep startup fast. */
+export function sanitize(text: string, rules: sanitizeHtml.IOptions): string {
+  return (load('sanitize-html') as typeof sanitizeHtml)(text, rules)
+}
+
+/** Other tags are removed, and their text stays. */
+const descriptionRules: sanitizeHtml.IOptions = {
+  allowedTags:
+    'p br ul ol li b strong i em u s h2 h3 h4 h5 h6 blockquote code pre table thead tbody tr th td a span div hr'.split(
+      ' ',
+    ),
+  allowedAttributes: { a: ['href', 'title'], td: ['colspan', 'rowspan'], th: ['colspan', 'rowspan'] },
+  allowedSchemes: ['http', 'https', 'mailto'],
+  transformTags: {
+    a: (tagName, attributes) => ({ tagName, attribs: { ...attributes, rel: 'noopener nofollow' } }),
+  },
+  nestingLimit: 30,
+}
+
+/**
+ * The nesting limit, as in browsers. The parser scans all open elements at each end tag, so deeper nesting takes quadratic
+ * time.
+ */
+const openElementsMax = 512
+
+class TooDeep extends Error {}
+
+/** Returns a product description as sanitized HTML, or as plain text if it is nested too deeply. */
+export function safeDescription(description: string): Html | string {
+  let open = 0
+  const onOpenTag = (): void => {
+    open += 1
+    if (open > openElementsMax) throw new TooDeep()
+  }
+  const onCloseTag = (): void => void (open -= 1)
+  try {
+    return raw(sanitize(description, { ...descriptionRules, onOpenTag, onCloseTag }))
+  } catch (error) {
+    if (error instanceof TooDeep) return description
+    throw error
+  }
+}
+
+/** Formats an ISO timestamp as `2026-12-24 18:00:00 UTC`. */
+export function formatTime(iso: string): string {
+  return iso.replace('T', ' ').replace(/\.\d+Z$|Z$/, ' UTC')
+}
+
+/** Returns a query string with its `?`, without empty values. Returns an empty string if no value is set. */
+export function toQueryString(values: { [name: string]: string | undefined }): string {
+  const entries = Object.entries(values).filter(
+    (pair): pair is [string, string] => pair[1] !== undefined && pair[1] !== '',
+  )
+  return entries.length === 0 ? '' : `?${new URLSearchParams(entries).toString()}`
+}

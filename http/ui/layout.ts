@@ -1,0 +1,88 @@
+import { html } from 'hono/html'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import type { HeaderList } from '../common/responses.ts'
+import type { AppContext } from '../context.ts'
+
+/** An escaped HTML fragment. */
+export type Html = ReturnType<typeof html>
+
+/** The content and metadata of a page, before the layout is applied. */
+export type View = {
+  readonly title: string
+  readonly body: Html
+  readonly status?: number
+  readonly headers?: HeaderList
+  /** The canonical path. A page without one is marked `noindex`. */
+  readonly canonical?: string
+  /** The meta description. Defaults to that of the product or the shop. */
+  readonly description?: string
+  /** The page's product, for Open Graph and JSON-LD metadata. */
+  readonly product?: Product
+  /** The text in the search box. */
+  readonly q?: string
+  /** Scripts besides htmx and shop.js. */
+  readonly scripts?: readonly string[]
+  /** Styles besides those of all pages. */
+  readonly styles?: readonly string[]
+}
+
+const htmxConfig = JSON.stringify({
+  // The CSP forbids inline styles.
+  includeIndicatorCSS: false,
+  // A menu that the visitor has opened stays open. The first name is htmx's own default.
+  morphIgnore: ['data-htmx-powered', 'open'],
+})
+
+function head(shop: AppContext, view: View, layout: Layout): Html {
+  const { assets } = shop
+  // Module scripts do not share a global scope.
+  const own = (script: string): Html => html`<script src="${assets.url(script)}" type="module"></script>`
+  const { title, scripts = [], styles = [] } = view
+  return html`<head>
+    <meta charset="utf-8" />
+    <meta name="viewport" content="width=device-width, initial-scale=1" />
+    <meta name="color-scheme" content="light dark" />
+    <meta name="htmx-config" content="${htmxConfig}" />
+    <title>${title === layout.name ? title : `${title} · ${layout.name}`}</title>
+    <link rel="preload" href="${assets.url('figtree.woff2')}" as="font" type="font/woff2" crossorigin />
+    ${['shop.css', ...(layout.styles ?? []), ...styles].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
+    <link rel="icon" href="${layout.icon}" />
+    ${layout.head(view)}
+    <script src="${assets.url('htmx.js')}" defer></script>
+    ${['shop.js', ...(layout.scripts ?? []), ...scripts].map(own)}
+  </head>`
+}
+
+/** The layout around a page: the storefront's or the admin's. */
+export type Layout = {
+  /** The suffix of each page title. */
+  readonly name: string
+  readonly icon: string
+  readonly language: string
+  /** The text of the skip link for keyboard users. */
+  readonly skip: string
+  /** The tags for search engines. */
+  readonly head: (view: View) => Html
+  readonly header: Html
+  readonly footer: Html | ''
+  readonly styles?: readonly string[]
+  readonly scripts?: readonly string[]
+}
+
+/** Renders a view inside a layout as an HTML response. */
+export async function render(shop: AppContext, view: View, layout: Layout): Promise<Response> {
+  const { words } = shop
+  // shop.js shows these texts when a request fails.
+  const [lost, again] = [words.say('frame.lost'), words.say('frame.again')]
+  const text = await html`<!doctype html>
+    <html lang="${layout.language}">
+      ${head(shop, view, layout)}
+      <body data-lost="${lost}" data-again="${again}">
+        <a class="skip" href="#content">${layout.skip}</a>
+        ${layout.header}
+        <main class="container" id="content" tabindex="-1">${view.body}</main>
+        ${layout.footer}
+      </body>
+    </html>`
+  return shop.responses.html(text.toString(), view.status, view.headers)
+}

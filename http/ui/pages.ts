@@ -1,0 +1,197 @@
+/** Defines and serves HTML pages. Every page and form works without JavaScript. */
+import { setTimeout } from 'node:timers/promises'
+import type { Context } from 'hono'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { isCleanText, isGuest } from '../../node/util/ids.ts'
+import type { Shopper } from '../security/auth.ts'
+import { getIncoming } from '../security/client-ip.ts'
+import { withHomeHeader, withHomeHeaderIfAuthenticated } from '../security/home-header.ts'
+import { isForOperators } from '../common/audience.ts'
+import { reportError } from '../common/error-responses.ts'
+import { decodeText, invalidRequest, readBytes, requireType } from '../common/input.ts'
+import { jsonSizeBytesMax } from '../common/limits.ts'
+import type { Problem } from '../common/problems.ts'
+import { serve } from '../requests.ts'
+import type { AppContext } from '../context.ts'
+import { render } from './layout.ts'
+import type { View } from './layout.ts'
+import { adminLayout } from './admin-layout.ts'
+import { shopperProblemView, staffProblemView } from './problem-view.ts'
+import { storefrontLayout } from './storefront-layout.ts'
+import type { Visitor } from './storefront-layout.ts'
+
+type PageResult = View | Response | Promise<View | Response>
+/** The route of an HTML page or form. */
+export type Page = {
+  readonly method: 'get' | 'post'
+  readonly path: string
+  readonly answer: (shop: AppContext, context: Context) => Promise<Response>
+}
+
+/**
+ * Returns `get` and `post` functions that define pages. The callback authenticates the visitor, calls the handler and
+ * applies the layout.
+ */
+export function createPageBuilder<Visit>(
+  wrap: (
+    shop: AppContext,
+    context: Context,
+    handler: (visit: Visit) => PageResult,
+    page: Omit<Page, 'answer'>,
+  ) => Promise<Response>,
+) {
+  const method =
+    (name: Page['method']) =>
+    (path: string, handler: (visit: Visit) => PageResult): Page => ({
+      method: name,
+      path,
+      answer: (shop, context) => wrap(shop, context, handler, { method: name, path }),
+    })
+  return { get: method('get'), post: method('post') }
+}
+
+/** The argument of a storefront page's handler. `shopper` is null without a session. */
+export type Visit = { readonly shop: AppContext; readonly context: Context; readonly shopper: Shopper | null }
+
+/** Defines storefront pages, with a CSRF check and an optional session. */
+export const visitors = createPageBuilder<Visit>(async (shop, context, handler) => {
+  shop.auth.requireSameOrigin(context)
+  const credentials = shop.auth.authenticate(context)
+  const shopper = credentials.kind === 'session' ? credentials : null
+  return await renderStorefront(shop, shopper, await handler({ shop, context, shopper }))
+})
+
+/**
+ * Defines pages without authentication: the console and the API reference. On a port for shoppers only, they use the
+ * storefront layout.
+ */
+export const operators = createPageBuilder<Pick<Visit, 'shop' | 'context'>>(
+  async (shop, context, handler) => {
+    const result = await handler({ shop, context })
+    return result instanceof Response
+      ? result
+      : await render(
+          shop,
+          result,
+          shop.audience === 'everybody'
+            ? adminLayout(shop, { path: context.req.path })
+            : storefrontLayout(shop, { name: null }),
+        )
+  },
+)
+
+/** Renders a view in the storefront layout, or passes a response through, and adds Souk-Home for a shopper. */
+export async function renderStorefront(
+  shop: AppContext,
+  shopper: Shopper | null,
+  result: View | Response,
+): Promise<Response> {
+  const response =
+    result instanceof Response
+      ? result
+      : await render(shop, result, storefrontLayout(shop, await loadVisitor(shop, shopper), result.q))
+  return shopper === null ? response : withHomeHeader(shop, shopper.claims.user, response)
+}
+
+/** The timeout for looking up the shopper's name for the header. */
+const nameWaitMs = 150
+
+async function loadVisitor(shop: AppContext, shopper: Shopper | null): Promise<Visitor> {
+  if (shopper === null || isGuest(shopper.claims.user)) return { name: null }
+  const waiting = setTimeout(nameWaitMs, null, { ref: false })
+  return { name: (await Promise.race([loadName(shop, shopper), waiting])) ?? shop.words.say('account.title') }
+}
+
+async function loadName(shop: AppContext, { claims }: Shopper): Promise<string | null> {
+  try {
+    const { user } = await shop.node.users.describe(claims.user)
+    return user.name ?? user.email ?? null
+  } catch (error) {
+    if (isSoukError(error)) return null
+    throw error
+  }
+}
+
+const securityHeaders = {
+  // No inline scripts and styles.
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+  'Cross-Origin-Opener-Policy': 'same-origin',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Origin-Agent-Cluster': '?1',
+  // With `no-referrer`, browsers send `Origin: null`, which would fail the CSRF check.
+  'Referrer-Policy': 'same-origin',
+  'X-Content-Type-Options': 'nosniff',
+  'X-DNS-Prefetch-Control': 'off',
+  'X-Download-Options': 'noopen',
+  'X-Frame-Options': 'DENY',
+  'X-Permitted-Cross-Domain-Policies': 'none',
+  'X-XSS-Protection': '0',
+}
+
+function withSecurityHeaders(shop: AppContext, context: Context, response: Response): Response {
+  for (const [name, value] of Object.entries(securityHeaders)) response.headers.set(name, value)
+  if (shop.clientIps.isSecure(getIncoming(context)))
+    response.headers.set('Strict-Transport-Security', 'max-age=15552000')
+  return response
+}
+
+/** Returns whether the client accepts HTML, and so gets errors as pages instead of JSON. */
+export function wantsPage(context: Context): boolean {
+  return (context.req.header('accept') ?? '').includes('text/html')
+}
+
+/** Renders a problem as an error page, in the admin or the storefront layout. */
+export async function problemPage(shop: AppContext, context: Context, problem: Problem): Promise<Response> {
+  const isForStaff = shop.audience === 'everybody' && isForOperators(context.req.path)
+  const response = isForStaff
+    ? await render(shop, staffProblemView(problem), adminLayout(shop))
+    : await render(shop, shopperProblemView(problem, shop.words), storefrontLayout(shop, { name: null }))
+  return withSecurityHeaders(shop, context, withHomeHeaderIfAuthenticated(shop, context, response))
+}
+
+/** Registers a page's route, with security headers and error pages. */
+export function servePage(shop: AppContext, { method, path, answer }: Page): void {
+  const handler = async (context: Context): Promise<Response> => {
+    try {
+      return withSecurityHeaders(shop, context, await answer(shop, context))
+    } catch (error) {
+      if (!wantsPage(context)) throw error
+      return await problemPage(shop, context, reportError(shop, context, error))
+    }
+  }
+  serve(shop, method, path, handler)
+}
+
+/** Returns a 303 redirect that sets the given cookies. */
+export function seeOther(shop: AppContext, location: string, ...cookies: string[]): Response {
+  const response = shop.responses.empty(303, { Location: location, 'Cache-Control': 'no-store' })
+  for (const cookie of cookies) response.headers.append('Set-Cookie', cookie)
+  return response
+}
+
+/** Reads a multipart form. @throws `unsupported-type`, `too-large` or `invalid-request`. */
+export async function readMultipart(context: Context, sizeBytesMax: number): Promise<FormData> {
+  requireType(context, ['multipart/form-data'])
+  const bytes = await readBytes(context, sizeBytesMax)
+  const headers = { 'content-type': context.req.header('content-type') ?? '' }
+  return await new Response(new Uint8Array(bytes), { headers }).formData().catch((cause: unknown) => {
+    throw new SoukError('invalid-request', 'the form can’t be read', {}, { cause })
+  })
+}
+
+/**
+ * Reads a URL-encoded form. CR LF becomes LF, because browsers count it as one character for `maxlength`.
+ *
+ * @throws `unsupported-type`, `too-large` or `invalid-request`.
+ */
+export async function readForm(
+  context: Context,
+  sizeBytesMax: number = jsonSizeBytesMax,
+): Promise<{ [name: string]: string }> {
+  requireType(context, ['application/x-www-form-urlencoded'])
+  const text = decodeText(await readBytes(context, sizeBytesMax), 'the form')
+  const fields = Object.fromEntries(new URLSearchParams(text.replace(/%0D%0A/gi, '%0A')))
+  if (!Object.values(fields).every(isCleanText)) throw invalidRequest('the form is not a text')
+  return fields
+}

@@ -1,0 +1,58 @@
+import { html } from 'hono/html'
+import type { SoukError } from '../../node/util/errors.ts'
+import { problemKinds, toProblem } from '../common/problems.ts'
+import type { Problem } from '../common/problems.ts'
+import type { Words } from '../i18n/messages.ts'
+import type { View } from './layout.ts'
+
+const kinds = {
+  400: 'input',
+  401: 'entry',
+  403: 'refused',
+  404: 'missing',
+  405: 'missing',
+  408: 'busy',
+  409: 'changed',
+  410: 'missing',
+  412: 'changed',
+  413: 'input',
+  415: 'input',
+  422: 'input',
+  429: 'often',
+  500: 'failed',
+  503: 'busy',
+  504: 'unknown',
+} as const satisfies { readonly [status in Problem['status']]: string }
+
+/** Gives a form that explains an error the status and the headers of that error, such as `Retry-After`. */
+export function withProblemStatus(view: View, error: SoukError): View {
+  const { status, headers } = toProblem(error)
+  return { ...view, status, headers: { ...view.headers, ...headers } }
+}
+
+/** Renders an error page for shoppers, with translated advice and no technical detail. */
+export function shopperProblemView({ status, headers, body }: Problem, words: Words): View {
+  const kind = kinds[status]
+  const title = words.say(`problem.${kind}`)
+  const { requestId } = body
+  const view = html`<article class="problem narrow">
+    <h1>${title}</h1>
+    <p>${words.say(`problem.${kind}Text`)}</p>
+    ${typeof requestId === 'string' ? html`<p><small>${words.say('problem.number', { number: requestId })}</small></p>` : ''}
+    <p><a href="/" role="button">${words.say('problem.back')}</a></p>
+  </article>`
+  return { title, body: view, status, headers: { ...headers } }
+}
+
+/** Renders an error page for staff, with the problem's detail. */
+export function staffProblemView({ code, status, headers, body: { detail, requestId } }: Problem): View {
+  const { title, meaning } = problemKinds[code]
+  const body = html`<article class="problem">
+    <h1>${title}</h1>
+    <p>${detail}</p>
+    <p><small>${meaning}</small></p>
+    ${typeof requestId === 'string' ? html`<p><small>Request ${requestId}</small></p>` : ''}
+    <p><a href="/admin" role="button" class="secondary">Back office</a></p>
+  </article>`
+  return { title, body, status, headers: { ...headers } }
+}

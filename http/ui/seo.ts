@@ -1,0 +1,104 @@
+import { html, raw } from 'hono/html'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import { formatPrice } from '../common/price.ts'
+import type { AppContext } from '../context.ts'
+import { toQueryString } from './format.ts'
+import { imageUrl } from './image.ts'
+import type { Html, View } from './layout.ts'
+
+/** Search engines truncate longer descriptions. */
+const descriptionLengthMax = 160
+/** Only this many characters of a description are scanned. */
+const scannedLengthMax = 2_000
+const entities: { readonly [name: string]: string } = { amp: '&', lt: '<', gt: '>', quot: '"', nbsp: ' ' }
+
+/** Converts HTML to plain text, truncated to the length of a meta description. */
+export function plainText(text: string): string {
+  const plain = text
+    .slice(0, scannedLengthMax)
+    .replace(/<(script|style)\b[\s\S]*?(<\/\1>|$)/gi, ' ')
+    .replace(/<\/?(a|b|strong|i|em|u|s|span|code)\b[^>]*(>|$)/gi, '')
+    .replace(/<[^>]*(>|$)/g, ' ')
+    .replace(/&(\w{2,4});/g, (entity, name: string) => entities[name] ?? entity)
+    .replace(/\s+/g, ' ')
+    .trim()
+  if (plain.length <= descriptionLengthMax) return plain
+  const cut = plain.slice(0, descriptionLengthMax)
+  return `${cut.slice(0, Math.max(cut.lastIndexOf(' '), descriptionLengthMax / 2))}…`
+}
+
+/** The meta tag that keeps a page out of search indexes. */
+export const noIndex = html`<meta name="robots" content="noindex" />`
+
+/** Renders a page's SEO and Open Graph tags. Tags that need absolute URLs are omitted without --public-url. */
+export function seoHead(shop: AppContext, view: View): Html {
+  const { publicUrl, branding: look } = shop
+  const { title, canonical, product } = view
+  if (canonical === undefined) return noIndex
+  const { name } = look.brand
+  const own = product === undefined ? '' : plainText(product.description)
+  const description = view.description ?? (own === '' ? (look.brand.description ?? '') : own)
+  const property = (key: string, value: string): Html =>
+    html`<meta property="og:${key}" content="${value}" />`
+  return html`${description === '' ? '' : html`<meta name="description" content="${description}" />`}
+  ${property('site_name', name)} ${property('title', title)}
+  ${property('type', product === undefined ? 'website' : 'product')}
+  ${description === '' ? '' : property('description', description)}
+  ${
+    publicUrl === null
+      ? ''
+      : html`<link rel="canonical" href="${publicUrl}${canonical}" />
+          ${property('url', `${publicUrl}${canonical}`)}
+          ${property('image', new URL(findMainImage(product) ?? shop.assets.logoUrl(), publicUrl).href)}`
+  }
+  ${product === undefined ? '' : productJsonLd(shop, product)}`
+}
+
+function findMainImage(product: Product | undefined): string | null {
+  return product === undefined ? null : imageUrl(product.images[0]?.src, product.title)
+}
+
+/** Renders a JSON-LD block. `<` is escaped, so that the data cannot close the script element. */
+function jsonLd(value: object): Html {
+  const text = JSON.stringify({ '@context': 'https://schema.org', ...value }).replaceAll('<', '\\u003c')
+  return html`<script type="application/ld+json">
+    ${raw(text)}
+  </script>`
+}
+
+/** Renders the schema.org Product and BreadcrumbList of a product. */
+function productJsonLd(shop: AppContext, product: Product): Html {
+  const base = shop.publicUrl ?? ''
+  const { title, category, vendor, images, variants } = product
+  const path = `/products/${encodeURIComponent(product.handle)}`
+  const offers = variants.map(({ sku, price }) => ({
+    '@type': 'Offer',
+    sku,
+    price: formatPrice(price.amount, shop.node.catalog.currency().digits),
+    priceCurrency: price.currency,
+    availability: 'https://schema.org/InStock',
+    url: base + path,
+  }))
+  const breadcrumbs = [
+    { name: shop.branding.brand.name, item: `${base}/` },
+    ...(category === '' ? [] : [{ name: category, item: `${base}/${toQueryString({ category })}` }]),
+    { name: title, item: base + path },
+  ]
+  const urls = images.length === 0 ? [findMainImage(product)] : images.map(({ src }) => imageUrl(src, title))
+  return html`${jsonLd({
+    '@type': 'Product',
+    name: title,
+    description: plainText(product.description),
+    image: urls.map((url) => (url?.startsWith('/') === true ? base + url : url)),
+    ...(vendor === '' ? {} : { brand: { '@type': 'Brand', name: vendor } }),
+    offers,
+  })}
+  ${jsonLd({
+    '@type': 'BreadcrumbList',
+    itemListElement: breadcrumbs.map((step, index) => ({
+      '@type': 'ListItem',
+      position: index + 1,
+      ...step,
+    })),
+  })}`
+}

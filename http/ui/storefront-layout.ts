@@ -1,0 +1,94 @@
+import { html } from 'hono/html'
+import { contentPageHref } from '../brand/content-page.ts'
+import { queryTextLengthMax } from '../common/limits.ts'
+import type { AppContext } from '../context.ts'
+import type { Layout, Html } from './layout.ts'
+import { seoHead } from './seo.ts'
+
+/** The shopper as the page header shows them. `name` is null without an account. */
+export type Visitor = { readonly name: string | null }
+
+/** Renders a menu link. Phones show only the icon of the CSS class `name`, and screen readers still read the text. */
+function menuLink(href: string, name: string, text: string, more: Html | '' = ''): Html {
+  return html`<a class="icon ${name}" href="${href}"><span>${text}</span>${more}</a>`
+}
+
+function account({ words }: AppContext, { name }: Visitor): Html {
+  if (name === null) return menuLink('/log-on', 'person', words.say('frame.logOn'))
+  return html`${menuLink('/account', 'who person', name)}
+    <form method="post" action="/log-off"><button class="link">${words.say('frame.logOff')}</button></form>`
+}
+
+/** Renders the home link: the merchant's logo if there is one, otherwise the shop's name. */
+function brand({ branding: look, assets }: AppContext): Html {
+  const { name, logo } = look.brand
+  return logo === undefined
+    ? html`<a class="brand" href="/">${name}</a>`
+    : html`<a class="brand" href="/"><img src="${assets.logoUrl()}" alt="${name}" height="40" /></a>`
+}
+
+function header(shop: AppContext, q: string, visitor: Visitor): Html {
+  const { words } = shop
+  const search = words.say('frame.search')
+  return html`<header class="top">
+    <div class="container">
+      ${brand(shop)}
+      <form class="search" role="search" action="/" method="get">
+        <input
+          type="search"
+          name="q"
+          value="${q}"
+          maxlength="${queryTextLengthMax}"
+          placeholder="${search}"
+          aria-label="${search}"
+        />
+      </form>
+      <nav aria-label="${words.say('frame.menu')}">
+        ${menuLink('/orders', 'parcel', words.say('frame.orders'))}
+        ${menuLink('/cart', 'bag', words.say('frame.cart'), html` <span id="cart-number" hidden></span>`)}
+        ${account(shop, visitor)}
+      </nav>
+    </div>
+  </header>`
+}
+
+function footer({ branding: look, words }: AppContext): Html {
+  const { name, footer: own } = look.brand
+  const { text = '', links: ownLinks = [] } = own ?? {}
+  const links = [
+    ...look.pages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
+    ...ownLinks,
+  ]
+  const paragraphs = text.split(/\n\s*\n/).filter((paragraph) => paragraph.trim() !== '')
+  return html`<footer class="bottom">
+    <div class="container">
+      <div>
+        <strong>${name}</strong>
+        ${paragraphs.map((paragraph) => html`<p>${paragraph}</p>`)}
+      </div>
+      ${
+        links.length === 0
+          ? ''
+          : html`<nav aria-label="${words.say('frame.more')}">
+              <ul>
+                ${links.map(({ label, href }) => html`<li><a href="${href}">${label}</a></li>`)}
+              </ul>
+            </nav>`
+      }
+    </div>
+  </footer>`
+}
+
+/** Returns the layout of the storefront. `q` is the text in the search box. */
+export function storefrontLayout(shop: AppContext, visitor: Visitor, q = ''): Layout {
+  const { words, branding: look, assets } = shop
+  return {
+    name: look.brand.name,
+    icon: assets.logoUrl(),
+    language: words.locale,
+    skip: words.say('frame.skip'),
+    head: (view) => seoHead(shop, view),
+    header: header(shop, q, visitor),
+    footer: footer(shop),
+  }
+}

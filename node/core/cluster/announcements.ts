@@ -1,0 +1,144 @@
+import type { Environment } from '../../util/environment.ts'
+import { every } from '../../util/timing.ts'
+import { Emitter } from '../../util/emitter.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { ClusterRows } from './members-table.ts'
+import type { Members } from './members.ts'
+import { isFarAhead } from '../raft/types.ts'
+import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
+import type { GossipMessage, GossipVerdict } from '../network/messages.ts'
+import type { Transport } from '../network/port.ts'
+import type { ClusterClock } from '../log/cluster-clock.ts'
+
+/** Announcements are repeated for members that missed one. */
+const announceIntervalMs = 1_000
+/** Changes within this window are coalesced into one announcement. */
+const announceSoonDelayMs = 30
+/** The primary counts as unknown when its last announcement is older than this. */
+const hintTtlMs = 4_000
+
+type LeaseHint = {
+  readonly primary: MemberId
+  readonly term: Term
+  readonly voters: readonly MemberId[]
+  readonly learners: readonly MemberId[]
+  readonly configIndex: LogIndex
+  readonly configTerm: Term | undefined
+  readonly heardAtMs: number
+}
+
+/** The dependencies of `Announcer`. */
+export type AnnouncerOptions = Environment & {
+  transport: Pick<Transport, 'publish'>
+  shop: ClusterRows
+  members: Pick<Members, 'changed' | 'selfIsMember' | 'version'>
+  clusterTime: Pick<ClusterClock, 'advance'>
+  raftDriver: Pick<RaftDriver, 'changed' | 'isPrimary' | 'raft'>
+  rpc: Pick<RpcRouter, 'subscribe'>
+}
+
+/**
+ * Gossips the primary's announcements (term, voters, newest versions) and tracks the newest one received. A term learned by
+ * gossip is never persisted.
+ */
+export class Announcer {
+  /** Emitted when an announcement from another member is accepted. */
+  readonly heard = new Emitter<[message: GossipMessage<'lease'>]>()
+  /** Emitted when this node announces itself as primary. */
+  readonly announced = new Emitter<[message: GossipMessage<'lease'>]>()
+  readonly #options: AnnouncerOptions
+  #hint: LeaseHint | null = null
+  #isDue = false
+
+  constructor(options: AnnouncerOptions) {
+    this.#options = options
+    options.rpc.subscribe('lease', (message, from) => this.#receive(message, from))
+    options.raftDriver.changed.on(() => {
+      if (options.raftDriver.raft.role === 'primary') this.soon()
+    })
+    options.members.changed.on(() => this.soon())
+  }
+
+  start(): void {
+    every(this.#options.clock, announceIntervalMs, () => this.#announce())
+  }
+
+  /** Returns the newest announcement, or null if it has expired. */
+  hint(): LeaseHint | null {
+    const hint = this.#hint
+    if (hint === null || this.#options.clock.monotonicMs() - hint.heardAtMs > hintTtlMs) return null
+    return hint
+  }
+
+  /** Returns the newest announcement, however old. Its voter list stays valid until a newer one replaces it. */
+  lastHeard(): LeaseHint | null {
+    return this.#hint
+  }
+
+  /** Expires the current announcement if it came from `member`, which is dead. */
+  died(member: MemberId): void {
+    if (this.#hint?.primary === member) this.#hint = { ...this.#hint, heardAtMs: Number.NEGATIVE_INFINITY }
+  }
+
+  /**
+   * Schedules an announcement. Leadership is checked when the timer fires, because a new primary gets its lease slightly
+   * later.
+   */
+  soon(): void {
+    if (this.#isDue) return
+    this.#isDue = true
+    this.#options.clock.timer(announceSoonDelayMs, () => {
+      this.#isDue = false
+      this.#announce()
+    })
+  }
+
+  #announce(): void {
+    const { shop, selfId, transport, raftDriver, members, clusterTime } = this.#options
+    if (!members.selfIsMember()) return
+    const { version, digest } = shop.versions.current()
+    const { index, term, config } = shop.applied()
+    const message: Omit<GossipMessage<'lease'>, 'logTimeMs'> = {
+      term: raftDriver.raft.term,
+      primary: selfId,
+      catalogVersion: version,
+      catalogDigest: digest,
+      membersVersion: members.version(),
+      ordersIndex: shop.orders.newestIndex(),
+      accountsIndex: shop.accounts.newestIndex(),
+      preferencesIndex: shop.settings.newestIndex(),
+      voters: [...config.voters],
+      learners: [...config.learners],
+      configIndex: index,
+      configTerm: term,
+    }
+    // Check the lease after reading the state, so that a deposed primary never announces.
+    if (!raftDriver.isPrimary()) return
+    const announcement = { ...message, logTimeMs: clusterTime.advance() }
+    this.#accept(announcement)
+    transport.publish('lease', announcement)
+    this.announced.emit(announcement)
+  }
+
+  #receive(message: GossipMessage<'lease'>, from: MemberId): GossipVerdict {
+    const knownTerm = Math.max(this.#options.raftDriver.raft.term, this.#hint?.term ?? 0)
+    if (message.primary !== from || isFarAhead(message.term, knownTerm)) return 'reject'
+    if (this.#isStale(message)) return 'ignore'
+    this.#accept(message)
+    this.heard.emit(message)
+    return 'accept'
+  }
+
+  /** Gossip takes several routes, so announcements can arrive out of order. */
+  #isStale({ term, configIndex }: GossipMessage<'lease'>): boolean {
+    const hint = this.#hint
+    return hint !== null && (term < hint.term || (term === hint.term && configIndex < hint.configIndex))
+  }
+
+  #accept(message: GossipMessage<'lease'>): void {
+    const { primary, term, voters, learners, configIndex, configTerm } = message
+    const heardAtMs = this.#options.clock.monotonicMs()
+    this.#hint = { primary, term, voters, learners, configIndex, configTerm, heardAtMs }
+  }
+}

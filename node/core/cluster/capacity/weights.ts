@@ -1,0 +1,72 @@
+import type { Environment } from '../../../util/environment.ts'
+import type { LogClient } from '../../log/client.ts'
+import { clusterCommands } from '../commands.ts'
+import type { Members } from '../members.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import { commonFeatureLevel } from '../../log/commands.ts'
+import { OverloadDetector } from './overload.ts'
+import type { WeightChange } from './overload.ts'
+import { isSoukError } from '../../../util/errors.ts'
+
+/** Matches the heartbeat interval, since heartbeats carry the load. */
+const sampleIntervalMs = 1_000
+
+type WeightControllerOptions = Environment & {
+  members: Pick<Members, 'get' | 'list'>
+  failureDetector: Pick<FailureDetector, 'alive' | 'get'>
+  log: Pick<LogClient, 'freshCommandId' | 'propose'>
+}
+
+/** Runs on the primary: watches the load that members report and proposes changes to their weights. */
+export class WeightController {
+  readonly #options: WeightControllerOptions
+  readonly #detector = new OverloadDetector()
+  #sampledAtMs = Number.NEGATIVE_INFINITY
+  #isChanging = false
+
+  constructor(options: WeightControllerOptions) {
+    this.#options = options
+  }
+
+  /** Discards all samples. Called while this node is not the primary. */
+  reset(): void {
+    this.#detector.reset()
+  }
+
+  /** Samples the load if a sample is due. Called on the primary, more often than the sample interval. */
+  tick(): void {
+    const { clock, members, failureDetector } = this.#options
+    const nowMs = clock.monotonicMs()
+    if (this.#isChanging || nowMs - this.#sampledAtMs < sampleIntervalMs) return
+    this.#sampledAtMs = nowMs
+    if (commonFeatureLevel(members.list()) < clusterCommands['member.weigh'].level) return
+    const watched = members.list().map(({ id, capacityShare = 1 }) => ({
+      id,
+      alive: failureDetector.alive(id),
+      loadPercent: failureDetector.get(id)?.loadPercent ?? 0,
+      share: capacityShare,
+    }))
+    const change = this.#detector.sample(watched, nowMs)
+    if (change !== null) this.#change(change)
+  }
+
+  #change({ id, share }: WeightChange): void {
+    const { log, logger, members } = this.#options
+    const data = { member: members.get(id)?.node ?? id, share }
+    this.#isChanging = true
+    log
+      .propose(log.freshCommandId(), { kind: 'member.weigh', id, share })
+      .then(
+        () => logger.info(data, 'the load of a member has changed the share of its capacity that is used'),
+        (error: unknown) => {
+          if (!isSoukError(error)) throw error
+          logger.info({ ...data, reason: error.message }, 'the share of a member could not be changed now')
+        },
+      )
+      .finally(() => {
+        this.#isChanging = false
+        // Earlier samples don't reflect the new weight.
+        this.#detector.reset()
+      })
+  }
+}

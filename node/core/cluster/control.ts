@@ -1,0 +1,304 @@
+import type { Environment } from '../../util/environment.ts'
+import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
+import type { Admission } from './joining/admission.ts'
+import type { PrimaryTracker } from './primary-tracker.ts'
+import type { LogClient } from '../log/client.ts'
+import { clusterCommands } from './commands.ts'
+import type { Members } from './members.ts'
+import { commonFeatureLevel } from '../log/commands.ts'
+import type { CommandBody } from '../log/commands.ts'
+import type { PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { MemberId, NodeName, Term } from '../../util/ids.ts'
+import type { LogLevel } from '../../util/log-level.ts'
+import { Emitter } from '../../util/emitter.ts'
+import type { StatusReporter, ClusterView, MemberStatus } from './status.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import { waitUntilDispensable } from './removal-guard.ts'
+import type { RaftDriver } from '../log/driver.ts'
+
+/** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
+const transferTimeoutMs = 4_000
+/** How long the response waits for this node to learn the new primary. An announcement takes about 10 ms. */
+const successorKnownMs = 1_000
+/** Polling is good enough here, because transfers are rare. */
+const primaryPollMs = 10
+/** Time to replace a voter: the successor catches up, two membership changes commit, and gossip spreads the result. */
+const retirementTimeoutMs = 10_000
+const retirementPollMs = 20
+/** Time for the failure detector to declare a crashed member dead (three missed heartbeats). */
+const failureDetectionMs = 4_000
+/** Short, because the handler does no I/O. */
+const logLevelTimeoutMs = 2_000
+
+/** The fields of a member that an operator can change. */
+export type MemberPatch = {
+  eligible?: boolean
+  draining?: boolean
+  capacity?: number
+  replaceable?: boolean
+}
+
+type ClusterControlOptions = Environment & {
+  members: Pick<Members, 'byName' | 'get' | 'list' | 'take' | 'version'>
+  log: LogClient
+  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  failureDetector: Pick<FailureDetector, 'alive'>
+  reads: StatusReporter
+  raftDriver: RaftDriver
+  primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'voters'>
+  admission: Pick<Admission, 'admit'>
+}
+
+/** Carries out operator actions: transfer the primary role, update or remove a member, and set a member's log level. */
+export class ClusterControlService {
+  readonly #options: ClusterControlOptions
+  /** Emitted when an operator sets this node's log level. */
+  readonly logLevelRequested = new Emitter<[level: LogLevel]>()
+
+  constructor(options: ClusterControlOptions) {
+    this.#options = options
+    options.rpc.handle({
+      'hand-over': (_from, { to }) => this.#handleTransfer(to),
+      'log-level': async (_from, { level }) => {
+        this.logLevelRequested.emit(level)
+        return {}
+      },
+      // The joining node shows the error to its operator, so include the remedy.
+      join: (from, { member, currency = null }) =>
+        this.#withRemedy(() => options.admission.admit(from, member, currency)),
+    })
+  }
+
+  view(): ClusterView {
+    return this.#options.reads.view()
+  }
+
+  ready(): { ready: boolean; reason: string } {
+    return this.#options.reads.ready()
+  }
+
+  /** Transfers the primary role to the voter `to`, or to any other voter if null. Returns the new primary. */
+  async handOver(to: NodeName | null): Promise<{ node: NodeName; term: number }> {
+    const { members, clock, primaryTracker } = this.#options
+    const target = to === null ? null : this.#memberId(to)
+    if (target !== null && !primaryTracker.voters().includes(target))
+      throw new SoukError('conflict', `${to} is not a voter`)
+    const deadlineMs = clock.monotonicMs() + transferTimeoutMs
+    const response = await this.#requestPrimary({ kind: 'hand-over', to: target }, deadlineMs)
+    // A non-voter learns of the new primary slightly later. Wait, so that the operator's next command finds it.
+    await this.#waitForPrimary(({ term }) => term >= response.term, clock.monotonicMs() + successorKnownMs)
+    const node = members.get(response.primary)?.node
+    if (node === undefined) throw new SoukError('internal', 'the new primary is not in the member list')
+    return { node, term: response.term }
+  }
+
+  /** Sends the request to the primary. Retries at its successor if the primary has just stepped down. */
+  async #requestPrimary(
+    request: PeerRequestOf<'hand-over'>,
+    deadlineMs: number,
+  ): Promise<PeerResponseOf<'hand-over'>> {
+    const { clock, rpc } = this.#options
+    let refusedBy: { id: MemberId; term: Term } | null = null
+    for (;;) {
+      const before: { id: MemberId; term: Term } | null = refusedBy
+      const isDifferent = (primary: { id: MemberId; term: Term }): boolean =>
+        before === null || primary.id !== before.id || primary.term !== before.term
+      const primary = await this.#waitForPrimary(isDifferent, deadlineMs)
+      if (primary === null) throw noPrimary('there is no primary to hand the lease over')
+      const timeoutMs = Math.max(1, deadlineMs - clock.monotonicMs())
+      try {
+        return await rpc.request(primary.id, request, { timeoutMs })
+      } catch (error) {
+        if (!isSoukError(error) || error.data['notPrimary'] !== true) throw error
+        refusedBy = primary
+      }
+    }
+  }
+
+  /** Waits until the known primary satisfies `test` and returns it, or null at the deadline. */
+  async #waitForPrimary(
+    test: (primary: { id: MemberId; term: Term }) => boolean,
+    deadlineMs: number,
+  ): Promise<{ id: MemberId; term: Term } | null> {
+    const { clock, log } = this.#options
+    for (;;) {
+      const primary = log.primary()
+      if (primary !== null && test(primary)) return primary
+      if (clock.monotonicMs() >= deadlineMs) return null
+      await pause(clock, primaryPollMs)
+    }
+  }
+
+  /**
+   * Updates a member and returns its new status. `confirmed` allows leaving a single replica of the orders.
+   * `acceptsDataLoss` allows replacing a dead member that may hold the only copy of some data.
+   * @throws `needs-confirmation` if a needed flag is missing; `conflict` with `awaitedBy` while other members still copy
+   * its data.
+   */
+  async patchMember(
+    node: NodeName,
+    patch: MemberPatch,
+    confirmed = false,
+    acceptsDataLoss = false,
+  ): Promise<MemberStatus> {
+    const id = this.#memberId(node)
+    const { reads, members } = this.#options
+    const version = members.version()
+    if (patch.replaceable === true) {
+      await this.#waitUntilDead(id, node)
+      await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
+    }
+    if (patch.eligible === false) await this.#retire(id, confirmed)
+    await this.#propose({ kind: 'member.update', id, ...patch }, { waitLocal: true })
+    await this.#refreshMembers(version)
+    const view = reads.member(id)
+    if (view === null) throw new SoukError('not-found', `${node} is not a member any more`)
+    return view
+  }
+
+  /**
+   * Sets the log level of a member.
+   * @throws `not-found`, `outcome-unknown`, or `conflict` if the member is unreachable or runs an older release.
+   */
+  async setLogLevel(node: NodeName, level: LogLevel): Promise<void> {
+    const id = this.#memberId(node)
+    try {
+      await this.#options.rpc.request(id, { kind: 'log-level', level }, { timeoutMs: logLevelTimeoutMs })
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      if (error.data['notSent'] === true) throw new SoukError('conflict', `${node} can't be reached`)
+      if (error.code !== 'invalid-request') throw error
+      throw new SoukError(
+        'conflict',
+        `${node} runs an earlier release; PUT /api/admin/log-level there does it`,
+      )
+    }
+  }
+
+  /** Only a dead member may be replaced. The failure detector needs a moment to notice a killed process. */
+  async #waitUntilDead(id: MemberId, node: NodeName): Promise<void> {
+    const { clock, reads } = this.#options
+    const deadlineMs = clock.monotonicMs() + failureDetectionMs
+    while (reads.member(id)?.alive === true) {
+      if (clock.monotonicMs() >= deadlineMs)
+        throw new SoukError('conflict', `${node} is alive; stop it first`)
+      await pause(clock, retirementPollMs)
+    }
+  }
+
+  /** Removes a member permanently, after moving its vote. Flags and errors are as for `patchMember`. */
+  async removeMember(node: NodeName, confirmed = false, acceptsDataLoss = false): Promise<void> {
+    const id = this.#memberId(node)
+    const { members } = this.#options
+    await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
+    await this.#retire(id, confirmed)
+    await this.#waitUntilReplaced(id)
+    // Check again: the member kept accepting uploads while its vote moved.
+    await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
+    const version = members.version()
+    await this.#propose({ kind: 'member.remove', id }, { waitLocal: true })
+    await this.#refreshMembers(version)
+  }
+
+  async #propose(body: CommandBody, options: { waitLocal?: boolean } = {}): Promise<void> {
+    const { log } = this.#options
+    await this.#withRemedy(() => log.propose(log.freshCommandId(), body, options))
+  }
+
+  /** Runs `work`. If the quorum is lost, retrying is futile, so `no-primary` gets the remedy and no retry delay. */
+  async #withRemedy<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work()
+    } catch (error) {
+      const { troubles, sentence, remedy } = this.#options.reads.health()
+      if (!isSoukError(error) || error.code !== 'no-primary' || troubles[0]?.kind !== 'no-majority')
+        throw error
+      throw new SoukError('no-primary', `${sentence} ${remedy}`)
+    }
+  }
+
+  /**
+   * Makes a member ineligible. Falls back to `member.update`, which needs no confirmation, below the feature level of
+   * `member.retire`.
+   */
+  async #retire(id: MemberId, confirmed: boolean): Promise<void> {
+    const { members } = this.#options
+    const isSupported = commonFeatureLevel(members.list()) >= clusterCommands['member.retire'].level
+    await this.#propose(
+      isSupported ? { kind: 'member.retire', id, confirmed } : { kind: 'member.update', id, eligible: false },
+    )
+  }
+
+  /**
+   * Waits until the member is no longer a voter. This must precede the removal: afterward peers reject its log, and the
+   * operator may wipe its disk at once.
+   */
+  async #waitUntilReplaced(id: MemberId): Promise<void> {
+    const { clock, primaryTracker, raftDriver } = this.#options
+    const deadlineMs = clock.monotonicMs() + retirementTimeoutMs
+    // An uncommitted membership change may still be reverted.
+    const isChanging = (): boolean => primaryTracker.followsLog() && raftDriver.raft.pendingConfigIndex > 0
+    while (primaryTracker.voters().length === 0 || primaryTracker.voters().includes(id) || isChanging()) {
+      if (clock.monotonicMs() >= deadlineMs) throw this.#notReplacedError()
+      await pause(clock, retirementPollMs)
+    }
+  }
+
+  #notReplacedError(): SoukError {
+    const absent = this.#options.reads
+      .view()
+      .members.filter(({ eligible, alive }) => eligible && !alive)
+      .map(({ node }) => node)
+    const how = absent.length === 0 ? 'ask again' : `start or remove ${absent.join(' and ')} first`
+    return noPrimary(`no other member has taken its place as a voter yet, so it stays one; ${how}`)
+  }
+
+  #memberId(node: NodeName): MemberId {
+    // Without a member list this node can't tell that a member does not exist.
+    if (this.#options.members.version() === 0) throw noPrimary('this node is not in a cluster yet')
+    const member = this.#options.members.byName(node)
+    if (member === null) throw new SoukError('not-found', `no member is called ${node}`)
+    return member.id
+  }
+
+  /** Fetches the member list from the primary unless it is newer than `version`, for read-your-writes on non-voters. */
+  async #refreshMembers(version: number): Promise<void> {
+    const { members, log, rpc, selfId } = this.#options
+    const primary = log.primary()
+    if (members.version() > version || primary === null || primary.id === selfId) return
+    const list = await rpc.request(primary.id, { kind: 'members' }, { timeoutMs: transferTimeoutMs })
+    members.take(list)
+  }
+
+  async #handleTransfer(to: MemberId | null): Promise<{ primary: MemberId; term: Term }> {
+    const { clock, selfId, counters } = this.#options
+    const raftDriver = this.#options.raftDriver
+    if (!raftDriver.isPrimary())
+      throw new SoukError(
+        'no-primary',
+        'this node is not the primary',
+        { notPrimary: true },
+        { retryAfterSeconds: 1 },
+      )
+    if (to === selfId) return { primary: selfId, term: raftDriver.raft.term }
+    if (raftDriver.config.voters.length < 2)
+      throw new SoukError('conflict', 'there is no other voter to hand the lease to')
+    const termBefore = raftDriver.raft.term
+    const done = await withTimeout(clock, raftDriver.transfer(to), transferTimeoutMs, () =>
+      noPrimary('the lease was not taken over in time'),
+    )
+    if (!done) throw noPrimary('the other voter did not take the lease; this node keeps it')
+    counters.add('hand_overs_total')
+    return this.#waitForSuccessor(termBefore)
+  }
+
+  /** Waits for the first message from the new primary and returns its id and term. */
+  async #waitForSuccessor(termBefore: Term): Promise<{ primary: MemberId; term: Term }> {
+    const deadlineMs = this.#options.clock.monotonicMs() + transferTimeoutMs
+    const primary = await this.#waitForPrimary(({ term }) => term > termBefore, deadlineMs)
+    if (primary === null) throw noPrimary('the lease was given away, but no successor was heard of in time')
+    return { primary: primary.id, term: primary.term }
+  }
+}

@@ -1,0 +1,130 @@
+import type { Environment } from '../../util/environment.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { Readiness } from './readiness.ts'
+import type { Members } from './members.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { isDiskFull } from '../sqlite/disk-full.ts'
+import type { DrainReason } from './monitoring/health.ts'
+
+/** Drain reasons as logged. For `halted` the Raft driver supplies the text. */
+const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string } = {
+  stopping: 'it is being stopped',
+  starting: 'it is starting',
+  'disk-full': 'the disk is full',
+  'storage-failed': 'its files are lost or damaged',
+  behind: 'the catalog is behind',
+  'no-route': 'it has no route to the primary',
+}
+/** How often a full disk is probed for free space. */
+const retryDelayMs = 5_000
+/** Free space required before draining ends. With less, the first returning user would fill the disk again. */
+const spaceMinBytes = 1024 * 1024
+
+type DrainTrackerOptions = Environment & {
+  local: { reserve(sizeBytes: number): void }
+  members: Pick<Members, 'get'>
+  failureDetector: Pick<FailureDetector, 'alive' | 'announce' | 'get' | 'says'>
+  readiness: Readiness
+  raftDriver: Pick<RaftDriver, 'halted' | 'isFull'>
+}
+
+/**
+ * Tracks which members are draining. A draining member gives up its users and the primary role where another member can
+ * take them.
+ */
+export class DrainTracker {
+  readonly #options: DrainTrackerOptions
+  #hasBeenReady = false
+  #isLocalFull = false
+  #isStopping = false
+  #hasStorageFailed = false
+  readonly #reasonChecks: (() => DrainReason | null)[] = []
+  #trouble: DrainReason | null = null
+
+  constructor(options: DrainTrackerOptions) {
+    this.#options = options
+    options.readiness.add(() => (this.#isStopping ? 'this node is being stopped' : null))
+    options.failureDetector.says(() => ({ draining: this.isDraining(options.selfId) }))
+  }
+
+  /** Registers a check that returns a reason for this node to drain, or null. */
+  because(trouble: () => DrainReason | null): void {
+    this.#reasonChecks.push(trouble)
+  }
+
+  isDraining(member: MemberId): boolean {
+    const { selfId, members, failureDetector } = this.#options
+    if (members.get(member)?.draining === true) return true
+    return member === selfId ? this.ownTrouble() !== null : (failureDetector.get(member)?.draining ?? false)
+  }
+
+  /** Returns whether the member is alive and not draining, so that it can take over users. */
+  isTaking(member: MemberId): boolean {
+    const { selfId, failureDetector } = this.#options
+    const isHeard =
+      member === selfId || (failureDetector.alive(member) && failureDetector.get(member) !== null)
+    return isHeard && !this.isDraining(member)
+  }
+
+  /** Returns whether the member `draining` is draining and another of `members` can take over its users. */
+  shouldYield(draining: MemberId, members: readonly MemberId[]): boolean {
+    return this.isDraining(draining) && members.some((other) => other !== draining && this.isTaking(other))
+  }
+
+  beforeStop(): void {
+    this.#isStopping = true
+    this.ownTrouble()
+  }
+
+  /** Records that this node's files are lost or corrupt, so that its last heartbeat reports it. */
+  storageFailed(): void {
+    this.#hasStorageFailed = true
+  }
+
+  /** Records that a write failed on a full disk. The node drains until space is available again. */
+  foundNoSpace(): void {
+    if (this.#isLocalFull) return
+    this.#isLocalFull = true
+    this.#retryLater()
+  }
+
+  #retryLater(): void {
+    const { clock, local } = this.#options
+    clock.timer(retryDelayMs, () => {
+      try {
+        local.reserve(spaceMinBytes)
+        this.#isLocalFull = false
+      } catch (error) {
+        if (!isDiskFull(error)) throw error
+        this.#retryLater()
+      }
+    })
+  }
+
+  /** Returns why this node drains on its own initiative, or null. Logs and announces each change. */
+  ownTrouble(): DrainReason | null {
+    const { clock, logger, failureDetector, raftDriver } = this.#options
+    const trouble = this.#findReason()
+    if (trouble === this.#trouble) return trouble
+    const before = this.#trouble
+    this.#trouble = trouble
+    const reason = trouble === 'halted' ? raftDriver.halted : trouble && reasonTexts[trouble]
+    if (trouble === null) logger.info({ before }, 'this node takes users again')
+    else if (this.#hasBeenReady && !this.#isStopping)
+      logger.warn({ reason }, 'this node gives its users and its lease to members that can serve them')
+    clock.defer(() => failureDetector.announce())
+    return trouble
+  }
+
+  #findReason(): DrainReason | null {
+    const { raftDriver, readiness } = this.#options
+    if (this.#hasStorageFailed) return 'storage-failed'
+    if (this.#isStopping) return 'stopping'
+    if (this.#isLocalFull || raftDriver.isFull) return 'disk-full'
+    if (raftDriver.halted !== null) return 'halted'
+    this.#hasBeenReady ||= readiness.reason() === null
+    if (!this.#hasBeenReady) return 'starting'
+    return this.#reasonChecks.map((trouble) => trouble()).find((trouble) => trouble !== null) ?? null
+  }
+}

@@ -1,0 +1,382 @@
+import type { Environment } from '../../util/environment.ts'
+import { emptyDigest } from '../../util/digest.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { ClusterStores } from './members-table.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { alignedDelayMs } from '../../util/timing.ts'
+import type { Members } from './members.ts'
+import type { CatalogVersion, Digest, LogIndex, MemberId } from '../../util/ids.ts'
+import type { GossipMessage, GossipVerdict } from '../network/messages.ts'
+import type { PeerInfo, Transport } from '../network/port.ts'
+import type { Backlog } from './backlog.ts'
+import type { IncarnationTracker } from './incarnations/incarnations.ts'
+import type { Absence } from './monitoring/health.ts'
+import type { SelfReport } from './monitoring/event.ts'
+import type { MemberStats } from './monitoring/stats.ts'
+
+const heartbeatIntervalMs = 1_000
+/** Above this size the interval grows with the cluster. Otherwise the heartbeats of 25 members keep two cores busy. */
+const membersAtFullRate = 10
+/** A member counts as dead after three missed heartbeats, so one lost message is tolerated. */
+const missedHeartbeatsMax = 3.2
+/** This long after startup, every live member's heartbeat has arrived, so a missing one means that the member is down. */
+const warmUpMs = 5_000
+/** Delay before probing a port again that did not refuse the connection. */
+const probeRetryDelayMs = 500
+
+/** The member list versions up to which a member's cart hand-off has progressed. */
+export type PlacementVersions = {
+  readonly placedVersion: LogIndex
+  readonly settledVersion: LogIndex
+}
+
+/** The contents of a member's last heartbeat. */
+export type Heartbeat = PlacementVersions & {
+  readonly member: MemberId
+  readonly draining: boolean
+  readonly users: number
+  readonly carts: number
+  readonly undeliveredCarts: number
+  readonly underReplicatedCarts: number
+  readonly oldestUndeliveredMs: number
+  readonly oldestUnderReplicatedMs: number
+  readonly loadPercent: number
+  readonly catalogVersion: CatalogVersion
+  readonly catalogDigest: Digest
+  readonly backups?: NonNullable<GossipMessage<'presence'>['backups']>
+  /** Absent for older releases. */
+  readonly backlogs?: Backlog[]
+  readonly imageCursor?: string
+  readonly siblings?: string[]
+  /** Members to which the sender's direct link has failed. */
+  readonly unreachable?: MemberId[]
+  readonly report: SelfReport
+  /** Null if the member sent no stats. */
+  readonly vitals: MemberStats | null
+  /** Monotonic time at which the heartbeat arrived. */
+  readonly heardAtMs: number
+}
+
+type PeerState = {
+  info: Heartbeat | null
+  alive: boolean
+  heardAtMs: number
+  starts: number
+  sequence: number
+  /** The member announced its shutdown, so later messages of this incarnation don't mark it alive. */
+  stopping: boolean
+  /** The member's port refuses connections, so its process has exited. */
+  isGone: boolean
+}
+
+/** This node's own heartbeat, to which each module adds fields. */
+type OwnHeartbeat = Omit<Heartbeat, 'member' | 'heardAtMs'>
+const emptyReport: SelfReport = {
+  trouble: null,
+  standstills: 0,
+  lastStandstillMs: 0,
+  repairs: 0,
+  failedBackups: 0,
+  handedOverTerm: 0,
+}
+const defaultHeartbeat: OwnHeartbeat = {
+  draining: false,
+  users: 0,
+  carts: 0,
+  undeliveredCarts: 0,
+  underReplicatedCarts: 0,
+  oldestUndeliveredMs: 0,
+  oldestUnderReplicatedMs: 0,
+  placedVersion: 0,
+  settledVersion: 0,
+  loadPercent: 0,
+  catalogVersion: 0,
+  catalogDigest: emptyDigest,
+  report: emptyReport,
+  vitals: null,
+}
+
+/** The dependencies of `FailureDetector`. */
+export type FailureDetectorOptions = Environment & {
+  stores: ClusterStores
+  incarnations: IncarnationTracker
+  transport: Transport
+  members: Pick<Members, 'get' | 'isRemoved' | 'list' | 'selfIsMember' | 'version'>
+  rpc: Pick<RpcRouter, 'connected' | 'disconnected' | 'subscribe'>
+  raftDriver: Pick<RaftDriver, 'input'>
+}
+
+/** Sends heartbeats and tracks which members are alive. Liveness is only a hint; safety never depends on it. */
+export class FailureDetector {
+  readonly #options: FailureDetectorOptions
+  /** Emitted when a member's new heartbeat arrives. */
+  readonly heard = new Emitter<[message: GossipMessage<'presence'>, from: MemberId]>()
+  readonly #reporters: (() => Partial<OwnHeartbeat>)[] = []
+  readonly #peers = new Map<MemberId, PeerState>()
+  /** Emitted when a member is marked alive or dead. */
+  readonly changed = new Emitter<[member: MemberId, alive: boolean]>()
+  readonly #startedAtMs: number
+  #sequence = 0
+  #lastOwn: OwnHeartbeat | null = null
+  #heartbeatDueMs = Number.POSITIVE_INFINITY
+
+  constructor(options: FailureDetectorOptions) {
+    this.#options = options
+    this.#startedAtMs = options.clock.monotonicMs()
+    options.rpc.connected.on((peer) => this.#peerConnected(peer))
+    options.rpc.disconnected.on((peer) => this.#probe(peer))
+    options.rpc.subscribe('presence', (message, from) => this.#receive(message, from))
+  }
+
+  /** Registers a function that adds fields to this node's heartbeat. */
+  says(reporter: () => Partial<OwnHeartbeat>): void {
+    this.#reporters.push(reporter)
+  }
+
+  #collect(): OwnHeartbeat {
+    return Object.assign({}, defaultHeartbeat, ...this.#reporters.map((part) => part()))
+  }
+
+  start(): void {
+    this.#tick()
+  }
+
+  /** Returns whether the member is considered alive. This node always is. */
+  alive(id: MemberId): boolean {
+    return id === this.#options.selfId || (this.#peers.get(id)?.alive ?? false)
+  }
+
+  /** Returns why a member is down, or null if it is alive or this node has not been up long enough to tell. */
+  absence(id: MemberId): Absence | null {
+    if (this.alive(id)) return null
+    const seen = this.#peers.get(id)
+    if (seen?.stopping === true) return 'stopped'
+    if (seen?.isGone === true) return 'dead'
+    return (seen?.starts ?? 0) > 0 || this.hasHeardAll() ? 'silent' : null
+  }
+
+  /** Returns whether this node has been up long enough to have a heartbeat from every live member. */
+  hasHeardAll(): boolean {
+    return this.#options.clock.monotonicMs() - this.#startedAtMs > warmUpMs
+  }
+
+  /** Returns a member's last heartbeat, or null. For this node, computes a fresh one. */
+  get(id: MemberId): Heartbeat | null {
+    if (id === this.#options.selfId) return this.#ownInfo()
+    return this.#peers.get(id)?.info ?? null
+  }
+
+  /** Like `get`, but returns the last heartbeat sent for this node too, which is cheaper. */
+  lastSaid(id: MemberId): OwnHeartbeat | null {
+    return id === this.#options.selfId ? this.#lastOwn : (this.#peers.get(id)?.info ?? null)
+  }
+
+  /** Returns the time since the member's last message, or null if this incarnation has received none. */
+  lastSeenMs(id: MemberId): number | null {
+    if (id === this.#options.selfId) return 0
+    const seen = this.#peers.get(id)
+    return seen === undefined ? null : Math.max(0, this.#options.clock.monotonicMs() - seen.heardAtMs)
+  }
+
+  /** Sends a heartbeat now. */
+  announce(): void {
+    this.#send({})
+  }
+
+  /**
+   * Sends the last heartbeat before a shutdown. `isCopy`: the data directory is stale. Goes to each peer directly, because
+   * a relayed message could arrive after the connection closes and would then not be trusted.
+   */
+  announceShutdown({ isCopy }: { isCopy: boolean }): void {
+    for (const { id } of this.#options.transport.connected()) this.#send({ stopping: true, isCopy, to: id })
+  }
+
+  #send({
+    stopping = false,
+    isCopy = false,
+    to,
+  }: {
+    stopping?: boolean
+    isCopy?: boolean
+    to?: MemberId
+  }): void {
+    if (!this.#options.members.selfIsMember()) return
+    const { selfId, stores, transport } = this.#options
+    const { starts, id: life, age } = stores.log.incarnation()
+    this.#sequence += 1
+    this.#lastOwn = this.#collect()
+    const { report, ...own } = this.#lastOwn
+    const isEmptyReport = Object.values(report).every((value) => value === null || value === 0)
+    const message = {
+      member: selfId,
+      starts,
+      life,
+      age,
+      sequence: this.#sequence,
+      stopping,
+      ...(isCopy ? { isCopy } : {}),
+      membersVersion: this.#options.members.version(),
+      ...own,
+      ...(isEmptyReport ? {} : { report }),
+    }
+    transport.publish('presence', message, to)
+  }
+
+  #peerConnected(peer: PeerInfo): void {
+    const seen = this.#entry(peer.id)
+    if (peer.hello.starts > seen.starts) {
+      // The peer has restarted, so its previous incarnation is gone, along with any lease.
+      if (seen.starts > 0) this.#reportGone(peer.id)
+      seen.starts = peer.hello.starts
+      // A new incarnation restarts its sequence numbers.
+      seen.sequence = -1
+    }
+    seen.stopping = false
+    seen.heardAtMs = this.#options.clock.monotonicMs()
+    this.#setAlive(peer.id, seen, true)
+    // Only to the new peer: broadcasts would dominate the traffic while a large cluster starts.
+    this.#send({ to: peer.id })
+  }
+
+  /** Marks a member as alive. Called for any message from it. */
+  touch(from: MemberId): void {
+    const seen = this.#peers.get(from)
+    if (seen === undefined || seen.stopping) return
+    seen.heardAtMs = this.#options.clock.monotonicMs()
+    this.#setAlive(from, seen, true)
+  }
+
+  #receive(message: GossipMessage<'presence'>, from: MemberId): GossipVerdict {
+    if (message.member !== from) return 'reject'
+    if (this.#options.members.isRemoved(from)) return 'reject'
+    if (this.#options.members.get(from) === null) return 'ignore'
+    const seen = this.#entry(from)
+    const stale =
+      message.starts < seen.starts || (message.starts === seen.starts && message.sequence <= seen.sequence)
+    if (stale) return 'ignore'
+    seen.starts = message.starts
+    seen.sequence = message.sequence
+    seen.stopping = message.stopping
+    seen.heardAtMs = this.#options.clock.monotonicMs()
+    seen.info = toHeartbeat(message, seen.heardAtMs, seen.info)
+    this.#setAlive(from, seen, !message.stopping)
+    this.#options.incarnations.onHeartbeat(from, message)
+    this.heard.emit(message, from)
+    return 'accept'
+  }
+
+  #entry(id: MemberId): PeerState {
+    const known = this.#peers.get(id)
+    if (known !== undefined) return known
+    const fresh: PeerState = {
+      info: null,
+      alive: false,
+      heardAtMs: Number.NEGATIVE_INFINITY,
+      starts: 0,
+      sequence: -1,
+      stopping: false,
+      isGone: false,
+    }
+    this.#peers.set(id, fresh)
+    return fresh
+  }
+
+  #setAlive(id: MemberId, seen: PeerState, alive: boolean): void {
+    if (alive) seen.isGone = false
+    if (seen.alive === alive) return
+    seen.alive = alive
+    this.changed.emit(id, alive)
+  }
+
+  /** Tells Raft that the member's process has exited: its port refuses, or a newer incarnation has connected. */
+  #reportGone(member: MemberId): void {
+    this.#options.raftDriver.input({ kind: 'peer-gone', member })
+  }
+
+  #isConnected(id: MemberId): boolean {
+    return this.#options.transport.connected().some((peer) => peer.id === id)
+  }
+
+  /**
+   * Probes a member's port after its last connection closed. A refusal counts as process exit. If a firewall caused it, the
+   * next heartbeat revives the member, and the other voters reject the pre-votes that this node sent meanwhile.
+   */
+  #probe(id: MemberId): void {
+    const member = this.#options.members.get(id)
+    if (member === null) return
+    this.#options.transport.probe(member.p2p).then(
+      (result) => {
+        const seen = this.#entry(id)
+        if (this.#options.clock.isStopped || this.#isConnected(id)) return
+        if (result === 'refused') {
+          seen.isGone = true
+          this.#setAlive(id, seen, false)
+          this.#reportGone(id)
+        } else if (seen.alive) {
+          this.#options.clock.timer(probeRetryDelayMs, () => {
+            if (!this.#isConnected(id) && this.#entry(id).alive) this.#probe(id)
+          })
+        }
+      },
+      (error: unknown) => this.#options.logger.debug({ member: id, reason: String(error) }, 'a probe failed'),
+    )
+  }
+
+  #tick(): void {
+    this.#options.incarnations.advanceAge()
+    this.announce()
+    const nowMs = this.#options.clock.monotonicMs()
+    // Time during which this process was stalled does not count against the peers.
+    const intervalMs = this.#intervalMs()
+    const stalledMs = Math.max(0, nowMs - this.#heartbeatDueMs - intervalMs)
+    this.#heartbeatDueMs = nowMs + intervalMs
+    for (const [id, seen] of this.#peers) {
+      if (stalledMs > 0) seen.heardAtMs += stalledMs
+      if (this.#options.members.get(id) === null) this.#peers.delete(id)
+      else if (seen.alive && nowMs - seen.heardAtMs > missedHeartbeatsMax * intervalMs)
+        this.#setAlive(id, seen, false)
+    }
+    this.#options.clock.timer(alignedDelayMs(this.#options.clock, intervalMs), () => this.#tick())
+  }
+
+  #intervalMs(): number {
+    return heartbeatIntervalMs * Math.max(1, this.#options.members.list().length / membersAtFullRate)
+  }
+
+  #ownInfo(): Heartbeat {
+    const own = this.#collect()
+    return { ...own, member: this.#options.selfId, heardAtMs: this.#options.clock.monotonicMs() }
+  }
+}
+
+function toHeartbeat(
+  message: GossipMessage<'presence'>,
+  heardAtMs: number,
+  before: Heartbeat | null,
+): Heartbeat {
+  return {
+    member: message.member,
+    draining: message.draining,
+    users: message.users,
+    carts: message.carts,
+    undeliveredCarts: message.undeliveredCarts,
+    underReplicatedCarts: message.underReplicatedCarts,
+    oldestUndeliveredMs: message.oldestUndeliveredMs ?? 0,
+    oldestUnderReplicatedMs: message.oldestUnderReplicatedMs ?? 0,
+    // Hand-off progress survives a restart, but the new incarnation reports 0 until it has checked.
+    placedVersion: Math.max(message.placedVersion, before?.placedVersion ?? 0),
+    settledVersion: Math.max(message.settledVersion, before?.settledVersion ?? 0),
+    loadPercent: message.loadPercent,
+    catalogVersion: message.catalogVersion,
+    catalogDigest: message.catalogDigest as Digest,
+    ...(message.backups === undefined ? {} : { backups: message.backups }),
+    ...(message.backlogs === undefined ? {} : { backlogs: message.backlogs }),
+    ...(message.imageCursor === undefined ? {} : { imageCursor: message.imageCursor }),
+    ...(message.siblings === undefined ? {} : { siblings: message.siblings }),
+    ...(message.unreachable === undefined ? {} : { unreachable: message.unreachable }),
+    report: message.report ?? emptyReport,
+    vitals: message.vitals ?? null,
+    heardAtMs,
+  }
+}

@@ -1,0 +1,70 @@
+import type { Environment } from '../../../util/environment.ts'
+import type { ClusterStores } from '../members-table.ts'
+import type { Members } from '../members.ts'
+import type { ClusterId } from '../../../util/ids.ts'
+import type { Hello } from '../../network/handshake.ts'
+import type { PeerInfo } from '../../network/port.ts'
+import type { RecoveryRecord } from '../../log/incarnations.ts'
+import { mergeRecoveryRecords, toSignedText } from './recovery-record.ts'
+import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
+
+type RecoveryFenceOptions = Environment & {
+  readonly stores: ClusterStores
+  readonly members: Pick<Members, 'get'>
+  readonly isSignedBy: (member: RecoveryRecord['by'], text: string, signature: string) => boolean
+  /**
+   * Called when a recovered cluster has replaced this node's cluster. `record` is the proof to pass on to other members.
+   */
+  readonly superseded: (reason: string, record: RecoveryRecord) => void
+  /** Called when the recovery records that handshakes carry have changed. */
+  readonly learnt: () => void
+}
+
+/**
+ * Fences the members of the old cluster after `souk recover`, to prevent split brain. Recovery records travel in
+ * handshakes, and a member that receives a valid one for its own cluster stops.
+ */
+export class RecoveryFence {
+  readonly #options: RecoveryFenceOptions
+
+  constructor(options: RecoveryFenceOptions) {
+    this.#options = options
+  }
+
+  /** Checks a handshake from any cluster for a recovery record that replaces this node's cluster. */
+  onHandshake({ successions }: Hello): void {
+    if (successions.length === 0) return
+    const { stores, isSignedBy, superseded } = this.#options
+    const own = stores.log.identity().clusterId
+    const members = stores.shop.members.all()
+    const record = successions.find(
+      (succession) =>
+        succession.from === own &&
+        members.some(({ id }) => id === succession.by) &&
+        isSignedBy(succession.by, toSignedText(succession), succession.signature),
+    )
+    if (own === null || record === undefined) return
+    superseded(formatFencedReason(own, record, members.find(({ id }) => id === record.by)?.node), record)
+  }
+
+  /** Copies recovery records from a member. A node that joined after the recovery has none of its own. */
+  connected({ id, hello }: PeerInfo): void {
+    const { stores, members, logger, learnt } = this.#options
+    if (hello.successions.length === 0 || members.get(id) === null) return
+    const merged = mergeRecoveryRecords(stores.log.successions(), hello.successions)
+    if (merged === null) return
+    if (
+      ignoreDiskFull(logger, 'an earlier cluster is not remembered', () =>
+        stores.log.setRecoveryRecords(merged),
+      )
+    )
+      learnt()
+  }
+}
+
+function formatFencedReason(own: ClusterId, { to }: RecoveryRecord, survivor: string | undefined): string {
+  return (
+    `cluster ${own} lost its majority and was recovered from node ${survivor} as cluster ${to}, which goes on in its place; ` +
+    'empty this directory and start the node with --join and the address of a member of that cluster'
+  )
+}

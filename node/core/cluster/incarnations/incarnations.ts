@@ -1,0 +1,190 @@
+import type { Environment } from '../../../util/environment.ts'
+import type { ClusterStores } from '../members-table.ts'
+import { SoukError } from '../../../util/errors.ts'
+import type { IncarnationId, MemberId } from '../../../util/ids.ts'
+import type { GossipMessage } from '../../network/messages.ts'
+import type { Hello } from '../../network/handshake.ts'
+import type { PeerInfo, Transport } from '../../network/port.ts'
+import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
+import { isRolledBack } from './rollback-detection.ts'
+import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
+
+const remedy = 'empty it and let it join the cluster again as a new member'
+
+const diskFullRetryDelayMs = 10_000
+
+/** The current incarnation of a connected peer, and the one known before it. */
+type PeerIncarnations = { readonly life: IncarnationId; readonly before: KnownIncarnation | null }
+
+type IncarnationTrackerOptions = Environment & {
+  readonly transport: Transport
+  readonly stores: ClusterStores
+  /** Called when this node's data directory turns out to be stale and must not be used again. */
+  readonly superseded: (reason: string) => void
+}
+
+/**
+ * Rollback detection: keeps nodes with a stale data directory out of the cluster, because they have lost votes, log entries
+ * and carts.
+ */
+export class IncarnationTracker {
+  readonly #options: IncarnationTrackerOptions
+  /** Null for a peer that was only ever seen with a stale directory. */
+  readonly #known = new Map<MemberId, KnownIncarnation | null>()
+  readonly #unsaved = new Set<MemberId>()
+  readonly #connected = new Map<MemberId, PeerIncarnations>()
+  readonly #verification = Promise.withResolvers<void>()
+  #isVerified = false
+  #isSuperseded = false
+  #writtenRows: number
+  #retryAtMs = 0
+
+  constructor(options: IncarnationTrackerOptions) {
+    this.#options = options
+    this.#writtenRows = this.#countRows()
+  }
+
+  /** Starts the verification period. Call it once the node is listening. */
+  start(): void {
+    const { clock, nodeConfig } = this.#options
+    this.#checkAllConnected()
+    if (!this.#isVerified) clock.timer(nodeConfig.electionTimeoutMinMs, () => this.#markVerified())
+  }
+
+  /**
+   * Whether all other members have accepted this incarnation, or had the minimum election timeout to object. Until then
+   * this node grants no vote and serves no cart, because its directory may be stale.
+   */
+  get isVerified(): boolean {
+    return this.#isVerified
+  }
+
+  /** Resolves once `isVerified` is true. */
+  async met(): Promise<void> {
+    if (!this.#isVerified) await this.#verification.promise
+  }
+
+  /** Returns the peer's newest known incarnation, which is sent in the handshake. */
+  knows(peer: MemberId): Hello['knows'] {
+    const known = this.#knownIncarnation(peer)
+    return known === null ? null : { id: known.id, age: known.age }
+  }
+
+  #knownIncarnation(peer: MemberId): KnownIncarnation | null {
+    const known = this.#known.get(peer)
+    return known === undefined ? this.#options.stores.log.peerIncarnation(peer) : known
+  }
+
+  /**
+   * Checks a handshake for a rollback of the peer or of this node.
+   * @throws `forbidden` if either data directory is stale.
+   */
+  admit({ id, hello }: PeerInfo): void {
+    const known = this.#knownIncarnation(id)
+    if (known !== null && isRolledBack(known, hello))
+      throw new SoukError('forbidden', `this node’s data went back in time (a restored copy?); ${remedy}`)
+    const { log } = this.#options.stores
+    if (hello.knows === null || log.hasIncarnation(hello.knows)) return
+    const reason = `this directory is an old copy: its node went on after the copy was made, as ${hello.node} remembers; ${remedy}`
+    // Only trust a member: a non-member could forge the claim.
+    if (this.#isMember(id)) {
+      this.#isSuperseded = true
+      this.#options.superseded(reason)
+    }
+    throw new SoukError('forbidden', `${id} remembers a start of this node that this directory does not know`)
+  }
+
+  /** Records a connection. By accepting the handshake, the peer confirmed that it descends from the known incarnation. */
+  connected({ id, hello }: PeerInfo): void {
+    this.#checkAllConnected()
+    const known = this.#knownIncarnation(id)
+    const current = this.#connected.get(id)
+    if (current?.life !== hello.life) {
+      const before = known?.id === hello.life ? null : known
+      this.#connected.set(id, { life: hello.life, before })
+    }
+  }
+
+  /**
+   * Records the incarnation and age from a heartbeat, which may be relayed. A new incarnation is stored only now, not at
+   * the handshake, so a stale node that stops during the handshake leaves no trace.
+   */
+  onHeartbeat(peer: MemberId, { starts, life, age, isCopy }: GossipMessage<'presence'>): void {
+    const known = this.#knownIncarnation(peer)
+    const current = this.#connected.get(peer)
+    // An unknown incarnation must first pass a direct handshake with this node.
+    if (known !== null && known.id !== life && current?.life !== life) return
+    // Forget the stale incarnation, or the genuine directory would be rejected.
+    if (isCopy === true) return this.#remember(peer, current?.before ?? null)
+    const isNew = known?.id !== life
+    if (isNew || known.age < age)
+      this.#remember(peer, { lastTerm: 0, lastIndex: 0, ...known, starts, id: life, age })
+    if (isNew) this.#save(false)
+  }
+
+  /** Records that the peer has the committed log up to `end` on disk. Its later incarnations must have it too. */
+  acknowledged(peer: MemberId, end: LogEnd): void {
+    const known = this.#knownIncarnation(peer)
+    if (known === null || known.id !== this.#connected.get(peer)?.life) return
+    if (end.lastIndex > known.lastIndex) this.#remember(peer, { ...known, ...end })
+  }
+
+  /** Persists what is known about the peer, because this node may stop before the peer returns. */
+  disconnected(peer: MemberId): void {
+    this.#connected.delete(peer)
+    if (this.#unsaved.has(peer)) this.#save(false)
+  }
+
+  /** Increments this incarnation's age if the node has written since the last heartbeat. An idle node writes nothing. */
+  advanceAge(): void {
+    if (this.#options.clock.monotonicMs() < this.#retryAtMs) return
+    const isOlder = this.#countRows() !== this.#writtenRows
+    if (isOlder || this.#unsaved.size > 0) this.#save(isOlder)
+  }
+
+  #isMember(peer: MemberId): boolean {
+    return this.#options.stores.shop.members.all().some(({ id }) => id === peer)
+  }
+
+  #checkAllConnected(): void {
+    if (this.#isVerified) return
+    const { stores, transport } = this.#options
+    const connected = new Set([stores.log.identity().memberId, ...transport.connected().map(({ id }) => id)])
+    if (stores.shop.members.all().every(({ id }) => connected.has(id))) this.#markVerified()
+  }
+
+  #markVerified(): void {
+    if (this.#isSuperseded) return
+    this.#isVerified = true
+    this.#verification.resolve()
+  }
+
+  #remember(peer: MemberId, life: KnownIncarnation | null): void {
+    this.#known.set(peer, life)
+    this.#unsaved.add(peer)
+  }
+
+  #save(isOlder: boolean): void {
+    const { stores, logger } = this.#options
+    const before = this.#countRows()
+    const incarnations = [...this.#unsaved].flatMap((peer) => {
+      const life = this.#known.get(peer)
+      return life === undefined ? [] : [[peer, life] as const]
+    })
+    const isSaved = ignoreDiskFull(logger, 'the lives of peers are not remembered', () =>
+      stores.log.saveIncarnations(isOlder, new Map(incarnations)),
+    )
+    if (!isSaved) {
+      this.#retryAtMs = this.#options.clock.monotonicMs() + diskFullRetryDelayMs
+      return
+    }
+    this.#unsaved.clear()
+    // Don't count these rows, or two idle nodes would keep each other writing.
+    this.#writtenRows = isOlder ? this.#countRows() : this.#writtenRows + this.#countRows() - before
+  }
+
+  #countRows(): number {
+    const { log, local } = this.#options.stores
+    return log.writtenRows() + local.writtenRows()
+  }
+}

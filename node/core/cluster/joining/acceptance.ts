@@ -1,0 +1,58 @@
+import type { Environment } from '../../../util/environment.ts'
+import { every } from '../../../util/timing.ts'
+import type { MemberId } from '../../../util/ids.ts'
+import type { Transport } from '../../network/port.ts'
+
+/**
+ * How long a node stays accepted without a connection, in case its only accepting peer is restarting. Longer than a
+ * rejection is remembered, because a rejection during a secret rotation proves nothing.
+ */
+const gracePeriodMs = 15_000
+const pollIntervalMs = 1_000
+
+type RejectionMonitorOptions = Environment & {
+  readonly transport: Transport
+  readonly members: () => readonly { readonly id: MemberId }[]
+}
+
+/** Detects that every reachable member rejects this node, in which case the node stops serving shoppers. */
+export class RejectionMonitor {
+  readonly #options: RejectionMonitorOptions
+  #acceptedAtMs = Number.NEGATIVE_INFINITY
+  #loggedReason: string | null = null
+
+  constructor(options: RejectionMonitorOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    this.#poll()
+    every(this.#options.clock, pollIntervalMs, () => this.#poll())
+  }
+
+  /** Returns why all reachable members reject this node, or null if one accepts it or none is reachable. */
+  refusal(): string | null {
+    const { selfId, transport, members, clock } = this.#options
+    const nowMs = clock.monotonicMs()
+    const others = members().filter(({ id }) => id !== selfId)
+    const connected = new Set(transport.connected().map(({ id }) => id))
+    if (others.some(({ id }) => connected.has(id))) this.#acceptedAtMs = nowMs
+    if (nowMs - this.#acceptedAtMs < gracePeriodMs) return null
+    const refusals = transport.refusals()
+    const first = others.map(({ id }) => refusals.get(id)).find((fault) => fault !== undefined)
+    return first === undefined ? null : `no member accepts this node: ${first.message}`
+  }
+
+  #poll(): void {
+    const { logger } = this.#options
+    const reason = this.refusal()
+    if ((reason === null) === (this.#loggedReason === null)) return
+    if (reason === null) logger.info({}, 'the members accept this node again')
+    else
+      logger.error(
+        { reason },
+        'no member accepts this node, so it serves no shoppers; mend what the reason says and start it again',
+      )
+    this.#loggedReason = reason
+  }
+}

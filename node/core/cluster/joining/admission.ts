@@ -1,0 +1,201 @@
+import type { Environment } from '../../../util/environment.ts'
+import { checkCurrencyFlag } from '../../../util/currencies.ts'
+import { SoukError } from '../../../util/errors.ts'
+import { every } from '../../../util/timing.ts'
+import type { CommandId, MemberId } from '../../../util/ids.ts'
+import type { LogClient } from '../../log/client.ts'
+import { commonFeatureLevel } from '../../log/commands.ts'
+import type { CommandBody } from '../../log/commands.ts'
+import type { ClusterClock } from '../../log/cluster-clock.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
+import type { Transport } from '../../network/port.ts'
+import { clusterCommands } from '../commands.ts'
+import { findNameConflict } from '../apply.ts'
+import { describeSelf } from '../member.ts'
+import type { MemberJoin, MemberRecord } from '../member.ts'
+import type { ClusterStores } from '../members-table.ts'
+import type { Members } from '../members.ts'
+import type { MemberList } from '../messages.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+
+const memberListTimeoutMs = 1_500
+/** How often a node compares its member record with its flags. */
+const reconcileIntervalMs = 2_000
+/** Only the most recently removed ids are sent. The wire schema accepts ten times as many. */
+const removedSentMax = 1_000
+
+type AdmissionOptions = Environment & {
+  readonly clusterTime: Pick<ClusterClock, 'nowMs'>
+  readonly stores: ClusterStores
+  readonly rpc: Pick<RpcRouter, 'handle' | 'request'>
+  readonly members: Members
+  readonly failureDetector: Pick<FailureDetector, 'alive'>
+  readonly log: LogClient
+  readonly transport: Pick<Transport, 'resolve'>
+}
+
+/** Admits new members through the log, serves the member list, and keeps this node's member record up to date. */
+export class Admission {
+  readonly #options: AdmissionOptions
+  #isReconciling = false
+  #hasComparedFlags = false
+
+  constructor(options: AdmissionOptions) {
+    this.#options = options
+    options.rpc.handle({
+      members: async (_from, { knownVersion = -1 }) => {
+        const list = this.#list()
+        return list.membersVersion > knownVersion
+          ? list
+          : { ...list, members: [], removed: [], placements: [] }
+      },
+    })
+  }
+
+  /** Starts proposing updates whenever this node's addresses, zone or feature level differ from its member record. */
+  start(): void {
+    // React at once: placement depends on zones, so a late correction moves more carts.
+    this.#options.members.changed.on(() => this.#reconcile())
+    every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
+  }
+
+  #reconcile(): void {
+    const { selfId, log, members, logger } = this.#options
+    const own = members.get(selfId)
+    if (own === null) return
+    this.#reportIgnoredFlags(own)
+    const correction = this.#isReconciling ? null : this.#findCorrection(own)
+    if (correction === null) return
+    this.#isReconciling = true
+    log
+      .propose(log.freshCommandId(), correction)
+      .catch((error: unknown) => {
+        const data = { reason: String(error) }
+        logger.debug(data, 'the own member entry could not be updated yet')
+      })
+      .finally(() => {
+        this.#isReconciling = false
+      })
+  }
+
+  /** Warns once per start about flags that apply only at join time and differ from the member record. */
+  #reportIgnoredFlags(own: MemberRecord): void {
+    if (this.#hasComparedFlags) return
+    this.#hasComparedFlags = true
+    const { nodeConfig, logger } = this.#options
+    const change = `change it with PATCH /api/admin/cluster/members/${own.node}`
+    const flags = [
+      { flag: '--name', given: nodeConfig.node, inUse: own.node, remedy: 'a member cannot be renamed' },
+      { flag: '--capacity', given: nodeConfig.capacity, inUse: own.capacity, remedy: change },
+      { flag: '--not-eligible', given: !nodeConfig.eligible, inUse: !own.eligible, remedy: change },
+    ]
+    for (const data of flags)
+      if (data.given !== data.inUse)
+        logger.warn(data, 'a flag has no effect, because the cluster has its own value')
+  }
+
+  /** Returns the command that corrects this node's member record and clears `replaceable`, or null if none is needed. */
+  #findCorrection({ node, url, p2p, level, zone, replaceable }: MemberRecord): CommandBody | null {
+    const self = describeSelf(this.#options)
+    const isCurrent = url === self.url && p2p === self.p2p && replaceable !== true
+    if (!isCurrent || level !== self.level) {
+      const { id } = self
+      return {
+        kind: 'member.update',
+        id,
+        url: self.url,
+        p2p: self.p2p,
+        level: self.level,
+        replaceable: false,
+      }
+    }
+    return zone === self.zone || !this.#supportsZones()
+      ? null
+      : { kind: 'member.declare', member: { ...self, node } }
+  }
+
+  #supportsZones(): boolean {
+    return commonFeatureLevel(this.#options.members.list()) >= clusterCommands['member.declare'].level
+  }
+
+  #list(): MemberList {
+    const { stores, members, log, clusterTime } = this.#options
+    const { clusterId } = stores.log.identity()
+    const currency = members.currency()
+    if (clusterId === null || currency === null) throw notInCluster()
+    const primary = log.primary()
+    return {
+      clusterId,
+      currency: currency.code,
+      currencyDigits: currency.digits,
+      membersVersion: members.version(),
+      members: [...members.list()],
+      removed: members.removed().slice(-removedSentMax),
+      term: primary?.term ?? 0,
+      primary: primary?.id ?? null,
+      catalogVersion: stores.shop.versions.current().version,
+      accountsIndex: stores.local.endedSessions.watermark(),
+      logTimeMs: clusterTime.nowMs(),
+      placements: members.placements().map((list) => ({ ...list, members: [...list.members] })),
+    }
+  }
+
+  /**
+   * Admits a node that has the cluster secret, and returns the new member list. The state machine decides, but requests
+   * that are bound to fail are rejected here to keep them out of the log.
+   */
+  async admit(from: MemberId, member: MemberJoin, currency: string | null): Promise<MemberList> {
+    const { members, log, random } = this.#options
+    if (member.id !== from) throw new SoukError('forbidden', 'a node can only ask for itself')
+    // The cluster must be created first: `cluster.create` is refused once any member exists.
+    if (!members.selfIsMember()) throw notInCluster()
+    const refusal = checkCurrencyFlag(currency, members.currency()?.code ?? null)
+    if (refusal !== null) throw new SoukError('conflict', refusal)
+    if (!matchesRecord(members.get(from), member)) {
+      const nameOwner = members.byName(member.node)
+      if (nameOwner !== null && nameOwner.id !== from) this.#assertReplaceable(nameOwner)
+      const id = `join:${from}:${Buffer.from(random.bytes(8)).toString('hex')}` as CommandId
+      await this.#checkAddress(member)
+      const kind = this.#supportsZones() ? 'member.declare' : 'member.join'
+      await log.propose(id, { kind, member }, { waitLocal: true })
+      await this.#catchUp()
+    }
+    if (members.get(from) === null)
+      throw new SoukError('no-primary', 'the member list is not up to date yet', {}, { retryAfterSeconds: 1 })
+    return this.#list()
+  }
+
+  /** Rejects a host name that this member can't resolve: the new node would be cut off once its connection drops. */
+  async #checkAddress({ p2p }: MemberJoin): Promise<void> {
+    const { transport, nodeConfig } = this.#options
+    if ((await transport.resolve(p2p)).length > 0) return
+    throw new SoukError(
+      'conflict',
+      `${nodeConfig.node} finds no host for ${p2p}, where this node says that others reach it; give it another --p2p-public`,
+    )
+  }
+
+  /** Throws `conflict` unless the name's owner is marked replaceable and is still down. */
+  #assertReplaceable(nameOwner: MemberRecord): void {
+    const refusal = findNameConflict(nameOwner)
+    if (refusal !== null) throw new SoukError('conflict', refusal)
+    if (this.#options.failureDetector.alive(nameOwner.id))
+      throw new SoukError('conflict', `${nameOwner.node} was to be replaced, but is alive; stop it first`)
+  }
+
+  /** On a non-voter, fetches the newer member list from the primary. */
+  async #catchUp(): Promise<void> {
+    const { log, stores, selfId, members, rpc } = this.#options
+    const primary = log.primary()
+    if (stores.shop.replicationMode() === 'log' || primary === null || primary.id === selfId) return
+    members.take(await rpc.request(primary.id, { kind: 'members' }, { timeoutMs: memberListTimeoutMs }))
+  }
+}
+
+function notInCluster(): SoukError {
+  return new SoukError('no-primary', 'this node is not in a cluster yet', {}, { retryAfterSeconds: 1 })
+}
+
+function matchesRecord(known: MemberRecord | null, { node, url, p2p, level }: MemberJoin): boolean {
+  return known?.node === node && known.url === url && known.p2p === p2p && known.level === level
+}

@@ -1,0 +1,137 @@
+/**
+ * The bootstrap protocol: empty nodes create exactly one cluster, which prevents split brain. No I/O; `Discovery` drives
+ * it.
+ *
+ * 1. A node that reaches a member of an existing cluster joins that cluster.
+ * 2. A node may bootstrap when every `--join` address has responded, it has met N nodes (`--expect`), and all are empty.
+ * One unreachable address blocks it, because the data may be there. A host name can hide a node that is down, so with host
+ * names N must be a majority of all nodes.
+ * 3. It then needs the consent of all the others. A node consents if it is empty and has met the same nodes. It abandons
+ * its own attempt for a node with a lower id, and refuses a node with a higher id.
+ *
+ * Of two nodes that have met, at most one bootstraps: each needs the other's consent, which is given only before the
+ * giver's own attempt, so each attempt would have to precede the other. No clock is needed. Crashes are safe, because an
+ * attempt lives in memory and creating the cluster is a single disk write.
+ */
+import type { MemberId } from '../../../util/ids.ts'
+
+/** The result of dialing one `--join` address. */
+export type DialResult =
+  | { readonly kind: 'silent' }
+  | { readonly kind: 'self' }
+  | { readonly kind: 'empty'; readonly id: MemberId }
+  | { readonly kind: 'member'; readonly id: MemberId }
+
+type BootstrapOptions = {
+  readonly self: MemberId
+  /** The value of `--expect`. Null: this node only joins. */
+  readonly expect: number | null
+  /** An ineligible node never bootstraps: its cluster would have no voter. */
+  readonly eligible: boolean
+  /** The currency of the cluster to be created. */
+  readonly currency: string
+}
+
+/** What a node asks its peers to consent to before it creates a cluster. */
+export type BootstrapProposal = { readonly nodes: readonly MemberId[]; readonly currency: string }
+
+/** What an empty node should do next. */
+export type BootstrapStep =
+  | { readonly kind: 'join'; readonly through: readonly MemberId[] }
+  /** All expected nodes are present. Ask `others`, and create the cluster if all consent. */
+  | { readonly kind: 'ask'; readonly others: readonly MemberId[]; readonly proposal: BootstrapProposal }
+  /** `reason` is shown to operators. */
+  | { readonly kind: 'wait'; readonly reason: string }
+
+/** One node's state in the bootstrap protocol. */
+export class Bootstrap {
+  readonly #options: BootstrapOptions
+  #dialResults: ReadonlyMap<string, DialResult> = new Map()
+  #attempt: object | null = null
+  #hasData = false
+
+  constructor(options: BootstrapOptions) {
+    this.#options = options
+  }
+
+  /** Records the latest dial result of each `--join` address. */
+  observe(dialResults: ReadonlyMap<string, DialResult>): void {
+    this.#dialResults = new Map(dialResults)
+  }
+
+  /** Marks this node as belonging to a cluster, so that it consents to no other. */
+  end(): void {
+    this.#hasData = true
+    this.#attempt = null
+  }
+
+  next(): BootstrapStep {
+    const results = [...this.#dialResults.values()]
+    const through = unique(results.flatMap((answer) => (answer.kind === 'member' ? [answer.id] : [])))
+    if (through.length > 0) return { kind: 'join', through }
+    const reason = this.#waitReason()
+    if (reason !== null) return { kind: 'wait', reason }
+    const nodes = this.#emptyNodes()
+    const others = nodes.filter((id) => id !== this.#options.self)
+    return { kind: 'ask', others, proposal: { nodes, currency: this.#options.currency } }
+  }
+
+  /** Returns why this node can't attempt a bootstrap yet, or null if it can. */
+  #waitReason(): string | null {
+    const { expect, eligible } = this.#options
+    const silent = [...this.#dialResults]
+      .filter(([, { kind }]) => kind === 'silent')
+      .map(([address]) => address)
+    const noAnswer = silent.length === 0 ? '' : `; no answer from ${silent.join(', ')}`
+    if (expect === null) return `waits for a member of the cluster to join through${noAnswer}`
+    const count = this.#emptyNodes().length
+    if (silent.length > 0 || count < expect)
+      return `waits for a member to join through, or for ${expect} nodes without data: ${count} met${noAnswer}`
+    return eligible ? null : 'waits for an eligible node to begin the cluster'
+  }
+
+  /** Returns the sorted ids of all empty nodes, including this node. */
+  #emptyNodes(): MemberId[] {
+    const others = [...this.#dialResults.values()].flatMap((answer) =>
+      answer.kind === 'empty' ? [answer.id] : [],
+    )
+    return unique([this.#options.self, ...others]).sort()
+  }
+
+  /** Starts an attempt and returns its token. Returns null if one is in progress or this node is in a cluster. */
+  attempt(): object | null {
+    if (this.#attempt !== null || this.#hasData) return null
+    this.#attempt = {}
+    return this.#attempt
+  }
+
+  /** Returns whether the attempt is still valid. This node may have yielded to another while it waited for consent. */
+  isCurrent(attempt: object): boolean {
+    return this.#attempt === attempt
+  }
+
+  abandon(attempt: object): void {
+    if (this.#attempt === attempt) this.#attempt = null
+  }
+
+  /**
+   * Handles a peer's proposal. Returns the reason for refusing, or null to consent, which abandons this node's own attempt.
+   */
+  refusal(from: MemberId, { nodes, currency }: BootstrapProposal): string | null {
+    const { self } = this.#options
+    if (this.#hasData) return 'one of the others is in a cluster already'
+    if (currency !== this.#options.currency)
+      return `--currency is ${currency} here and ${this.#options.currency} at another node; give all the same`
+    if ([...this.#dialResults.values()].some(({ kind }) => kind === 'silent' || kind === 'member'))
+      return 'one of the others has not met everybody yet'
+    if (this.#emptyNodes().join() !== [...nodes].sort().join())
+      return 'one of the others has met other nodes; give all the same --join, with the addresses of all'
+    if (this.#attempt !== null && self < from) return 'one of the others is about to begin it'
+    this.#attempt = null
+    return null
+  }
+}
+
+function unique(ids: readonly MemberId[]): MemberId[] {
+  return [...new Set(ids)]
+}

@@ -1,0 +1,43 @@
+import type { ClusterStores } from '../members-table.ts'
+
+/**
+ * Repairs the inconsistencies that a crash can leave between the three databases. Idempotent. Runs at each start and after
+ * the node has created or joined a cluster.
+ */
+export function prepareStores(stores: ClusterStores): void {
+  const { log, shop, local } = stores
+  const { clusterId } = log.identity()
+  if (clusterId === null) return
+  shop.setClusterId(clusterId)
+  local.setClusterId(clusterId)
+  ensureConfig(stores)
+  const applied = shop.applied()
+  if (!log.covers(applied)) {
+    // The process died after installing a snapshot and before resetting the log. A full disk widens that window.
+    shop.flush()
+    log.resetTo(applied.index, applied.term, applied.config)
+  } else if (isBehindItsLog(stores)) {
+    // Rebuild the rows by replaying the log, or from a snapshot if the log was compacted.
+    shop.startFromLog()
+    ensureConfig(stores)
+  }
+}
+
+/** Returns whether there is a log but nothing is applied: the cluster was just created, or shop.db was lost. */
+function isBehindItsLog({ log, shop }: ClusterStores): boolean {
+  const isEmpty = shop.applied().index === 0 && shop.versions.current().version === 0
+  const hasLog = log.lastIndex() > 0 || log.snapshotConfig().voters.length > 0
+  return shop.replicationMode() === 'broadcast' && isEmpty && hasLog
+}
+
+/**
+ * Copies the log's initial configuration, which no entry carries, into shop.db. Announcements would name no voters
+ * otherwise.
+ */
+function ensureConfig({ log, shop }: ClusterStores): void {
+  const applied = shop.applied()
+  const config = log.snapshotConfig()
+  if (shop.replicationMode() !== 'log' || applied.config.voters.length > 0 || config.voters.length === 0)
+    return
+  shop.setApplied({ ...applied, config })
+}

@@ -1,0 +1,263 @@
+import type { Environment } from '../../../util/environment.ts'
+import type { Announcer } from '../announcements.ts'
+import type { Readiness } from '../readiness.ts'
+import { Emitter } from '../../../util/emitter.ts'
+import type { LogClient } from '../../log/client.ts'
+import type { Members } from '../members.ts'
+import { describeSelf } from '../member.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
+import type { PeerInfo, Transport } from '../../network/port.ts'
+import type { ClusterStores } from '../members-table.ts'
+import { initialCurrency } from '../../../util/currencies.ts'
+import { isSoukError } from '../../../util/errors.ts'
+import type { ClusterId, MemberId } from '../../../util/ids.ts'
+import { prepareStores } from './crash-recovery.ts'
+import { Bootstrap } from './bootstrap.ts'
+import type { DialResult, BootstrapProposal } from './bootstrap.ts'
+import type { CancelTimer } from '../../../util/clock.ts'
+import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
+
+/** Mean time between dial rounds of an empty node. Short, because an operator is waiting for it. */
+const searchIntervalMs = 400
+const reconnectIntervalMs = 2_000
+/** A handshake is reported slightly before the connection is accepted. */
+const wakeDelayMs = 10
+const dialTimeoutMs = 3_000
+const joinTimeoutMs = 6_000
+const proposalTimeoutMs = 1_500
+/** Nodes that start together have met by then. Afterward a warning is logged every 30 s. */
+const firstWarningAfterMs = 5_000
+const warningIntervalMs = 30_000
+const diskFullRetryDelayMs = 500
+/** A node that reaches no member this long after its start becomes ready with the data it has (guarantee P8). */
+const cutOffAfterMs = 3_000
+const clusterIdSizeBytes = 16
+const silent: DialResult = { kind: 'silent' }
+
+type DiscoveryOptions = Environment & {
+  transport: Transport
+  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  stores: ClusterStores
+  members: Members
+  log: Pick<LogClient, 'primary'>
+  announcer: Pick<Announcer, 'hint'>
+  readiness: Readiness
+}
+
+/** Dials the `--join` addresses to join a cluster, bootstrap a new one, or reconnect after losing contact. */
+export class Discovery {
+  /** Emitted when this node has created or joined a cluster. */
+  readonly clusterKnown = new Emitter()
+  readonly #options: DiscoveryOptions
+  readonly #bootstrap: Bootstrap
+  /** The resolved addresses of each `--join` entry. */
+  readonly #addresses: Map<string, readonly string[]>
+  #dialResults = new Map<string, DialResult>()
+  readonly #resolving = new Set<string>()
+  readonly #dialing = new Set<string>()
+  #cancelRound: CancelTimer = () => undefined
+  #joining = false
+  #joinAttempts = 0
+  #reason = 'looks for the other nodes'
+  #warningDueMs = 0
+
+  constructor(options: DiscoveryOptions) {
+    this.#options = options
+    const { nodeConfig, selfId: self } = options
+    this.#bootstrap = new Bootstrap({
+      ...nodeConfig,
+      self,
+      currency: initialCurrency(nodeConfig.currency).code,
+    })
+    this.#addresses = new Map(nodeConfig.join.map((entry) => [entry, [entry]]))
+    for (const address of nodeConfig.join)
+      this.#dialResults.set(address, address === nodeConfig.p2p ? { kind: 'self' } : silent)
+    options.rpc.handle({
+      'may-begin': async (from, proposal) => ({ refusal: this.#bootstrap.refusal(from, proposal) }),
+    })
+    const createdAtMs = options.clock.monotonicMs()
+    options.readiness.add(() => this.#notReadyReason(options.clock.monotonicMs() - createdAtMs))
+  }
+
+  /** Returns why this node is not ready, or null if it is a member and in contact with the cluster. */
+  #notReadyReason(upMs: number): string | null {
+    const { members, announcer, selfId } = this.#options
+    if (members.isRemoved(selfId)) return 'removed from the cluster'
+    if (!members.selfIsMember()) return this.#hasData ? 'not a member yet' : this.#reason
+    const refusal = members.refusal()
+    if (refusal !== null) return refusal
+    const hasHeard = members.list().length === 1 || members.hasReceivedList() || announcer.hint() !== null
+    return hasHeard || upMs >= cutOffAfterMs ? null : 'has not heard from another member yet'
+  }
+
+  start(): void {
+    this.#warningDueMs = this.#options.clock.monotonicMs() + firstWarningAfterMs
+    // A restarted member dials its member list first. The `--join` addresses are the fallback.
+    if (this.#hasData) {
+      this.#bootstrap.end()
+      this.#scheduleRound(reconnectIntervalMs)
+    } else this.#round()
+  }
+
+  get #hasData(): boolean {
+    return this.#options.stores.log.identity().clusterId !== null
+  }
+
+  /** Returns whether this node is the only member, or has a connection and knows a primary. */
+  #isConnected(): boolean {
+    const { members, transport, log } = this.#options
+    if (members.list().length === 1 && members.selfIsMember()) return true
+    return transport.connected().length > 0 && log.primary() !== null
+  }
+
+  /** Called on every handshake. An empty node starts a dial round at once. */
+  onHandshake(): void {
+    if (!this.#hasData) this.#scheduleRound(wakeDelayMs)
+  }
+
+  #scheduleRound(delayMs: number): void {
+    this.#cancelRound()
+    this.#cancelRound = this.#options.clock.timer(delayMs, () => this.#round())
+  }
+
+  #round(): void {
+    const { random, nodeConfig } = this.#options
+    const isEmpty = !this.#hasData
+    // Includes entries that led to this node before: a host name may resolve to another node next time.
+    if (isEmpty || !this.#isConnected())
+      for (const entry of this.#addresses.keys()) if (entry !== nodeConfig.p2p) this.#dialAll(entry)
+    if (isEmpty) this.#proceed()
+    this.#scheduleRound((isEmpty ? searchIntervalMs : reconnectIntervalMs) * (0.5 + random.next()))
+  }
+
+  /** Resolves a `--join` entry and dials all its addresses. */
+  #dialAll(entry: string): void {
+    if (this.#resolving.has(entry)) return
+    this.#resolving.add(entry)
+    const resolved = this.#options.transport.resolve(entry).catch((): readonly string[] => [])
+    void resolved.then((found) => {
+      this.#resolving.delete(entry)
+      if (this.#options.clock.isStopped) return
+      // A name that does not resolve counts as an unreachable address.
+      const addresses = found.length === 0 ? [entry] : found
+      this.#addresses.set(entry, addresses)
+      const all = [...this.#addresses.values()].flat()
+      this.#dialResults = new Map(all.map((address) => [address, this.#dialResults.get(address) ?? silent]))
+      for (const address of addresses) this.#dial(address)
+    })
+  }
+
+  #dial(address: string): void {
+    if (this.#dialing.has(address)) return
+    this.#dialing.add(address)
+    const onResult = (result: DialResult): void => {
+      this.#dialing.delete(address)
+      if (this.#dialResults.has(address)) this.#dialResults.set(address, result)
+      this.#options.members.vouchFor(
+        [...this.#dialResults.values()].flatMap((one) => (one.kind === 'member' ? [one.id] : [])),
+      )
+      if (!this.#options.clock.isStopped) this.#proceed()
+    }
+    this.#options.transport.dial(address, dialTimeoutMs).then(
+      ({ id, hello }: PeerInfo) => onResult({ kind: hello.clusterId === null ? 'empty' : 'member', id }),
+      (error: unknown) => {
+        this.#options.logger.debug({ address, reason: String(error) }, 'a --join address does not answer')
+        onResult({ kind: isSoukError(error) && error.data['self'] === true ? 'self' : 'silent' })
+      },
+    )
+  }
+
+  #proceed(): void {
+    if (this.#hasData) return
+    this.#bootstrap.observe(this.#dialResults)
+    const step = this.#bootstrap.next()
+    switch (step.kind) {
+      case 'join':
+        this.#joinThrough(step.through)
+        return
+      case 'ask':
+        this.#requestConsent(step.others, step.proposal)
+        return
+      case 'wait':
+        this.#reportWaiting(step.reason)
+    }
+  }
+
+  /** Reports the reason at /readyz, and logs it if the wait lasts. */
+  #reportWaiting(reason: string): void {
+    this.#reason = reason
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs < this.#warningDueMs) return
+    this.#warningDueMs = nowMs + warningIntervalMs
+    this.#options.logger.warn({ reason }, 'this node is in no cluster yet; it keeps trying')
+  }
+
+  #requestConsent(others: readonly MemberId[], proposal: BootstrapProposal): void {
+    const attempt = this.#bootstrap.attempt()
+    if (attempt === null) return
+    const { rpc } = this.#options
+    const consents = others.map(async (id) => {
+      const request = { kind: 'may-begin' as const, ...proposal, nodes: [...proposal.nodes] }
+      const { refusal } = await rpc.request(id, request, { timeoutMs: proposalTimeoutMs })
+      if (refusal !== null) throw new Error(refusal)
+    })
+    Promise.all(consents).then(
+      () => {
+        if (this.#options.clock.isStopped || !this.#bootstrap.isCurrent(attempt)) return
+        this.#createCluster(attempt)
+      },
+      (error: unknown) => {
+        this.#bootstrap.abandon(attempt)
+        this.#reportWaiting(
+          `waits to begin a cluster: ${error instanceof Error ? error.message : String(error)}`,
+        )
+      },
+    )
+  }
+
+  #createCluster(attempt: object): void {
+    const { stores, random, logger } = this.#options
+    const cluster = Buffer.from(random.bytes(clusterIdSizeBytes)).toString('hex') as ClusterId
+    const isOnDisk = ignoreDiskFull(logger, 'no cluster begins', () => stores.log.bootstrap(cluster))
+    if (!isOnDisk) return this.#bootstrap.abandon(attempt)
+    this.#bootstrap.end()
+    logger.info({ cluster }, 'this node begins a new cluster')
+    this.#complete(() => stores.shop.replaced.emit('full'))
+  }
+
+  /** Copies the cluster id from log.db into the other two databases, retrying while the disk is full. */
+  #complete(done: () => void): void {
+    const { stores, logger, clock } = this.#options
+    const isDone = ignoreDiskFull(logger, 'this node is not in its cluster yet', () => {
+      prepareStores(stores)
+      this.clusterKnown.emit()
+      done()
+    })
+    if (isDone) return
+    clock.timer(diskFullRetryDelayMs, () => this.#complete(done))
+  }
+
+  #joinThrough(members: readonly MemberId[]): void {
+    if (this.#joining) return
+    this.#joining = true
+    const through = members[this.#joinAttempts % members.length] as MemberId
+    this.#joinAttempts += 1
+    this.#join(through)
+      .catch((error: unknown) => this.#reportWaiting(isSoukError(error) ? error.message : String(error)))
+      .finally(() => {
+        this.#joining = false
+      })
+  }
+
+  async #join(through: MemberId): Promise<void> {
+    const { rpc, members, logger, stores, nodeConfig } = this.#options
+    const member = describeSelf(this.#options)
+    const currency = nodeConfig.currency ?? undefined
+    const list = await rpc.request(through, { kind: 'join', member, currency }, { timeoutMs: joinTimeoutMs })
+    if (this.#options.clock.isStopped || this.#hasData) return
+    stores.log.setClusterId(list.clusterId)
+    this.#bootstrap.end()
+    this.#complete(() => members.take(list))
+    logger.info({ cluster: list.clusterId, through }, 'joined the cluster')
+  }
+}

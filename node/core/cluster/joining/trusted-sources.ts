@@ -1,0 +1,50 @@
+import type { MemberId } from '../../../util/ids.ts'
+import type { Transport } from '../../network/port.ts'
+import type { CancelTimer, Clock } from '../../../util/clock.ts'
+
+/** How often a node without a trusted peer checks again for one. */
+const retryIntervalMs = 2_000
+
+type TrustedSourcesOptions = {
+  readonly clock: Clock
+  readonly transport: Transport
+  /** The known members. Empty before this node has a list. */
+  readonly members: () => readonly { readonly id: MemberId }[]
+  /** Whether the peer is at a `--join` address. Needed because all known members may have been replaced during downtime. */
+  readonly isVouchedFor: (peer: MemberId) => boolean
+}
+
+/**
+ * Chooses the peers from which this node accepts a member list: known members and nodes at `--join` addresses. Any other
+ * holder of the secret could send a forged list whose high version blocks every real one.
+ */
+export class TrustedSources {
+  readonly #options: TrustedSourcesOptions
+  readonly #retries = new Map<MemberId, CancelTimer>()
+
+  constructor(options: TrustedSourcesOptions) {
+    this.#options = options
+  }
+
+  /** Returns the peer to query when `peer` announces a newer list, or null if no connected peer is trusted. */
+  for(peer: MemberId): MemberId | null {
+    const { transport, members, isVouchedFor } = this.#options
+    const known = new Set(members().map(({ id }) => id))
+    if (known.size === 0 || known.has(peer) || isVouchedFor(peer)) return peer
+    return transport.connected().find(({ id }) => known.has(id))?.id ?? null
+  }
+
+  /** Calls `onSource` with a trusted peer as soon as there is one. Gives up when `peer` disconnects. */
+  whenAvailable(peer: MemberId, onSource: (source: MemberId) => void): void {
+    const { clock, transport } = this.#options
+    this.#retries.get(peer)?.()
+    this.#retries.delete(peer)
+    const source = this.for(peer)
+    if (source !== null) return onSource(source)
+    const retry = (): void => {
+      this.#retries.delete(peer)
+      if (transport.connected().some(({ id }) => id === peer)) this.whenAvailable(peer, onSource)
+    }
+    this.#retries.set(peer, clock.timer(retryIntervalMs, retry))
+  }
+}

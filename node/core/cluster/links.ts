@@ -1,0 +1,98 @@
+import type { Environment } from '../../util/environment.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { every } from '../../util/timing.ts'
+import type { Transport } from '../network/port.ts'
+import type { DrainTracker } from './draining.ts'
+import type { Members } from './members.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import type { PrimaryTracker } from './primary-tracker.ts'
+import type { Readiness } from './readiness.ts'
+
+const pollIntervalMs = 1_000
+/** Longer than it takes to find a relay or to forget a dead primary. */
+const noRoutePollsMax = 6
+/** Longer than reconnecting takes after a stall or partition, when some links come back before others. */
+const cutPollsMin = 5
+
+/** The names of the two members at the ends of a link. */
+type Ends = readonly [string, string]
+
+type LinkMonitorOptions = Environment & {
+  readonly transport: Pick<Transport, 'connected' | 'routing'>
+  readonly members: Pick<Members, 'get' | 'list'>
+  readonly failureDetector: Pick<FailureDetector, 'alive' | 'heard' | 'lastSaid' | 'says'>
+  readonly primaryTracker: Pick<PrimaryTracker, 'primary'>
+  readonly readiness: Pick<Readiness, 'add'>
+  readonly draining: Pick<DrainTracker, 'because'>
+}
+
+/**
+ * Exchanges the state of direct links in heartbeats, and takes this node out of service while it has no route to the
+ * primary.
+ */
+export class LinkMonitor {
+  readonly #options: LinkMonitorOptions
+  #noRoutePolls = 0
+  /** For each link that both ends report as failed, the number of consecutive polls with that report. */
+  #failedPolls = new Map<string, number>()
+
+  constructor(options: LinkMonitorOptions) {
+    this.#options = options
+    const { transport, failureDetector, readiness, draining } = options
+    failureDetector.says(() => {
+      const unreachable = transport.routing.unreachable()
+      return unreachable.length === 0 ? {} : { unreachable }
+    })
+    failureDetector.heard.on(({ unreachable = [] }, from) =>
+      transport.routing.setUnreachableFrom(from, unreachable),
+    )
+    readiness.add(() =>
+      this.#isCutOff() ? 'has no route to the primary, neither directly nor through another member' : null,
+    )
+    draining.because(() => (this.#isCutOff() ? 'no-route' : null))
+  }
+
+  start(): void {
+    every(this.#options.clock, pollIntervalMs, () => {
+      this.#pollRoute()
+      this.#pollLinks()
+    })
+  }
+
+  /** Returns the links between live members that both ends have reported as failed for about five seconds. */
+  cutLinks(): Ends[] {
+    return this.#failedLinks().filter((ends) => (this.#failedPolls.get(ends.join()) ?? 0) >= cutPollsMin)
+  }
+
+  #pollLinks(): void {
+    const keys = this.#failedLinks().map((ends) => ends.join())
+    this.#failedPolls = new Map(keys.map((key) => [key, (this.#failedPolls.get(key) ?? 0) + 1]))
+  }
+
+  #failedLinks(): Ends[] {
+    const { members, failureDetector } = this.#options
+    const reported = (member: MemberId): readonly MemberId[] =>
+      (failureDetector.alive(member) ? failureDetector.lastSaid(member)?.unreachable : undefined) ?? []
+    return members.list().flatMap(({ id, node }) =>
+      reported(id).flatMap((otherId): Ends[] => {
+        const other = members.get(otherId)
+        return other !== null && id < otherId && reported(otherId).includes(id) ? [[node, other.node]] : []
+      }),
+    )
+  }
+
+  #isCutOff(): boolean {
+    return this.#noRoutePolls >= noRoutePollsMax
+  }
+
+  /**
+   * Gossip crosses any number of hops, so a node may know a primary that it can't reach; other nodes then serve better. A
+   * node that knows no primary stays in service, because no other node may be better off (guarantee P8).
+   */
+  #pollRoute(): void {
+    const { selfId, primaryTracker, transport } = this.#options
+    const primary = primaryTracker.primary()?.id ?? selfId
+    const hasRoute = primary === selfId || transport.connected().some(({ id }) => id === primary)
+    this.#noRoutePolls = hasRoute ? 0 : this.#noRoutePolls + 1
+  }
+}

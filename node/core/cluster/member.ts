@@ -1,0 +1,54 @@
+import { z } from 'zod'
+import type { Environment } from '../../util/environment.ts'
+import { memberIdSchema, nodeNameSchema, text, zoneSchema } from '../../util/id-schemas.ts'
+import type { NodeName } from '../../util/ids.ts'
+import { featureLevel } from '../log/commands.ts'
+
+/** The name and public URL of a node. */
+export type NodeAddress = { readonly node: NodeName; readonly url: string }
+
+/** A member as stored in the replicated member list. */
+export const memberRecordSchema = z.object({
+  id: memberIdSchema,
+  node: nodeNameSchema,
+  /** Public HTTP base URL, without a trailing slash. */
+  url: text()
+    .max(300)
+    .regex(/^https?:\/\/[^\s/]+$/),
+  /** libp2p `host:port`. */
+  p2p: text()
+    .max(300)
+    .regex(/^[^\s/]+:\d{1,5}$/),
+  eligible: z.boolean(),
+  draining: z.boolean(),
+  /** Relative weight in placement. */
+  capacity: z.number().min(0).max(1_000),
+  /** Log index at which the member joined. */
+  joinedIndex: z.int().min(0),
+  /** The feature level of the member's release. Defaults to 1. */
+  level: z.int().min(1).optional(),
+  /** Members without a zone together count as one additional zone. */
+  zone: zoneSchema.optional(),
+  /** The member's weight: the fraction of `capacity` that placement uses after an overload. Defaults to 1. */
+  capacityShare: z.number().gt(0).lt(1).optional(),
+  /** Set by an operator when the member's disk is lost. The next node that joins under this name replaces it. */
+  replaceable: z.literal(true).optional(),
+})
+/** A member as stored in the replicated member list. */
+export type MemberRecord = z.infer<typeof memberRecordSchema>
+/** The fields that a node declares about itself when it joins. */
+export const memberJoinSchema = memberRecordSchema.omit({
+  joinedIndex: true,
+  draining: true,
+  capacityShare: true,
+  replaceable: true,
+})
+/** The fields that a node declares about itself when it joins. */
+export type MemberJoin = z.infer<typeof memberJoinSchema>
+
+/** Returns this node's declaration, built from its flags. */
+export function describeSelf({ selfId, nodeConfig }: Pick<Environment, 'selfId' | 'nodeConfig'>): MemberJoin {
+  const { node, nodeUrl: url, p2p, eligible, capacity, zone } = nodeConfig
+  const member = { id: selfId, node, url, p2p, eligible, capacity, level: featureLevel }
+  return zone === null ? member : { ...member, zone }
+}

@@ -1,0 +1,143 @@
+import type { LogStore } from '../log/store.ts'
+import type { MemberRecord } from './member.ts'
+import { effectiveCapacity } from './capacity/overload.ts'
+import type { PlacementMember } from './capacity/overload.ts'
+import type { TimelineTable } from './timelines/timelines-table.ts'
+import type { CatalogVersion, ClusterId, Digest, LogIndex, MemberId } from '../../util/ids.ts'
+import type { LogRows } from '../log/rows.ts'
+import type { Connection } from '../sqlite/connection.ts'
+import type { Meta } from '../sqlite/meta.ts'
+import { legacyCurrency } from '../../util/currencies.ts'
+import type { Currency } from '../../util/currencies.ts'
+
+/** The part of `shop.db` that the cluster module uses: its own tables, and the progress of the shop's tables. */
+export type ClusterRows = LogRows & {
+  readonly members: MemberTable
+  readonly timelines: TimelineTable
+  readonly versions: { current(): { readonly version: CatalogVersion; readonly digest: Digest } }
+  readonly accounts: { newestIndex(): LogIndex; erasedIndex(): LogIndex }
+  readonly orders: { newestIndex(): LogIndex; state(): { readonly count: number; readonly digest: Digest } }
+  readonly settings: { newestIndex(): LogIndex }
+  startFromLog(): void
+}
+/** A member list as used for cart placement, and the list version since which it applies. */
+export type Placement = {
+  readonly since: LogIndex
+  /** `capacity` is the effective capacity, with the weight applied. */
+  readonly members: readonly Omit<PlacementMember, 'capacityShare'>[]
+}
+/** Several joins can overlap when a cluster grows. Beyond this limit the oldest placements are dropped. */
+export const placementsMax = 12
+
+/** The part of `local.db` that the cluster module uses. */
+export type ClusterLocal = {
+  clusterId(): ClusterId | null
+  setClusterId(clusterId: ClusterId): void
+  readonly endedSessions: { watermark(): LogIndex }
+  writtenRows(): number
+}
+
+/** The three databases as the cluster module sees them. */
+export type ClusterStores = {
+  readonly log: LogStore
+  readonly shop: ClusterRows
+  readonly local: ClusterLocal
+}
+
+/** Stores the tables `members` and `removed_members`, the placements, and the shop's currency. */
+export class MemberTable {
+  readonly #connection: Connection
+  readonly #meta: Meta
+
+  constructor(connection: Connection, meta: Meta) {
+    this.#connection = connection
+    this.#meta = meta
+  }
+
+  /** Returns the currency code, or null before the cluster is created. */
+  currency(): string | null {
+    return this.#meta.get<string | null>('currency', null)
+  }
+
+  /** Returns the currency and the number of minor-unit digits of its amounts, or null before the cluster is created. */
+  currencyWithDigits(): Currency | null {
+    const code = this.currency()
+    if (code === null) return null
+    return { code, digits: this.#meta.get('currency_digits', legacyCurrency(code).digits) }
+  }
+
+  /** Stores the currency. Without `digits`, the defaults from before release 0.6.0 apply. */
+  setCurrency(code: string, digits?: number): void {
+    this.#meta.set('currency', code)
+    if (digits !== undefined) this.#meta.set('currency_digits', digits)
+  }
+
+  /** Returns the log index of the last change to the member list. */
+  version(): LogIndex {
+    return this.#meta.get('members_version', 0)
+  }
+
+  /** Sets the list's version after a change, and starts a new placement if the change affects placement. */
+  setVersion(version: LogIndex): void {
+    const before = this.placements()
+    this.#meta.set('members_version', version)
+    const now = { since: version, members: this.#placementMembers() }
+    const isUnchanged = JSON.stringify(before[0]?.members) === JSON.stringify(now.members)
+    this.setPlacements(isUnchanged ? before : [now, ...before].slice(0, placementsMax))
+  }
+
+  #placementMembers(): Placement['members'] {
+    const placed = this.all().map((member) => ({
+      id: member.id,
+      capacity: effectiveCapacity(member),
+      zone: member.zone,
+    }))
+    return placed.sort((one, other) => (one.id < other.id ? -1 : 1))
+  }
+
+  /**
+   * Returns the current placement, then earlier ones. Carts may remain where an earlier placement put them until
+   * `member.settled` is applied.
+   */
+  placements(): readonly Placement[] {
+    const known = this.#meta.get<readonly Placement[] | null>('placements', null)
+    const since = this.version()
+    return known ?? (since === 0 ? [] : [{ since, members: this.#placementMembers() }])
+  }
+
+  setPlacements(placements: readonly Placement[]): void {
+    this.#meta.set('placements', placements)
+  }
+
+  /** Resets to the state before the first command. */
+  clear(): void {
+    for (const table of ['members', 'removed_members']) this.#connection.run(`DELETE FROM ${table}`)
+    for (const key of ['members_version', 'currency', 'currency_digits', 'placements']) this.#meta.delete(key)
+  }
+
+  /** Returns all members in join order. */
+  all(): MemberRecord[] {
+    const rows = this.#connection.all<{ json: string }>('SELECT json FROM members ORDER BY joined_index, id')
+    return rows.map((row) => JSON.parse(row.json) as MemberRecord)
+  }
+
+  put(member: MemberRecord): void {
+    const sql = 'INSERT OR REPLACE INTO members (id, joined_index, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, member.id, member.joinedIndex, JSON.stringify(member))
+  }
+
+  /** Deletes the member and leaves a tombstone in `removed_members`. */
+  remove(id: MemberId): void {
+    this.#connection.run('DELETE FROM members WHERE id = ?', id)
+    this.#connection.run(
+      `INSERT OR IGNORE INTO removed_members (id, position)
+       VALUES (?, (SELECT coalesce(max(position), 0) + 1 FROM removed_members))`,
+      id,
+    )
+  }
+
+  removed(): MemberId[] {
+    const rows = this.#connection.all<{ id: MemberId }>('SELECT id FROM removed_members ORDER BY position')
+    return rows.map((row) => row.id)
+  }
+}

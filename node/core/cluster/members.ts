@@ -1,0 +1,282 @@
+import type { Environment } from '../../util/environment.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { ClusterStores, Placement } from './members-table.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { RejectionMonitor } from './joining/acceptance.ts'
+import { TrustedSources } from './joining/trusted-sources.ts'
+import type { MemberRecord, NodeAddress } from './member.ts'
+import type { MemberList } from './messages.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { Transport } from '../network/port.ts'
+import type { NodeConfig } from '../../util/node-config.ts'
+import { StorageError, isSoukError } from '../../util/errors.ts'
+import type { LogIndex, MemberId, NodeName } from '../../util/ids.ts'
+import type { ClusterClock } from '../log/cluster-clock.ts'
+import { legacyCurrency } from '../../util/currencies.ts'
+import type { Currency } from '../../util/currencies.ts'
+
+const memberListTimeoutMs = 1_500
+/** Short, because a node serves carts as incomplete until it has received a list. */
+const retryDelayMs = 1_000
+/** How long a removed member stays connected. The new list is announced within 30 ms and then once a second. */
+const removalGraceMs = 1_500
+
+type MembersOptions = Environment & {
+  nodeConfig: Pick<NodeConfig, 'node'>
+  clusterTime: Pick<ClusterClock, 'introduced'>
+  transport: Transport
+  stores: ClusterStores
+  rpc: Pick<RpcRouter, 'request' | 'connected'>
+  raftDriver: Pick<RaftDriver, 'applied'>
+}
+
+/**
+ * The member list as this node knows it. Voters read it from the log; non-voters fetch the newest version from any member.
+ */
+export class Members {
+  readonly #options: MembersOptions
+  /** Emitted when the list has changed. */
+  readonly changed = new Emitter()
+  /** Emitted when a newly connected peer has responded with its member list. */
+  readonly heard = new Emitter<[list: MemberList]>()
+  /** Peers at `--join` addresses. */
+  #vouchedFor: ReadonlySet<MemberId> = new Set()
+  readonly #sources: TrustedSources
+  readonly #rejections: RejectionMonitor
+  /** Version of the newest known list, which may come from a peer and be ahead of the local rows. */
+  #version: LogIndex = 0
+  #members: readonly MemberRecord[] = []
+  #placements: readonly Placement[] = []
+  #byId = new Map<MemberId, MemberRecord>()
+  #removed = new Set<MemberId>()
+  #currency: Currency | null
+  #fetching: Promise<void> | null = null
+  /** True during the grace period after a removal. */
+  #isRejectionPending = false
+  #hasReceivedList = false
+
+  constructor(options: MembersOptions) {
+    this.#options = options
+    this.#currency = options.stores.shop.members.currencyWithDigits()
+    const isVouchedFor = (peer: MemberId): boolean => this.#vouchedFor.has(peer)
+    this.#sources = new TrustedSources({ ...options, members: () => this.#members, isVouchedFor })
+    this.#rejections = new RejectionMonitor({ ...options, members: () => this.#members })
+    options.raftDriver.applied.on((batch) => {
+      if (batch.some(({ outcome }) => outcome?.membersChanged === true)) this.refresh()
+    })
+    options.stores.shop.replaced.on(() => this.refresh())
+    options.rpc.connected.on(({ id }) => this.#syncWith(id))
+  }
+
+  start(): void {
+    this.refresh()
+    this.#rejections.start()
+  }
+
+  /** Sets the peers at `--join` addresses, whose member lists are trusted. */
+  vouchFor(rpc: readonly MemberId[]): void {
+    this.#vouchedFor = new Set(rpc)
+  }
+
+  version(): LogIndex {
+    return this.#version
+  }
+
+  list(): readonly MemberRecord[] {
+    return this.#members
+  }
+
+  /** Returns the current placement, then earlier ones whose hand-off is incomplete. */
+  placements(): readonly Placement[] {
+    return this.#placements
+  }
+
+  get(id: MemberId): MemberRecord | null {
+    return this.#byId.get(id) ?? null
+  }
+
+  byName(node: NodeName): MemberRecord | null {
+    return this.#members.find((member) => member.node === node) ?? null
+  }
+
+  isRemoved(id: MemberId): boolean {
+    return this.#removed.has(id)
+  }
+
+  address(id: MemberId): NodeAddress | null {
+    const member = this.#byId.get(id)
+    return member === undefined ? null : { node: member.node, url: member.url }
+  }
+
+  selfIsMember(): boolean {
+    return this.#byId.has(this.#options.selfId)
+  }
+
+  /** Returns why all reachable members reject this node, or null if one accepts it or none is reachable. */
+  refusal(): string | null {
+    return this.#rejections.refusal()
+  }
+
+  /** Returns the shop's currency, or null while this node knows no cluster. */
+  currency(): Currency | null {
+    return this.#currency
+  }
+
+  /** Reloads the list from `shop.db`, after a command was applied or a snapshot installed. */
+  refresh(): void {
+    const tables = this.#options.stores.shop
+    this.#currency = tables.members.currencyWithDigits() ?? this.#currency
+    if (tables.members.version() <= this.#version && this.#version > 0) return
+    this.#adopt({
+      membersVersion: tables.members.version(),
+      members: tables.members.all(),
+      removed: tables.members.removed(),
+      placements: tables.members.placements(),
+    })
+  }
+
+  #adopt({
+    membersVersion,
+    members,
+    removed,
+    placements,
+  }: Pick<MemberList, 'membersVersion' | 'members' | 'removed'> & {
+    placements: readonly Placement[]
+  }): void {
+    const isFirst = this.#version === 0
+    const hasNewRemoval = !isFirst && removed.some((id) => !this.#removed.has(id))
+    this.#version = membersVersion
+    this.#members = members
+    this.#placements = placements
+    this.#byId = new Map(members.map((member) => [member.id, member]))
+    this.#removed = new Set(removed)
+    const others = members.filter((member) => member.id !== this.#options.selfId)
+    if (hasNewRemoval) this.#rejectRemovedSoon()
+    else if (!this.#isRejectionPending) this.#options.transport.setRemoved(removed)
+    this.#options.transport.setPeers(others.map(({ id, p2p }) => ({ id, p2p })))
+    if (this.#removed.has(this.#options.selfId)) {
+      this.#options.logger.error(
+        { node: this.#options.nodeConfig.node },
+        'this node was removed from the cluster; stop it',
+      )
+    }
+    this.changed.emit()
+  }
+
+  /**
+   * Rejects removed members after a grace period in which they can fetch the new list. A member must learn of its removal,
+   * or it keeps serving carts that no other member has. A member that was offline fetches the list when it reconnects.
+   */
+  #rejectRemovedSoon(): void {
+    if (this.#isRejectionPending) return
+    this.#isRejectionPending = true
+    this.#options.clock.timer(removalGraceMs, () => {
+      this.#isRejectionPending = false
+      this.#options.transport.setRemoved([...this.#removed])
+    })
+  }
+
+  /** Adopts a peer's list if its version is newer. Non-voters also persist it; voters get it through the log. */
+  take(list: MemberList): void {
+    this.#options.clusterTime.introduced(list.logTimeMs)
+    if (list.membersVersion <= this.#version) return
+    const { shop } = this.#options.stores
+    if (shop.replicationMode() !== 'log') {
+      shop.transaction((tables) => {
+        if (tables.members.currency() === null) tables.members.setCurrency(list.currency, list.currencyDigits)
+        const present = new Set(list.members.map((member) => member.id))
+        for (const member of tables.members.all())
+          if (!present.has(member.id)) tables.members.remove(member.id)
+        const known = new Set(tables.members.removed())
+        for (const id of list.removed) if (!known.has(id)) tables.members.remove(id)
+        for (const member of list.members) tables.members.put(member)
+        tables.members.setVersion(list.membersVersion)
+        tables.members.setPlacements(list.placements)
+      })
+    }
+    this.#currency ??= {
+      code: list.currency,
+      digits: list.currencyDigits ?? legacyCurrency(list.currency).digits,
+    }
+    this.#adopt(list)
+  }
+
+  /**
+   * Fetches the list from `from` or another trusted peer if `version` is newer. Ignores network and disk errors, because
+   * the next announcement triggers a retry.
+   */
+  async learn(version: LogIndex, from: MemberId): Promise<void> {
+    if (version <= this.#version || from === this.#options.selfId) return
+    const source = this.#sources.for(from)
+    if (source === null) return
+    this.#fetching ??= this.#fetch(source).finally(() => {
+      this.#fetching = null
+    })
+    await this.#fetching
+  }
+
+  async #fetch(source: MemberId): Promise<void> {
+    const { rpc, logger, clock } = this.#options
+    try {
+      this.take(await rpc.request(source, { kind: 'members' }, { timeoutMs: memberListTimeoutMs }))
+    } catch (error) {
+      // A StoreFailure shuts the node down on its own.
+      if (!clock.isStopped && !isSoukError(error) && !(error instanceof StorageError)) throw error
+      logger.debug({ source, reason: String(error) }, 'the member list could not be fetched')
+    }
+  }
+
+  /** Returns the ids of all permanently removed members. */
+  removed(): MemberId[] {
+    return [...this.#removed]
+  }
+
+  /**
+   * Fetches the list from a newly connected peer. Gossip takes a second or two, which would delay startup, and a node that
+   * was offline may not know the new members.
+   */
+  #syncWith(peer: MemberId): void {
+    if (this.#options.stores.log.identity().clusterId === null) return
+    this.#sources.whenAvailable(peer, (source) => this.#requestList(source))
+  }
+
+  #requestList(peer: MemberId): void {
+    this.#options.rpc
+      .request(peer, { kind: 'members', knownVersion: this.#version }, { timeoutMs: memberListTimeoutMs })
+      .then((list) => {
+        if (this.#options.clock.isStopped) return
+        this.#hasReceivedList = true
+        this.heard.emit(list)
+        this.take(list)
+      })
+      .catch((error: unknown) => {
+        // A StoreFailure shuts the node down on its own.
+        if (!this.#options.clock.isStopped && !isSoukError(error) && !(error instanceof StorageError))
+          throw error
+        this.#options.logger.debug(
+          { peer, reason: String(error) },
+          'a peer did not say what it knows, or there is no space for it; gossip will',
+        )
+        this.#retryLater(peer)
+      })
+  }
+
+  #retryLater(peer: MemberId): void {
+    const { clock, transport } = this.#options
+    clock.timer(retryDelayMs, () => {
+      if (!this.#hasReceivedList && transport.connected().some(({ id }) => id === peer)) this.#syncWith(peer)
+    })
+  }
+
+  /** Returns whether another member has sent its list since this node started. */
+  hasReceivedList(): boolean {
+    return this.#hasReceivedList
+  }
+
+  /**
+   * Returns whether this node has caught up on changes during its downtime: it has received a list, or is the only member.
+   */
+  isCurrent(): boolean {
+    return this.#hasReceivedList || this.#members.every(({ id }) => id === this.#options.selfId)
+  }
+}

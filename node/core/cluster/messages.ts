@@ -1,0 +1,166 @@
+import { z } from 'zod'
+import {
+  clusterIdSchema,
+  digestSchema,
+  incarnationIdSchema,
+  memberIdSchema,
+  text,
+  zoneSchema,
+} from '../../util/id-schemas.ts'
+import { logLevels } from '../../util/log-level.ts'
+import { currencyDigitsSchema, currencySchema } from '../../util/money.ts'
+import type { RequestTypes, TopicTypes } from '../network/messages.ts'
+import { backlogsSchema } from './backlog.ts'
+import { memberJoinSchema, memberRecordSchema } from './member.ts'
+import { placementsMax } from './members-table.ts'
+import { clusterEventSchema, eventsMax, selfReportSchema } from './monitoring/event.ts'
+import { historySchema, memberStatsSchema } from './monitoring/stats.ts'
+
+const index = z.int().min(0)
+const term = z.int().min(0)
+/** Cluster time at the sender. */
+const logTimeMs = z.int().min(0)
+
+/** Limit on the sibling nodes named in a heartbeat or in the status. */
+export const siblingNodesMax = 3
+
+const memberListSchema = z.object({
+  clusterId: clusterIdSchema,
+  currency: currencySchema,
+  /** Not sent by release 0.5.0, which only runs in shops without stored digits. */
+  currencyDigits: currencyDigitsSchema.optional(),
+  /** Log index of the last change to the list. The higher version wins. */
+  membersVersion: index,
+  members: z.array(memberRecordSchema).max(1_000),
+  removed: z.array(memberIdSchema).max(10_000),
+  term,
+  primary: memberIdSchema.nullable(),
+  /** The sender's catalog version and revocation watermark, which tell a starting node how far behind it is. */
+  catalogVersion: index,
+  accountsIndex: index,
+  logTimeMs,
+  /** The cart placements, newest first. */
+  placements: z
+    .array(
+      z.object({
+        since: index,
+        members: z
+          .array(z.object({ id: memberIdSchema, capacity: z.number().min(0), zone: zoneSchema.optional() }))
+          .max(1_000),
+      }),
+    )
+    .max(placementsMax),
+})
+/** The member list as exchanged between nodes. */
+export type MemberList = z.infer<typeof memberListSchema>
+
+/** The RPCs of the cluster module. */
+export const clusterRequests = {
+  /** Returns the member's backlogs, after comparing its data with `comparedWith`. Null while the member is starting. */
+  backlogs: {
+    request: z.object({ comparedWith: memberIdSchema.nullable() }),
+    response: z.object({ backlogs: backlogsSchema.nullable() }),
+  },
+  /** Returns the member's recent events and stats history, for a node that has just started. */
+  events: {
+    request: z.object({}),
+    response: z.object({
+      events: z.array(clusterEventSchema).max(eventsMax),
+      history: historySchema.optional(),
+    }),
+  },
+  /** Requests membership. Any member forwards it to the primary. `currency` is the node's `--currency`. */
+  join: {
+    request: z.object({ member: memberJoinSchema, currency: currencySchema.optional() }),
+    response: memberListSchema,
+    isForOutsiders: true,
+  },
+  /** Returns the member list. Members and placements are omitted unless the list is newer than `knownVersion`. */
+  members: { request: z.object({ knownVersion: index.optional() }), response: memberListSchema },
+  /** Bootstrap: an empty node that has met `nodes` asks for consent to create a cluster. */
+  'may-begin': {
+    request: z.object({ nodes: z.array(memberIdSchema).max(1_000), currency: currencySchema }),
+    /** The reason for refusing, or null for consent. */
+    response: z.object({ refusal: text().max(500).nullable() }),
+    isForOutsiders: true,
+  },
+  'hand-over': {
+    request: z.object({ to: memberIdSchema.nullable() }),
+    response: z.object({ primary: memberIdSchema, term }),
+  },
+  /** Sets the member's log level. */
+  'log-level': { request: z.object({ level: z.enum(logLevels) }), response: z.object({}) },
+  /** Requests a full snapshot, for a former non-voter or a member that lost shop.db. */
+  'snapshot-want': { request: z.object({}), response: z.object({}) },
+} as const
+
+/** The gossip topics: `lease` is the primary's announcement, `presence` is each member's heartbeat. */
+export const clusterTopics = {
+  lease: z.object({
+    term,
+    primary: memberIdSchema,
+    catalogVersion: index,
+    catalogDigest: digestSchema,
+    membersVersion: index,
+    /** Log index of the newest order change. Members pull order outcomes up to it. */
+    ordersIndex: index,
+    /** Log index of the newest account change. */
+    accountsIndex: index,
+    /** Log index of the newest settings change. Older releases omit it. */
+    preferencesIndex: index.optional(),
+    /** The Raft configuration, from which each member learns whether it should follow the log. */
+    voters: z.array(memberIdSchema).max(9),
+    learners: z.array(memberIdSchema).max(9),
+    /** Log index at which `voters` and `learners` were read. */
+    configIndex: index,
+    /** Term of the committed entry at `configIndex`. Releases before 0.6 omit it. */
+    configTerm: index.optional(),
+    logTimeMs,
+  }),
+  presence: z.object({
+    member: memberIdSchema,
+    starts: z.int().min(1),
+    life: incarnationIdSchema,
+    /** The incarnation's age, which grows while the member writes to disk. */
+    age: index,
+    /** True if the sender has found its data directory to be stale and is stopping. */
+    isCopy: z.boolean().optional(),
+    /** Increases with each heartbeat of an incarnation, so that receivers can drop stale ones. */
+    sequence: z.int().min(0),
+    draining: z.boolean(),
+    users: index,
+    carts: index,
+    undeliveredCarts: index,
+    underReplicatedCarts: index,
+    /** Older releases omit these two ages. */
+    oldestUndeliveredMs: index.optional(),
+    oldestUnderReplicatedMs: index.optional(),
+    loadPercent: z.number().min(0),
+    catalogVersion: index,
+    catalogDigest: digestSchema,
+    membersVersion: index,
+    /** The member list version up to which the sender has handed off its carts. */
+    placedVersion: index,
+    settledVersion: index,
+    /** Present if the member takes scheduled backups. */
+    backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
+    /** Data that the member lacks or has yet to hand off. Older releases omit it. */
+    backlogs: backlogsSchema.optional(),
+    /** Changes whenever the member stores a new image. */
+    imageCursor: text().max(100).optional(),
+    /** Nodes of sibling clusters (other live clusters with the same origin). Absent if there are none. */
+    siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
+    /** Absent when there is nothing to report. */
+    report: selfReportSchema.optional(),
+    vitals: memberStatsSchema.nullable().optional(),
+    /** Members to which the sender's direct link has failed. Absent if there are none. */
+    unreachable: z.array(memberIdSchema).max(1_000).optional(),
+    /** True in the last heartbeat before a graceful shutdown. */
+    stopping: z.boolean(),
+  }),
+} as const
+
+declare module '../network/messages.ts' {
+  interface PeerRequests extends RequestTypes<typeof clusterRequests> {}
+  interface GossipTopics extends TopicTypes<typeof clusterTopics> {}
+}

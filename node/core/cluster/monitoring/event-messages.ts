@@ -1,0 +1,147 @@
+/** Builds the messages of cluster events. */
+import { formatDuration } from '../../../util/format-duration.ts'
+import type { MemberRecord } from '../member.ts'
+import type { Absence } from './health.ts'
+import type { SelfReport } from './event.ts'
+
+type EventKind =
+  | 'primary'
+  | 'joined'
+  | 'replaced'
+  | 'removed'
+  | 'draining'
+  | 'taking'
+  | 'stopped'
+  | 'dead'
+  | 'silent'
+  | 'back'
+  | 'stood-still'
+  | 'trouble'
+  | 'trouble-over'
+  | 'catalog-repaired'
+  | 'backup-failed'
+  | 'orders-waiting'
+  | 'orders-taken'
+
+/** A cluster event before it gets its timestamp. */
+export type EventMessage = {
+  readonly kind: EventKind
+  readonly node: string | null
+  readonly sentence: string
+}
+
+/** Returns the events between two member lists. Matches by name, because to an operator a wiped node is the same node. */
+export function describeMemberChanges(
+  before: readonly MemberRecord[],
+  after: readonly MemberRecord[],
+): EventMessage[] {
+  // The first list after startup is no change.
+  if (before.length === 0) return []
+  const old = new Map(before.map((member) => [member.node, member]))
+  const now = new Map(after.map((member) => [member.node, member]))
+  const removed = before.filter(({ node }) => !now.has(node))
+  return [
+    ...after.flatMap((member) => describeChange(old.get(member.node), member) ?? []),
+    ...removed.map(({ node }) => ({ kind: 'removed', node, sentence: `${node} was removed.` }) as const),
+  ]
+}
+
+function describeChange(
+  before: MemberRecord | undefined,
+  { id, node, draining }: MemberRecord,
+): EventMessage | null {
+  if (before === undefined) return { kind: 'joined', node, sentence: `${node} joined.` }
+  if (before.id !== id)
+    return { kind: 'replaced', node, sentence: `${node} joined anew, with an empty disk.` }
+  if (before.draining === draining) return null
+  if (!draining) return { kind: 'taking', node, sentence: `${node} takes shoppers again.` }
+  return { kind: 'draining', node, sentence: `${node} drains: an operator asked for it.` }
+}
+
+const departures = { stopped: 'was stopped', dead: 'was killed or crashed', silent: 'is silent' } as const
+
+/** Returns the event for a member that went down. */
+export function describeDeparture(node: string, absence: Absence): EventMessage {
+  return { kind: absence, node, sentence: `${node} ${departures[absence]}.` }
+}
+
+/** Returns the event for a member that is back after `awayMs` of downtime. */
+export function describeReturn(node: string, awayMs: number): EventMessage {
+  return { kind: 'back', node, sentence: `${node} is back after ${formatDuration(awayMs)}.` }
+}
+
+/** The start and end message of each lasting issue that a member reports. */
+const issueTexts: { readonly [trouble: string]: (node: string) => readonly [string, string] } = {
+  'disk-full': (node) => [`The disk of ${node} is full.`, `The disk of ${node} has space again.`],
+  'storage-failed': (node) => [
+    `The files of ${node} were deleted, replaced or damaged.`,
+    `The files of ${node} are usable again.`,
+  ],
+  halted: (node) => [`${node} applies nothing more from the log.`, `${node} applies the log again.`],
+  behind: (node) => [`The catalog of ${node} is behind.`, `The catalog of ${node} has caught up.`],
+  'no-route': (node) => [`${node} has no route to the primary.`, `${node} is in service again.`],
+}
+
+/** Returns the events between two consecutive self-reports of a member. */
+export function describeReportChanges(node: string, before: SelfReport, after: SelfReport): EventMessage[] {
+  const events: EventMessage[] = []
+  const began = after.trouble === before.trouble ? undefined : issueTexts[after.trouble ?? '']
+  const ended = after.trouble === null ? issueTexts[before.trouble ?? ''] : undefined
+  if (began !== undefined) events.push({ kind: 'trouble', node, sentence: began(node)[0] })
+  if (ended !== undefined) events.push({ kind: 'trouble-over', node, sentence: ended(node)[1] })
+  if (after.standstills > before.standstills)
+    events.push({ kind: 'stood-still', node, sentence: `${describeStall(node, after)}.` })
+  if (after.repairs > before.repairs)
+    events.push({
+      kind: 'catalog-repaired',
+      node,
+      sentence: `${node} replaced its catalog, which was damaged.`,
+    })
+  if (after.failedBackups > before.failedBackups)
+    events.push({
+      kind: 'backup-failed',
+      node,
+      sentence: `${node} could not take a back-up; its log says why.`,
+    })
+  return events
+}
+
+function describeStall(node: string, { lastStandstillMs }: SelfReport): string {
+  return `${node} stood still for ${formatDuration(lastStandstillMs)}`
+}
+
+/** What this node knows about the previous primary. */
+export type FormerPrimary = {
+  readonly node: string
+  readonly term: number
+  readonly absence: Absence | null
+  /** Null if it is no longer a member. */
+  readonly report: SelfReport | null
+  /** True if its process stalled recently. */
+  readonly hasStalled: boolean
+  readonly isDraining: boolean
+  readonly isEligible: boolean
+}
+
+const transferReasons: { readonly [trouble: string]: string } = {
+  stopping: 'it is being stopped',
+  'disk-full': 'its disk is full',
+  halted: 'it applies nothing more from the log',
+  behind: 'its catalog is behind',
+}
+
+/** Returns why the primary changed. Returns null if the reason may still arrive, unless `isFinal` demands a best guess. */
+export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): string | null {
+  const { node, term, absence, report, hasStalled: stoodStill, isDraining, isEligible } = former
+  const trouble = transferReasons[report?.trouble ?? '']
+  const handedOverTerm = report?.handedOverTerm ?? 0
+  // A primary with a full disk loses its lease without an acknowledged transfer.
+  if (handedOverTerm >= term || (absence === null && trouble !== undefined)) {
+    const cause = isDraining ? 'it drains' : isEligible ? 'an operator asked for it' : 'it votes no longer'
+    return `${node} handed over, because ${trouble ?? cause}`
+  }
+  if (absence === 'dead' || absence === 'stopped') return `${node} ${departures[absence]}`
+  if (stoodStill && report !== null) return describeStall(node, report)
+  if (!isFinal) return null
+  return absence === null ? `${node} did not answer in time` : `${node} ${departures.silent}`
+}

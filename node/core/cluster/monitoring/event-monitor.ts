@@ -1,0 +1,191 @@
+import type { Environment } from '../../../util/environment.ts'
+import { isSoukError } from '../../../util/errors.ts'
+import type { MemberId, Term } from '../../../util/ids.ts'
+import { every, repeatingTask } from '../../../util/timing.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
+import type { Members } from '../members.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import type { SelfReport } from './event.ts'
+import {
+  describeReturn,
+  describeDeparture,
+  describeMemberChanges,
+  describeReportChanges,
+  explainPrimaryChange,
+} from './event-messages.ts'
+import type { FormerPrimary } from './event-messages.ts'
+import type { ClusterEvents } from './events.ts'
+import type { StatsHistory } from './stats-history.ts'
+
+const pollIntervalMs = 500
+/** How long to wait for the former primary to report why it stepped down. Longer than a typical stall. */
+const reasonWaitMs = 3_000
+/** A stall explains a change of primary that happens within this time of its report. */
+const stallRelevanceMs = 10_000
+const backfillTimeoutMs = 2_000
+/** Bounded, because members on an older release don't support the `events` RPC. */
+const backfillAttemptsMax = 10
+
+type PrimaryAt = { readonly id: MemberId; readonly term: Term }
+
+type EventMonitorOptions = Environment & {
+  readonly events: ClusterEvents
+  readonly history: StatsHistory
+  readonly members: Pick<Members, 'changed' | 'get' | 'list' | 'selfIsMember'>
+  readonly failureDetector: Pick<
+    FailureDetector,
+    'absence' | 'alive' | 'changed' | 'heard' | 'hasHeardAll' | 'lastSaid'
+  >
+  readonly rpc: Pick<RpcRouter, 'handle' | 'request'>
+}
+
+/** Records what happens to members as cluster events, with causes. Runs on every node and needs no primary. */
+export class EventMonitor {
+  readonly #options: EventMonitorOptions
+  readonly #awaySinceMs = new Map<MemberId, number>()
+  readonly #reports = new Map<MemberId, SelfReport>()
+  readonly #stalledAtMs = new Map<MemberId, number>()
+  #primary: PrimaryAt | null = null
+  /** A change of primary whose cause is not known yet. */
+  #pendingChange: {
+    readonly primary: PrimaryAt
+    readonly former: PrimaryAt
+    readonly sinceMs: number
+  } | null = null
+  #backfillsLeft = backfillAttemptsMax
+
+  constructor(options: EventMonitorOptions) {
+    this.#options = options
+    const { members, failureDetector, rpc, events, history } = options
+    let before = members.list()
+    members.changed.on(() => {
+      for (const event of describeMemberChanges(before, members.list())) events.record(event)
+      before = members.list()
+    })
+    failureDetector.changed.on((member, isAlive) =>
+      isAlive ? this.#onMemberUp(member) : this.#onMemberDown(member),
+    )
+    failureDetector.heard.on((_message, from) => this.#checkReport(from))
+    rpc.handle({
+      events: async () => await Promise.resolve({ events: [...events.after()], history: history.read() }),
+    })
+  }
+
+  start(): void {
+    every(this.#options.clock, pollIntervalMs, () => {
+      this.#checkReport(this.#options.selfId)
+      this.#trackAbsent()
+      this.#flushPendingChange()
+    })
+    repeatingTask(
+      this.#options,
+      pollIntervalMs,
+      () => this.#backfill(),
+      'recent events could not be recalled',
+    )
+  }
+
+  /** Called when this node learns of a new primary. */
+  succeeded(primary: PrimaryAt): void {
+    const former = this.#primary
+    this.#primary = primary
+    this.#flushPendingChange(true)
+    // A starting node gets this event, with its cause, from the backfill.
+    if (former === null && primary.id !== this.#options.selfId) return
+    if (former === null || former.id === primary.id) return this.#recordPrimary(primary, null)
+    this.#pendingChange = { primary, former, sinceMs: this.#options.clock.monotonicMs() }
+    this.#flushPendingChange()
+  }
+
+  /** Records the pending change of primary once its cause is known or the wait has timed out. */
+  #flushPendingChange(isFinal = false): void {
+    if (this.#pendingChange === null) return
+    const { primary, former, sinceMs } = this.#pendingChange
+    const isLate = this.#options.clock.monotonicMs() - sinceMs > reasonWaitMs
+    const reason = explainPrimaryChange(this.#describe(former), isFinal || isLate)
+    if (reason === null) return
+    this.#pendingChange = null
+    this.#recordPrimary(primary, reason)
+  }
+
+  #describe({ id, term }: PrimaryAt): FormerPrimary {
+    const { clock, members, failureDetector } = this.#options
+    const member = members.get(id)
+    const stalledAtMs = this.#stalledAtMs.get(id) ?? Number.NEGATIVE_INFINITY
+    return {
+      node: member?.node ?? id,
+      term,
+      absence: failureDetector.absence(id),
+      report: failureDetector.lastSaid(id)?.report ?? null,
+      hasStalled: clock.monotonicMs() - stalledAtMs < stallRelevanceMs,
+      isDraining: member?.draining === true,
+      isEligible: member?.eligible === true,
+    }
+  }
+
+  #recordPrimary({ id }: PrimaryAt, reason: string | null): void {
+    const { members, selfId, nodeConfig, events } = this.#options
+    // The first primary of a cluster is not in the member list yet.
+    const node = members.get(id)?.node ?? (id === selfId ? nodeConfig.node : id)
+    const why = reason === null ? '' : `: ${reason}`
+    events.record({ kind: 'primary', node, sentence: `${node} is the primary${why}.` })
+  }
+
+  #onMemberDown(member: MemberId): void {
+    const { clock, events, members, failureDetector } = this.#options
+    const node = members.get(member)?.node
+    if (node === undefined) return
+    this.#awaySinceMs.set(member, clock.monotonicMs())
+    events.record(describeDeparture(node, failureDetector.absence(member) ?? 'silent'))
+    this.#flushPendingChange()
+  }
+
+  #onMemberUp(member: MemberId): void {
+    const { clock, events, members } = this.#options
+    const sinceMs = this.#awaySinceMs.get(member)
+    const node = members.get(member)?.node
+    this.#awaySinceMs.delete(member)
+    if (sinceMs !== undefined && node !== undefined)
+      events.record(describeReturn(node, clock.monotonicMs() - sinceMs))
+  }
+
+  /** Starts the downtime of members that were already down when this node started. */
+  #trackAbsent(): void {
+    const { clock, members, failureDetector } = this.#options
+    if (!failureDetector.hasHeardAll()) return
+    for (const { id } of members.list())
+      if (!failureDetector.alive(id) && !this.#awaySinceMs.has(id))
+        this.#awaySinceMs.set(id, clock.monotonicMs())
+  }
+
+  #checkReport(member: MemberId): void {
+    const { clock, events, members, failureDetector } = this.#options
+    const report = failureDetector.lastSaid(member)?.report
+    const node = members.get(member)?.node
+    if (report === undefined || node === undefined) return
+    const before = this.#reports.get(member)
+    this.#reports.set(member, report)
+    if (before === undefined) return
+    if (report.standstills > before.standstills) this.#stalledAtMs.set(member, clock.monotonicMs())
+    for (const event of describeReportChanges(node, before, report)) events.record(event)
+    this.#flushPendingChange()
+  }
+
+  /** Fetches the events and stats from before this node's start from one live member. */
+  async #backfill(): Promise<void> {
+    const { members, failureDetector, rpc, events, history, selfId, clock, logger } = this.#options
+    const other = members.list().find(({ id }) => id !== selfId && failureDetector.alive(id))
+    if (this.#backfillsLeft === 0 || other === undefined || !members.selfIsMember()) return
+    this.#backfillsLeft -= 1
+    try {
+      const response = await rpc.request(other.id, { kind: 'events' }, { timeoutMs: backfillTimeoutMs })
+      if (clock.isStopped) return
+      this.#backfillsLeft = 0
+      events.backfill(response.events)
+      if (response.history !== undefined) history.backfill(response.history)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.debug({ from: other.node, reason: error.message }, 'a member did not say what happened lately')
+    }
+  }
+}

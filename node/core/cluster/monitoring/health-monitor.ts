@@ -1,0 +1,89 @@
+import { formatDuration } from '../../../util/format-duration.ts'
+import type { Environment } from '../../../util/environment.ts'
+import { every } from '../../../util/timing.ts'
+import type { Primary, PrimaryTracker } from '../primary-tracker.ts'
+import type { StatusReporter } from '../status.ts'
+import type { Health } from './health.ts'
+import type { EventMonitor } from './event-monitor.ts'
+import type { ClusterEvents } from './events.ts'
+
+const pollIntervalMs = 500
+/** A poll this late means that the process stalled, so the elapsed time says nothing about the incident. */
+const stallThresholdMs = 4 * pollIntervalMs
+/** An incident is logged only after this long, which exceeds any election, restart or failure detection. */
+const incidentAfterMs = 10_000
+
+type HealthMonitorOptions = Environment & {
+  readonly primaryTracker: PrimaryTracker
+  readonly clusterEvents: ClusterEvents
+  readonly eventWatch: Pick<EventMonitor, 'succeeded'>
+  readonly reads: StatusReporter
+}
+
+/** Returns a key that stays the same as long as the remedy does. */
+function toIncidentKey({ state, troubles: [worst] }: Health): string {
+  return state === 'troubled' ? `${worst?.kind} ${worst?.nodes.join(' ')}` : state
+}
+
+/** Logs changes of the primary and lasting changes of the cluster's health. */
+export class HealthMonitor {
+  readonly #options: HealthMonitorOptions
+  #polledAtMs = 0
+  #incident = 'well'
+  #sinceMs = 0
+  /** The key of the last incident logged. */
+  #logged = 'well'
+
+  constructor(options: HealthMonitorOptions) {
+    this.#options = options
+    options.primaryTracker.changed.on((primary) => this.#onPrimaryChanged(primary))
+  }
+
+  start(): void {
+    every(this.#options.clock, pollIntervalMs, () => this.#poll())
+  }
+
+  #onPrimaryChanged(primary: Primary | null): void {
+    const { selfId, primaryTracker, eventWatch, counters, logger } = this.#options
+    if (primary?.id === selfId) counters.add('terms_won_total')
+    if (primary !== null) eventWatch.succeeded(primary)
+    else if (primaryTracker.newestTerm() > 0)
+      logger.info({ term: primaryTracker.newestTerm() }, 'no primary is known')
+  }
+
+  /** Logs each incident once after it has lasted, and its end immediately. */
+  #poll(): void {
+    const condition = this.#options.reads.health()
+    const nowMs = this.#options.clock.monotonicMs()
+    const hasStalled = nowMs - this.#polledAtMs > stallThresholdMs
+    this.#polledAtMs = nowMs
+    // `Discovery` logs why a node is in no cluster.
+    const isOutside = condition.troubles[0]?.kind === 'not-a-member'
+    const incident = isOutside ? 'well' : toIncidentKey(condition)
+    if (incident !== this.#incident) this.#onIncidentChanged(incident, nowMs)
+    if (incident === this.#logged) return
+    if (hasStalled) this.#sinceMs = nowMs
+    if (incident === 'well' || nowMs - this.#sinceMs >= incidentAfterMs)
+      this.#logIncident(incident, condition)
+  }
+
+  #onIncidentChanged(incident: string, nowMs: number): void {
+    const { clusterEvents } = this.#options
+    if (this.#logged === 'waiting') {
+      const sentence = `Orders are taken again after ${formatDuration(nowMs - this.#sinceMs)}.`
+      clusterEvents.record({ kind: 'orders-taken', node: null, sentence })
+      this.#logged = 'taken'
+    }
+    this.#incident = incident
+    this.#sinceMs = nowMs
+  }
+
+  #logIncident(incident: string, { state, sentence, remedy }: Health): void {
+    const { logger, clusterEvents } = this.#options
+    this.#logged = incident
+    const text = remedy === null ? sentence : `${sentence} ${remedy}`
+    if (incident === 'waiting') clusterEvents.record({ kind: 'orders-waiting', node: null, sentence }, text)
+    else if (incident === 'well') logger.info({ state }, sentence)
+    else logger.warn({ state }, text)
+  }
+}

@@ -1,0 +1,307 @@
+import { quorumSize } from '../../raft/quorum.ts'
+import type { Backlog } from '../backlog.ts'
+import { targetVoterCount } from '../voters.ts'
+import { findLagIssue, findReplicationIssues } from './replication-rules.ts'
+import type { BacklogReport } from './replication-rules.ts'
+
+/** Issues that block orders. */
+const blockingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
+/** Per-member issues that don't block orders, most severe first. */
+const memberIssueKinds = [
+  'storage-failed',
+  'dead',
+  'silent',
+  'disk-full',
+  'halted',
+  'damaged',
+  'no-route',
+  'stopped',
+  'behind',
+  'few-disks',
+  'overloaded',
+] as const
+
+/** One health problem of the cluster, with a message and a remedy for the operator. */
+export type HealthIssue = {
+  readonly kind:
+    | (typeof blockingKinds | typeof memberIssueKinds)[number]
+    | 'second-shop'
+    | 'few-voters'
+    | 'unavailable'
+    | 'replicating'
+    | 'cut-link'
+  /** The affected nodes, or the nodes that must be started. */
+  readonly nodes: readonly string[]
+  readonly sentence: string
+  /** Advice for the operator, or null if no action is needed. */
+  readonly remedy: string | null
+}
+
+/** The cluster's health as one node sees it. */
+export type Health = {
+  /** `waiting` means that no order can be committed now. */
+  readonly state: 'well' | 'troubled' | 'waiting'
+  readonly sentence: string
+  readonly remedy: string | null
+  /** Most severe first. `sentence` and `remedy` come from the first. */
+  readonly troubles: readonly HealthIssue[]
+}
+
+/**
+ * Why a member is down: it shut down gracefully (`stopped`), its port refuses (`dead`), or it is unresponsive (`silent`).
+ */
+export type Absence = 'stopped' | 'dead' | 'silent'
+/** Why a member drains on its own initiative. */
+export type DrainReason =
+  | 'starting'
+  | 'stopping'
+  | 'storage-failed'
+  | 'disk-full'
+  | 'halted'
+  | 'behind'
+  | 'no-route'
+
+/** A voter and its liveness. `node` is null for a replaced voter, which can't be started again. */
+export type Voter = { readonly node: string | null; readonly alive: boolean }
+
+/** What the health check knows about one member. */
+export type MemberState = {
+  readonly node: string
+  /** Null if the member is alive, or if this node has not been up long enough to tell. */
+  readonly absence: Absence | null
+  /** As reported by the member. A later release may send unknown values. */
+  readonly trouble: string | null
+  /** The number of the member's under-replicated carts, and the age of the oldest. */
+  readonly thinCarts: number
+  readonly oldestThinMs: number
+  /** True while the member's weight is reduced. */
+  readonly isOverloaded: boolean
+  /** Null until the member has compared its data with its peers. Undefined for older releases, which report none. */
+  readonly backlogs?: readonly Backlog[] | null | undefined
+}
+
+/** The input of `computeHealth`: what one node knows from the log or from announcements. */
+export type HealthInput = {
+  readonly self: string
+  readonly isMember: boolean
+  readonly isRemoved: boolean
+  /** True if this node was removed and still has data to hand off. */
+  readonly isHandingOver?: boolean
+  /** Why all reachable members reject this node, or null. */
+  readonly refusal: string | null
+  /** The primary, if this node knows one with a valid lease. */
+  readonly primary: string | null
+  /** Empty until this incarnation has received an announcement. */
+  readonly voters: readonly Voter[]
+  /** The members that are eligible to vote. */
+  readonly eligible: readonly Voter[]
+  /** Why this voter can't become primary: its disk is full, or its state machine has halted. */
+  readonly fault: string | null
+  readonly members: readonly MemberState[]
+  /** Nodes of sibling clusters (other live clusters with the same origin). */
+  readonly siblings: readonly string[]
+  /** Pairs of live members that can't reach each other directly. */
+  readonly cutLinks: readonly (readonly [string, string])[]
+}
+
+/** Anti-entropy runs every two seconds, but takes longer after a node with many carts has died. */
+const underReplicatedThresholdMs = 60_000
+
+const recoveryRemedy =
+  'If their disks are lost, recover a survivor with souk recover (docs/operating.md, “A majority of the voters lost for ever”).'
+
+/**
+ * Returns the cluster's health and its one-sentence summary, as shown by `souk status`, the probes, the pages and the log.
+ */
+export function computeHealth(input: HealthInput): Health {
+  const blocking =
+    input.isMember && input.refusal === null && input.primary !== null ? null : findBlockingIssue(input)
+  const troubles = [
+    blocking,
+    findSplitBrain(input),
+    ...groupMemberIssues(input),
+    ...describeCutLinks(input),
+    findVoterShortage(input),
+    ...findReplicationIssues(collectReports(input.members)),
+  ].filter((trouble) => trouble !== null)
+  const [worst] = troubles
+  const state = blocking !== null ? 'waiting' : worst === undefined ? 'well' : 'troubled'
+  return { state, sentence: worst?.sentence ?? 'All is well.', remedy: worst?.remedy ?? null, troubles }
+}
+
+function findBlockingIssue(input: HealthInput): HealthIssue {
+  const { self, isMember, isRemoved, isHandingOver = false, refusal, voters, eligible, fault } = input
+  if (isRemoved) {
+    const remedy = isHandingOver ? `Keep ${self} running: it is handing over its carts.` : `Stop ${self}.`
+    return blockingIssue('not-a-member', [self], `${self} was removed from the cluster`, remedy)
+  }
+  if (!isMember) return blockingIssue('not-a-member', [self], `${self} is in no cluster`, null)
+  // No remedy: the other members are up, so the operator must not start or recover anything.
+  if (refusal !== null) return blockingIssue('not-a-member', [self], refusal, null)
+  // Until the voters are known, assume that they are the eligible members.
+  const electorate = voters.length === 0 ? eligible : voters
+  const aliveCount = electorate.filter(({ alive }) => alive).length
+  const dead = electorate.flatMap(({ node, alive }) => (alive || node === null ? [] : [node]))
+  const missing = quorumSize(electorate.length) - aliveCount
+  const count = `${aliveCount} of ${electorate.length} voters ${aliveCount === 1 ? 'is' : 'are'} alive`
+  const start = dead.length === 0 ? '' : `. Start ${formatChoice(dead, missing)}`
+  if (missing > 0) return blockingIssue('no-majority', dead, `${count}${start}`, recoveryRemedy)
+  const isNeeded = missing === 0 && voters.some(({ node }) => node === self)
+  if (fault !== null && isNeeded)
+    return blockingIssue('faulty-voter', [self], `${fault} at ${self}`, `The log of ${self} says more.`)
+  const names = electorate.flatMap(({ node }) => node ?? [])
+  const remedy = `If it lasts, read the logs of ${formatList(names, 'and')}.`
+  return blockingIssue('electing', names, `${count} and elect a primary`, remedy)
+}
+
+function blockingIssue(
+  kind: (typeof blockingKinds)[number],
+  nodes: readonly string[],
+  why: string,
+  remedy: string | null,
+): HealthIssue {
+  return { kind, nodes, sentence: `Orders are waiting: ${why}.`, remedy }
+}
+
+/** Formats which dead voters must be started: `n2`, `n2 or n3`, `n2 and n3`, `2 of n2, n3 and n4`. */
+function formatChoice(dead: readonly string[], missing: number): string {
+  if (missing >= dead.length) return formatList(dead, 'and')
+  return missing === 1 ? formatList(dead, 'or') : `${missing} of ${formatList(dead, 'and')}`
+}
+
+function formatList(names: readonly string[], word: 'and' | 'or'): string {
+  const sorted = names.toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }))
+  const last = sorted.pop() ?? ''
+  return sorted.length === 0 ? last : `${sorted.join(', ')} ${word} ${last}`
+}
+
+type MemberIssueInput = Pick<HealthInput, 'members' | 'primary' | 'voters'>
+type MemberIssueKind = (typeof memberIssueKinds)[number]
+
+/** The message and remedy for each kind. `names` lists the affected nodes, and `are` is "is" or "are". */
+const issueTexts: {
+  readonly [Kind in MemberIssueKind]: (names: string, are: string) => readonly [string, string]
+} = {
+  'storage-failed': (names) => [
+    `The files of ${names} were deleted, replaced or damaged`,
+    `The log of ${names} names the file and says what to do.`,
+  ],
+  dead: (names, are) => [
+    `${names} ${are} dead`,
+    `Start ${names}. If a machine is lost for good: souk remove NODE.`,
+  ],
+  silent: (names, are) => [
+    `${names} ${are} silent`,
+    `Look at the machine and the network of ${names}. If it is lost for good: souk remove NODE.`,
+  ],
+  stopped: (names, are) => [
+    `${names} ${are} stopped`,
+    `Start ${names}. If that is for good: souk remove NODE.`,
+  ],
+  'disk-full': (names, are) => [
+    `${are === 'is' ? 'The disk' : 'The disks'} of ${names} ${are} full`,
+    'Make space under --data; nothing is lost, and shoppers come back by themselves.',
+  ],
+  halted: (names, are) => [
+    `${names} ${are === 'is' ? 'applies' : 'apply'} nothing more from the log`,
+    `The log of ${names} says why.`,
+  ],
+  damaged: (names) => [
+    `The data of ${names} may be damaged, and can’t be repaired automatically`,
+    `Read the log of ${names}, and docs/operating.md, “Damage that is not repaired”.`,
+  ],
+  'no-route': (names, are) => [
+    `${names} ${are === 'is' ? 'has' : 'have'} no route to the primary, and ${are} out of service`,
+    'Repair the links that are cut.',
+  ],
+  behind: (names, are) => [
+    `${are === 'is' ? 'The catalog' : 'The catalogs'} of ${names} ${are} behind`,
+    `It catches up by itself. If it lasts, read the log of ${names}.`,
+  ],
+  'few-disks': (names) => [
+    `Some carts of ${names} are on too few disks`,
+    'Copies are made by themselves. If it lasts, start or add nodes.',
+  ],
+  overloaded: (names, are) => [`${names} ${are} overloaded`, 'Add nodes.'],
+}
+
+function hasIssue(
+  kind: MemberIssueKind,
+  { absence, trouble, thinCarts, oldestThinMs, isOverloaded }: MemberState,
+): boolean {
+  // Such a member reports the failure in its last heartbeat. Show that instead of its absence.
+  if (trouble === 'storage-failed' && absence !== null) return kind === trouble
+  if (kind === 'dead' || kind === 'silent' || kind === 'stopped') return absence === kind
+  if (absence !== null) return false
+  if (kind === 'few-disks') return thinCarts > 0 && oldestThinMs > underReplicatedThresholdMs
+  return kind === 'overloaded' ? isOverloaded : trouble === kind
+}
+
+/** Returns the issues of one member, without their effect on orders. */
+export function findMemberIssues(member: MemberState): HealthIssue[] {
+  const replicating = findLagIssue(collectReports([member]))
+  return [
+    ...groupMemberIssues({ members: [member], primary: null, voters: [] }),
+    ...(replicating === null ? [] : [replicating]),
+  ]
+}
+
+/** Returns the backlogs of all live members that report them. */
+export function collectReports(members: readonly MemberState[]): BacklogReport[] {
+  return members.flatMap(({ node, absence, backlogs }) =>
+    absence !== null || backlogs === undefined ? [] : [{ node, backlogs }],
+  )
+}
+
+function groupMemberIssues(input: MemberIssueInput): HealthIssue[] {
+  return memberIssueKinds.flatMap((kind) => {
+    const nodes = input.members.filter((member) => hasIssue(kind, member)).map(({ node }) => node)
+    if (nodes.length === 0) return []
+    const [what, remedy] = issueTexts[kind](formatList(nodes, 'and'), nodes.length === 1 ? 'is' : 'are')
+    return [{ kind, nodes, sentence: `${what}${describeImpact(kind, nodes, input)}.`, remedy }]
+  })
+}
+
+function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
+  if (siblings.length === 0) return null
+  return {
+    kind: 'second-shop',
+    nodes: [],
+    sentence: `A second shop with the same origin is running: ${formatList(siblings, 'and')}.`,
+    remedy:
+      'Each takes its own orders. Export the orders of the wrong one, and stop it (docs/operating.md, “Two shops”).',
+  }
+}
+
+function describeCutLinks({ cutLinks }: HealthInput): HealthIssue[] {
+  return cutLinks.map((nodes) => ({
+    kind: 'cut-link',
+    nodes: nodes.toSorted(),
+    sentence: `The link between ${formatList(nodes, 'and')} is cut.`,
+    remedy:
+      'Check the network and the firewalls between them. Meanwhile, a member that reaches both relays their traffic.',
+  }))
+}
+
+/** A new node becomes a voter only after catching up. Until then the cluster tolerates fewer failures than it should. */
+function findVoterShortage({ voters, eligible }: HealthInput): HealthIssue | null {
+  const count = voters.filter(({ node }) => node !== null).length
+  const wanted = targetVoterCount(eligible.length)
+  if (count === 0 || count >= wanted) return null
+  const sentence = `Orders are on ${count} of ${wanted} disks.`
+  return { kind: 'few-voters', nodes: [], sentence, remedy: 'The next node gets its vote by itself.' }
+}
+
+/** Returns the sentence that describes how absent members affect orders, or '' if that does not apply. */
+function describeImpact(
+  kind: MemberIssueKind,
+  nodes: readonly string[],
+  { primary, voters }: MemberIssueInput,
+): string {
+  const isAbsence = kind === 'storage-failed' || kind === 'dead' || kind === 'silent' || kind === 'stopped'
+  if (!isAbsence || primary === null) return ''
+  const aliveCount = voters.filter(({ alive }) => alive).length
+  const isVoter = voters.some(({ node }) => node !== null && nodes.includes(node))
+  const isLast = isVoter && aliveCount <= quorumSize(voters.length)
+  return isLast ? '. Orders go on, but will wait if another voter dies' : '. Orders go on'
+}

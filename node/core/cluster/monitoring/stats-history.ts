@@ -1,0 +1,167 @@
+import type { DiskSpace } from '../../../util/clock.ts'
+import type { Environment } from '../../../util/environment.ts'
+import { LatencyHistogram } from '../../../util/metric.ts'
+import { every } from '../../../util/timing.ts'
+import type { ClusterRows } from '../members-table.ts'
+import type { Members } from '../members.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import type { PrimaryTracker } from '../primary-tracker.ts'
+import { measures, sampleIntervalMs, samplesMax } from './stats.ts'
+import type { Measure, Series, MemberStats, StatsSeries } from './stats.ts'
+
+const latencyQuantile = 0.95
+
+/** A ring buffer of the newest samples of one metric, four bytes each. */
+class RingBuffer {
+  readonly #values = new Float32Array(samplesMax).fill(Number.NaN)
+  #next = 0
+
+  add(value: number | null): void {
+    this.#values[this.#next] = value ?? Number.NaN
+    this.#next = (this.#next + 1) % samplesMax
+  }
+
+  /** Returns the samples, oldest first, rounded to one decimal to keep messages small. */
+  read(): Series {
+    const inOrder = [...this.#values.subarray(this.#next), ...this.#values.subarray(0, this.#next)]
+    return inOrder.map((value) => (Number.isNaN(value) ? null : Math.round(value * 10) / 10))
+  }
+
+  /** Fills the gaps with another node's samples. */
+  fill(series: Series): void {
+    const own = this.read()
+    const missing = samplesMax - series.length
+    for (const [index, value] of own.entries()) this.add(value ?? series[index - missing] ?? null)
+  }
+}
+
+type Rings = { readonly [Name in Measure]: RingBuffer }
+
+/** Latencies and the 5xx count of shopper requests since the node started. */
+export type RequestStats = { readonly durations: LatencyHistogram; readonly failures: number }
+
+type StatsHistoryOptions = Environment & {
+  readonly shop: ClusterRows
+  readonly members: Pick<Members, 'list'>
+  readonly failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'says'>
+  readonly primaryTracker: Pick<PrimaryTracker, 'voters'>
+  readonly diskSpace: () => DiskSpace
+}
+
+/** The last hour of all members' stats, sampled from their heartbeats, so it survives a member's death. */
+export class StatsHistory {
+  readonly #options: StatsHistoryOptions
+  readonly #orders = new RingBuffer()
+  /** Keyed by name, because to an operator a wiped node is the same node. */
+  readonly #members = new Map<string, Rings>()
+  /** Each member's last failure count, for computing deltas. */
+  readonly #failures = new Map<string, number>()
+  #ordersCount: number | null = null
+  #requestStats: RequestStats = { durations: new LatencyHistogram(), failures: 0 }
+  #lastBucketCounts: readonly number[] = []
+  #own: MemberStats | undefined
+
+  constructor(options: StatsHistoryOptions) {
+    this.#options = options
+    options.failureDetector.says(() => (this.#own === undefined ? {} : { vitals: this.#own }))
+  }
+
+  /** Sets the source of request stats, which the HTTP app updates. */
+  countsAnswers(stats: RequestStats): void {
+    this.#requestStats = stats
+  }
+
+  start(): void {
+    this.#own = this.#measureSelf()
+    every(this.#options.clock, sampleIntervalMs, () => {
+      this.#own = this.#measureSelf()
+      this.#sample()
+    })
+  }
+
+  read(): StatsSeries {
+    const members = [...this.#members]
+      .toSorted(([one], [other]) => one.localeCompare(other, 'en', { numeric: true }))
+      .map(([node, rings]) => ({
+        node,
+        slowMs: rings.slowMs.read(),
+        failures: rings.failures.read(),
+        loadPercent: rings.loadPercent.read(),
+        diskPercent: rings.diskPercent.read(),
+      }))
+    return { intervalMs: sampleIntervalMs, orders: this.#orders.read(), members }
+  }
+
+  /** Fills in the samples that another member took before this node started. */
+  backfill({ intervalMs, orders, members }: StatsSeries): void {
+    if (intervalMs !== sampleIntervalMs) return
+    this.#orders.fill(orders)
+    for (const { node, ...series } of members)
+      for (const measure of measures) this.#getRings(node)[measure].fill(series[measure])
+  }
+
+  #measureSelf(): MemberStats {
+    const { selfId, shop, primaryTracker, diskSpace } = this.#options
+    const { durations, failures } = this.#requestStats
+    const slowMs = durations.quantileMs(latencyQuantile, this.#lastBucketCounts)
+    this.#lastBucketCounts = durations.counts()
+    const { freeBytes, sizeBytes } = diskSpace()
+    const isVoter = primaryTracker.voters().includes(selfId)
+    return {
+      orders: isVoter ? shop.orders.state().count : null,
+      failures,
+      slowMs,
+      diskPercent: sizeBytes === 0 ? 0 : Math.round(1_000 * (1 - freeBytes / sizeBytes)) / 10,
+    }
+  }
+
+  #sample(): void {
+    const { members, failureDetector } = this.#options
+    const list = members.list()
+    const heartbeats = list.map(({ id, node }) => ({
+      node,
+      info: failureDetector.alive(id) ? failureDetector.get(id) : null,
+    }))
+    const counts = heartbeats.flatMap(({ info }) => info?.vitals?.orders ?? [])
+    const count = counts.length === 0 ? null : Math.max(...counts)
+    this.#orders.add(
+      count === null || this.#ordersCount === null ? null : Math.max(0, count - this.#ordersCount),
+    )
+    this.#ordersCount = count ?? this.#ordersCount
+    for (const { node, info } of heartbeats) {
+      const rings = this.#getRings(node)
+      const vitals = info?.vitals ?? null
+      rings.loadPercent.add(info?.loadPercent ?? null)
+      rings.slowMs.add(vitals?.slowMs ?? null)
+      rings.diskPercent.add(vitals?.diskPercent ?? null)
+      rings.failures.add(vitals === null ? null : this.#failuresSince(node, vitals.failures))
+    }
+    for (const node of this.#members.keys())
+      if (!list.some((member) => member.node === node)) this.#forget(node)
+  }
+
+  /** Returns the failures since the last sample. The counter resets when a node restarts. */
+  #failuresSince(node: string, count: number): number {
+    const before = this.#failures.get(node) ?? count
+    this.#failures.set(node, count)
+    return count < before ? count : count - before
+  }
+
+  #getRings(node: string): Rings {
+    const known = this.#members.get(node)
+    if (known !== undefined) return known
+    const rings = {
+      slowMs: new RingBuffer(),
+      failures: new RingBuffer(),
+      loadPercent: new RingBuffer(),
+      diskPercent: new RingBuffer(),
+    }
+    this.#members.set(node, rings)
+    return rings
+  }
+
+  #forget(node: string): void {
+    this.#members.delete(node)
+    this.#failures.delete(node)
+  }
+}

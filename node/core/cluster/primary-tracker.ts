@@ -1,0 +1,205 @@
+import type { Environment } from '../../util/environment.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { every } from '../../util/timing.ts'
+import type { ClusterStores } from './members-table.ts'
+import type { Members } from './members.ts'
+import type { IncarnationTracker } from './incarnations/incarnations.ts'
+import type { RaftMessage } from '../raft/types.ts'
+import type { MemberId, Term } from '../../util/ids.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { Announcer } from './announcements.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import { ignoreDiskFull } from '../sqlite/disk-full.ts'
+
+/** Polling is needed because an announcement expires without an event. */
+const pollIntervalMs = 500
+/** A member that is in no announced configuration becomes a non-voter after this long without appends. */
+const appendSilenceMs = 1_000
+const snapshotRequestIntervalMs = 2_000
+const snapshotRequestTimeoutMs = 1_000
+const diskFullRetryDelayMs = 500
+
+/** The dependencies of `PrimaryTracker`. */
+export type PrimaryTrackerOptions = Environment & {
+  incarnations: IncarnationTracker
+  rpc: Pick<RpcRouter, 'request'>
+  stores: ClusterStores
+  members: Pick<Members, 'get'>
+  raftDriver: RaftDriver
+  announcer: Announcer
+}
+
+/** A primary and its term. */
+export type Primary = { readonly id: MemberId; readonly term: Term }
+
+/**
+ * Tracks the primary and the voters, and switches this node between following the log and following the catalog broadcast.
+ */
+export class PrimaryTracker {
+  /** Emitted when the known primary changes, with null if there is none. */
+  readonly changed = new Emitter<[primary: Primary | null]>()
+  #lastEmitted = ''
+  readonly #options: PrimaryTrackerOptions
+  #lastAppendMs: number
+  #lastSnapshotRequestMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: PrimaryTrackerOptions) {
+    this.#options = options
+    this.#lastAppendMs = options.clock.monotonicMs()
+    options.announcer.heard.on(() => {
+      this.#checkDemotion()
+      this.#emitIfChanged()
+    })
+    options.raftDriver.changed.on(() => this.#emitIfChanged())
+    options.raftDriver.stateWanted.on(() => {
+      const primary = this.primary()
+      if (primary !== null) this.#requestSnapshot(primary.id)
+    })
+    options.stores.shop.replaced.on((by) => {
+      if (by === 'full') this.#snapshotInstalled()
+    })
+  }
+
+  start(): void {
+    every(this.#options.clock, pollIntervalMs, () => this.#emitIfChanged())
+  }
+
+  /** Forgets `member` as primary, because it is dead. */
+  died(member: MemberId): void {
+    this.#options.announcer.died(member)
+    this.#emitIfChanged()
+  }
+
+  #emitIfChanged(): void {
+    const primary = this.primary()
+    const seen = `${primary?.term} ${primary?.id}`
+    if (seen === this.#lastEmitted) return
+    this.#lastEmitted = seen
+    this.changed.emit(primary)
+  }
+
+  /** Returns whether this node replicates the log, as a voter or learner. */
+  followsLog(): boolean {
+    return this.#options.stores.shop.replicationMode() === 'log'
+  }
+
+  /** Returns the voters: from the local log, or on a non-voter from the last announcement. */
+  voters(): readonly MemberId[] {
+    if (!this.followsLog()) return this.#options.announcer.lastHeard()?.voters ?? []
+    const hint = this.#options.announcer.hint()
+    const { config, appliedIndex, raft } = this.#options.raftDriver
+    // A demoted member receives no more entries, so its own log still lists it. The announcement is newer.
+    const isHintNewer = hint !== null && hint.term >= raft.term && hint.configIndex > appliedIndex
+    return isHintNewer && !hint.voters.includes(this.#options.selfId) ? hint.voters : config.voters
+  }
+
+  /** Returns the primary according to Raft or, on a non-voter, gossip. Null if none is known. */
+  primary(): Primary | null {
+    const { raft } = this.#options.raftDriver
+    const hint = this.#options.announcer.hint()
+    // A non-voter's Raft core sees no elections, so it may still name an old primary.
+    if (hint === null && !this.followsLog()) return null
+    if (raft.primary !== null && (hint === null || raft.term >= hint.term))
+      return { id: raft.primary, term: raft.term }
+    // Ignore this node's own announcement once it has stepped down.
+    if (hint === null || hint.primary === this.#options.selfId) return null
+    // A higher local term proves that the announced primary is deposed.
+    if (this.followsLog() && raft.term > hint.term) return null
+    return { id: hint.primary, term: hint.term }
+  }
+
+  /** Returns the highest known term, even while there is no primary. */
+  newestTerm(): Term {
+    return Math.max(this.#options.raftDriver.raft.term, this.#options.announcer.lastHeard()?.term ?? 0)
+  }
+
+  /** Returns the primary to report to clients. Never names this node after its lease has expired. */
+  primaryForClients(): MemberId | null {
+    const primary = this.primary()?.id ?? null
+    return primary === this.#options.selfId && !this.#options.raftDriver.isPrimary() ? null : primary
+  }
+
+  /**
+   * Returns whether Raft messages from `member` are accepted. The local configuration is not enough: it lacks a primary
+   * elected while this node was offline, and a learner has none before its first append.
+   */
+  #isTrusted(member: MemberId): boolean {
+    if (this.#options.members.get(member) !== null) return true
+    const { voters, learners } = this.#options.raftDriver.config
+    return voters.includes(member) || learners.includes(member)
+  }
+
+  /**
+   * Passes a Raft message to the driver if it comes from a member; any holder of the secret could send one. Drops appends
+   * while this node can't follow the log.
+   */
+  receive(from: MemberId, message: RaftMessage): void {
+    if (!this.#isTrusted(from)) return
+    const raftDriver = this.#options.raftDriver
+    // Until verified, this directory may be stale and have lost votes. The candidate will retry.
+    if ((message.kind === 'pre-vote' || message.kind === 'vote') && !this.#options.incarnations.isVerified)
+      return
+    if (message.kind !== 'append') {
+      raftDriver.receive(from, message)
+      return
+    }
+    this.#lastAppendMs = this.#options.clock.monotonicMs()
+    const { shop, log } = this.#options.stores
+    if (shop.replicationMode() === 'broadcast') {
+      const canStartFromLog = shop.versions.current().version === 0 && log.lastIndex() === 0
+      if (!canStartFromLog) {
+        this.#requestSnapshot(from)
+        return
+      }
+      if (!ignoreDiskFull(this.#options.logger, 'the log is not followed yet', () => shop.startFromLog()))
+        return
+    }
+    raftDriver.receive(from, message)
+  }
+
+  /** Requests a full snapshot from the primary, when this node can't catch up from the log. Throttled. */
+  #requestSnapshot(primary: MemberId): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - this.#lastSnapshotRequestMs < snapshotRequestIntervalMs || primary === this.#options.selfId)
+      return
+    this.#lastSnapshotRequestMs = nowMs
+    this.#options.rpc
+      .request(primary, { kind: 'snapshot-want' }, { timeoutMs: snapshotRequestTimeoutMs })
+      .catch((error: unknown) => {
+        this.#options.logger.debug(
+          { primary, reason: String(error) },
+          'the primary gave no snapshot yet; it is asked again',
+        )
+      })
+  }
+
+  /** Switches to the catalog broadcast when an announcement shows that this node is no longer a voter or learner. */
+  #checkDemotion(): void {
+    const hint = this.#options.announcer.hint()
+    const { selfId, clock, logger, stores, raftDriver } = this.#options
+    if (hint === null || !this.followsLog() || hint.primary === selfId) return
+    if (hint.voters.includes(selfId) || hint.learners.includes(selfId)) return
+    if (hint.configIndex <= raftDriver.appliedIndex && raftDriver.config.voters.includes(selfId)) return
+    if (clock.monotonicMs() - this.#lastAppendMs < appendSilenceMs) return
+    if (ignoreDiskFull(logger, 'still bound to the log', () => stores.shop.setFeed('broadcast')))
+      logger.info({}, 'no longer a voter: following the catalog broadcast from now on')
+  }
+
+  /** Moves the log's start to an installed snapshot, keeping acknowledged entries that follow it. */
+  #snapshotInstalled(): void {
+    const { clock, logger, stores, raftDriver } = this.#options
+    const { log, shop } = stores
+    const { index, term, config } = shop.applied()
+    const isMoved = ignoreDiskFull(logger, 'the log begins behind the snapshot later', () => {
+      shop.flush()
+      if (log.termAt(index) === term) log.compact(index, term, config)
+      // An older snapshot must not discard entries that this node has acknowledged since.
+      else if (index > log.snapshotIndex()) log.resetTo(index, term, config)
+    })
+    if (isMoved) raftDriver.snapshotInstalled()
+    else
+      clock.timer(diskFullRetryDelayMs, () => {
+        if (!raftDriver.isStopped) this.#snapshotInstalled()
+      })
+  }
+}

@@ -1,0 +1,243 @@
+import type { Environment } from '../../util/environment.ts'
+import type { ClusterRows, ClusterStores } from './members-table.ts'
+import type { LogClient } from '../log/client.ts'
+import type { Members } from './members.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { describeSelf } from './member.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { CommandId, LogIndex, MemberId } from '../../util/ids.ts'
+import { nextVoterChange } from './voters.ts'
+import type { IncarnationTracker } from './incarnations/incarnations.ts'
+import { WeightController } from './capacity/weights.ts'
+import type { DrainTracker } from './draining.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import { every, noPrimary } from '../../util/timing.ts'
+import { initialCurrency } from '../../util/currencies.ts'
+
+/** The reconciler also runs after each applied batch, so a membership change in progress does not wait for a tick. */
+const reconcileIntervalMs = 200
+/** A tick this late means that the process stalled, so the failure detector's view is stale. */
+const stallThresholdMs = 3 * reconcileIntervalMs
+/** How often the primary records each member's acknowledged log position. */
+const recordAcksIntervalMs = 10_000
+/** Backoff after a failed snapshot transfer, for example to a member with a full disk. */
+const snapshotRetryDelayMs = 1_000
+
+type ReconcilerOptions = Environment & {
+  shop: ClusterRows
+  stores: ClusterStores
+  rpc: Pick<RpcRouter, 'handle' | 'disconnected'>
+  members: Pick<Members, 'changed' | 'get' | 'list'>
+  failureDetector: Pick<FailureDetector, 'alive' | 'get'>
+  draining: DrainTracker
+  log: LogClient
+  raftDriver: RaftDriver
+  /** Sends a full snapshot to a member and resolves with the snapshot's log index. */
+  snapshots: { send(to: MemberId): Promise<LogIndex> }
+  incarnations: IncarnationTracker
+}
+
+/**
+ * The primary's control loop: creates the cluster, keeps the set of voters right, transfers leadership when draining, and
+ * sends snapshots. Level-triggered, so a new primary continues where the old one stopped.
+ */
+export class Reconciler {
+  readonly #options: ReconcilerOptions
+  readonly #deadSinceMs = new Map<MemberId, number>()
+  readonly #sending = new Set<MemberId>()
+  readonly #weights: WeightController
+  #recordAcksDueMs = 0
+  #lastTickAtMs: number
+  #membersChangedAtMs: number
+  /** After a stall, voters don't change before this time, so that heartbeats can arrive first. */
+  #graceUntilMs = 0
+  #isCreatingCluster = false
+  #isChanging = false
+
+  constructor(options: ReconcilerOptions) {
+    this.#options = options
+    this.#weights = new WeightController(options)
+    this.#lastTickAtMs = options.clock.monotonicMs()
+    this.#membersChangedAtMs = this.#lastTickAtMs
+    options.rpc.handle({ 'snapshot-want': (from) => this.#handleSnapshotRequest(from) })
+    // Record it now, because this node may die before the member returns.
+    options.rpc.disconnected.on((member) => this.#recordAck(member))
+    options.raftDriver.snapshotWanted.on((member) => this.#sendSnapshot(member))
+    options.raftDriver.applied.on(() => this.#reconcile())
+    let count = 0
+    options.members.changed.on(() => {
+      if (options.members.list().length !== count) this.#membersChangedAtMs = options.clock.monotonicMs()
+      count = options.members.list().length
+    })
+  }
+
+  start(): void {
+    every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
+  }
+
+  /** One pass of the loop. Cheap enough to run after each applied batch. */
+  #reconcile(): void {
+    this.#detectStall()
+    const raftDriver = this.#options.raftDriver
+    if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm) {
+      this.#deadSinceMs.clear()
+      this.#weights.reset()
+      return
+    }
+    this.#recordAcks()
+    this.#createCluster()
+    this.#transferIfDraining(raftDriver)
+    this.#changeVoters(raftDriver)
+    this.#weights.tick()
+  }
+
+  #detectStall(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - this.#lastTickAtMs > stallThresholdMs)
+      this.#graceUntilMs = nowMs + this.#options.nodeConfig.electionTimeoutMaxMs
+    this.#lastTickAtMs = nowMs
+  }
+
+  /**
+   * Records the log position that `member` has acknowledged, for rollback detection. Capped at the commit index, because
+   * later entries may legitimately be overwritten.
+   */
+  #recordAck(member: MemberId): void {
+    const { raft } = this.#options.raftDriver
+    const lastIndex = Math.min(raft.progress().get(member)?.matchIndex ?? 0, raft.commitIndex)
+    const lastTerm = this.#options.stores.log.termAt(lastIndex)
+    if (lastTerm !== undefined) this.#options.incarnations.acknowledged(member, { lastTerm, lastIndex })
+  }
+
+  /** Records positions periodically too, because this node may die before a member disconnects. */
+  #recordAcks(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs < this.#recordAcksDueMs) return
+    this.#recordAcksDueMs = nowMs + recordAcksIntervalMs
+    for (const member of this.#options.raftDriver.raft.progress().keys()) this.#recordAck(member)
+  }
+
+  #createCluster(): void {
+    const { shop, nodeConfig, log, logger } = this.#options
+    if (this.#isCreatingCluster || shop.members.version() > 0) return
+    this.#isCreatingCluster = true
+    const { code: currency, digits: currencyDigits } =
+      shop.members.currencyWithDigits() ?? initialCurrency(nodeConfig.currency)
+    const member = describeSelf(this.#options)
+    log
+      .propose('cluster.begin' as CommandId, { kind: 'cluster.create', currency, currencyDigits, member })
+      .then(() => logger.info({ currency, currencyDigits }, 'the cluster has begun'))
+      .catch((error: unknown) => logger.warn({ reason: String(error) }, 'the cluster could not begin yet'))
+      .finally(() => {
+        this.#isCreatingCluster = false
+      })
+  }
+
+  /** If this primary is draining, transfers leadership to an eligible, caught-up voter that is not draining. */
+  #transferIfDraining(raftDriver: RaftDriver): void {
+    const { draining, members, selfId } = this.#options
+    if (this.#isChanging || !draining.isDraining(selfId)) return
+    const progress = raftDriver.raft.progress()
+    const successor = raftDriver.config.voters.find(
+      (voter) =>
+        voter !== selfId &&
+        members.get(voter)?.eligible === true &&
+        progress.get(voter)?.caughtUp === true &&
+        draining.isTaking(voter),
+    )
+    if (successor !== undefined) this.#change('hand-over', raftDriver.transfer(successor))
+  }
+
+  #changeVoters(raftDriver: RaftDriver): void {
+    const { members, nodeConfig, selfId, logger } = this.#options
+    if (this.#isChanging || raftDriver.raft.pendingConfigIndex > 0 || members.list().length === 0) return
+    if (this.#options.clock.monotonicMs() < this.#graceUntilMs) return
+    const decision = nextVoterChange({
+      members: this.#candidates(raftDriver),
+      config: raftDriver.config,
+      replaceVoterAfterMs: nodeConfig.replaceVoterAfterMs,
+      quietForMs: this.#options.clock.monotonicMs() - this.#membersChangedAtMs,
+      self: selfId,
+    })
+    switch (decision.kind) {
+      case 'none':
+        return
+      case 'hand-over':
+        this.#change('hand-over', raftDriver.transfer(decision.to))
+        return
+      case 'change':
+        logger.info(
+          { voters: this.#names(decision.config.voters), learners: this.#names(decision.config.learners) },
+          'changing the voters',
+        )
+        this.#change('change', raftDriver.changeConfig(decision.config))
+    }
+  }
+
+  #names(ids: readonly MemberId[]): string[] {
+    return ids.map((id) => this.#options.members.get(id)?.node ?? id)
+  }
+
+  #candidates(raftDriver: RaftDriver) {
+    const { members, failureDetector, clock, selfId } = this.#options
+    const progress = raftDriver.raft.progress()
+    const nowMs = clock.monotonicMs()
+    return members.list().map((member) => {
+      const alive = failureDetector.alive(member.id)
+      if (alive) this.#deadSinceMs.delete(member.id)
+      else if (!this.#deadSinceMs.has(member.id)) this.#deadSinceMs.set(member.id, nowMs)
+      const deadForMs = alive ? 0 : nowMs - (this.#deadSinceMs.get(member.id) ?? nowMs)
+      const caughtUp = member.id === selfId || (progress.get(member.id)?.caughtUp ?? false)
+      const { id, zone, eligible } = member
+      return { id, zone, eligible, alive, caughtUp, deadForMs }
+    })
+  }
+
+  #change(what: string, work: Promise<unknown>): void {
+    this.#isChanging = true
+    work
+      .catch((error: unknown) => {
+        if (!isSoukError(error)) throw error
+        this.#options.logger.debug({ what, reason: error.message }, 'the voters could not be changed now')
+      })
+      .finally(() => {
+        this.#isChanging = false
+      })
+  }
+
+  /** Sends a full snapshot to a voter or learner that can't catch up from the log. One transfer at a time per member. */
+  #sendSnapshot(to: MemberId): void {
+    const raftDriver = this.#options.raftDriver
+    if (this.#sending.has(to)) return
+    this.#sending.add(to)
+    this.#options.snapshots.send(to).then(
+      (index) => {
+        this.#sending.delete(to)
+        raftDriver.input({ kind: 'snapshot-sent', to, ok: true, index })
+      },
+      (error: unknown) => {
+        // `conflict` is benign: the member's catalog advanced by broadcast meanwhile, and it now waits for the next
+        // snapshot.
+        const level = isSoukError(error) && error.code === 'conflict' ? 'info' : 'warn'
+        this.#options.logger[level](
+          { to, reason: String(error) },
+          'a snapshot did not arrive; it is sent again',
+        )
+        this.#options.clock.timer(snapshotRetryDelayMs, () => {
+          this.#sending.delete(to)
+          raftDriver.input({ kind: 'snapshot-sent', to, ok: false, index: 0 })
+        })
+      },
+    )
+  }
+
+  async #handleSnapshotRequest(from: MemberId): Promise<Record<string, never>> {
+    const { config } = this.#options.raftDriver
+    if (!this.#options.raftDriver.isPrimary()) throw noPrimary('only the primary hands out full snapshots')
+    if (!config.voters.includes(from) && !config.learners.includes(from))
+      throw new SoukError('forbidden', 'only voters and learners get accounts and orders')
+    this.#sendSnapshot(from)
+    return {}
+  }
+}

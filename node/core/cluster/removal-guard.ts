@@ -1,0 +1,76 @@
+import type { Environment } from '../../util/environment.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { pause } from '../../util/timing.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { MemberRecord } from './member.ts'
+import type { Members } from './members.ts'
+import { findPulling, formatReports, formatUnavailable } from './monitoring/replication-rules.ts'
+import type { BacklogReport } from './monitoring/replication-rules.ts'
+import type { FailureDetector } from './failure-detector.ts'
+
+/** Longer than failure detection takes. After this the caller gets the progress and must retry. */
+const waitMs = 5_000
+const pollIntervalMs = 250
+const requestTimeoutMs = 2_500
+
+/** The dependencies of `waitUntilDispensable`. */
+export type RemovalGuardContext = Environment & {
+  readonly members: Pick<Members, 'list'>
+  readonly rpc: Pick<RpcRouter, 'request'>
+  readonly failureDetector: Pick<FailureDetector, 'alive'>
+}
+
+/**
+ * Fetches fresh backlogs, because heartbeats may be a second old. Returns nothing for a dead member or an older release.
+ */
+async function requestReport(
+  { rpc, failureDetector }: RemovalGuardContext,
+  { id, node }: MemberRecord,
+  comparedWith: MemberId | null,
+): Promise<BacklogReport[]> {
+  try {
+    const options = { timeoutMs: requestTimeoutMs }
+    return [{ node, ...(await rpc.request(id, { kind: 'backlogs', comparedWith }, options)) }]
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    return error.code === 'invalid-request' || !failureDetector.alive(id) ? [] : [{ node, backlogs: null }]
+  }
+}
+
+/**
+ * Resolves when `member` holds no data that the cluster would lose with its disk.
+ *
+ * If `member` is alive, all other live members must have fetched its data, because any of them may be removed concurrently.
+ * If it is down, one member that has everything is enough.
+ *
+ * @throws `conflict`, with member names in `awaitedBy`, if they are still fetching after five seconds.
+ * @throws `needs-confirmation` if `member` is down and some data is on no live member, unless `acceptsDataLoss`.
+ */
+export async function waitUntilDispensable(
+  context: RemovalGuardContext,
+  member: Pick<MemberRecord, 'id' | 'node'>,
+  acceptsDataLoss: boolean,
+): Promise<void> {
+  const { clock, members, failureDetector } = context
+  const deadlineMs = clock.monotonicMs() + waitMs
+  for (; ; await pause(clock, pollIntervalMs)) {
+    const isAlive = failureDetector.alive(member.id)
+    if (!isAlive && acceptsDataLoss) return
+    const others = members.list().filter(({ id }) => id !== member.id && failureDetector.alive(id))
+    const requests = others.map((other) => requestReport(context, other, isAlive ? member.id : null))
+    const reports = (await Promise.all(requests)).flat()
+    const pulling = findPulling(reports)
+    const complete = reports.filter(({ node }) => pulling.every((other) => other.node !== node))
+    const unavailable = isAlive ? null : formatUnavailable(complete)
+    if (unavailable === null && (pulling.length === 0 || (!isAlive && complete.length > 0))) return
+    if (unavailable !== null && pulling.length === 0) {
+      const message = `${member.node} is down and may have the only copies of some data (${unavailable}), which would be lost`
+      throw new SoukError('needs-confirmation', message, { confirm: 'data-loss' })
+    }
+    if (clock.monotonicMs() >= deadlineMs) {
+      const message = `${member.node} may have data that other members are still copying: ${formatReports(pulling)}`
+      throw new SoukError('conflict', message, { awaitedBy: pulling.map(({ node }) => node) })
+    }
+  }
+}

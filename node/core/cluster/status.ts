@@ -1,0 +1,213 @@
+import type { Environment } from '../../util/environment.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { LinkMonitor } from './links.ts'
+import type { PrimaryTracker } from './primary-tracker.ts'
+import type { Readiness } from './readiness.ts'
+import type { ClusterRows } from './members-table.ts'
+import type { Members } from './members.ts'
+import type { FailureDetector, Heartbeat } from './failure-detector.ts'
+import type { MemberId, NodeName } from '../../util/ids.ts'
+import type { MemberRecord, NodeAddress } from './member.ts'
+import type { SiblingDetector } from './timelines/siblings.ts'
+import { effectiveCapacity } from './capacity/overload.ts'
+import type { Backlog } from './backlog.ts'
+import type { Replication } from './replication.ts'
+import { findPulling } from './monitoring/replication-rules.ts'
+import { collectReports, computeHealth, findMemberIssues } from './monitoring/health.ts'
+import type { Health, MemberState, HealthIssue, Voter } from './monitoring/health.ts'
+
+/** The `lastSeenMs` of a member that has sent nothing since this node started. */
+export const neverSeenMs = 2_147_483_647
+
+/** One member in the response of `/api/cluster`. */
+export type MemberStatus = {
+  node: NodeName
+  peerId: string
+  url: string
+  eligible: boolean
+  voter: boolean
+  alive: boolean
+  primary: boolean
+  draining: boolean
+  /** True if an operator has allowed a new node to take over this member's name. */
+  replaceable: boolean
+  capacity: number
+  /** Null if the node has no `--zone`. */
+  zone: string | null
+  /** Less than `capacity` while the member's weight is reduced after an overload. */
+  capacityInUse: number
+  catalogVersion: number
+  catalogDigest: string
+  users: number
+  carts: number
+  undeliveredCarts: number
+  underReplicatedCarts: number
+  /** Age of the oldest cart of each kind, or 0 if there is none. */
+  oldestUndeliveredMs: number
+  oldestUnderReplicatedMs: number
+  /** Data that the member lacks or has yet to hand off, as last reported. Kinds without a backlog are omitted. */
+  backlogs: readonly Backlog[]
+  loadPercent: number
+  lastSeenMs: number
+  /** Most severe first. */
+  troubles: readonly HealthIssue[]
+}
+
+/** The response of `/api/cluster`: the cluster as this node sees it. */
+export type ClusterView = {
+  node: NodeName
+  term: number
+  primary: NodeAddress | null
+  leaseRemainingMs: number
+  condition: Health
+  commitIndex: number
+  appliedIndex: number
+  catalog: { version: number; digest: string }
+  orders: { count: number; digest: string } | null
+  /** True if this node lacks nothing that it can get, and has nothing left to hand off. */
+  settled: boolean
+  /** The live members that are still fetching data of which there may be only one copy. */
+  fetching: string[]
+  /** Counts since this node started. */
+  homes: { takeovers: number; migrations: number; merges: number }
+  /** Why this node's state machine has halted or its data is untrusted, or null. `/readyz` gives the same reason. */
+  halted: string | null
+  members: MemberStatus[]
+}
+
+type StatusReporterOptions = Environment & {
+  shop: ClusterRows
+  members: Members
+  failureDetector: FailureDetector
+  links: Pick<LinkMonitor, 'cutLinks'>
+  primaryTracker: PrimaryTracker
+  raftDriver: RaftDriver
+  readiness: Readiness
+  replication: Pick<Replication, 'isSettled'>
+  siblings: Pick<SiblingDetector, 'nodes'>
+  halted: () => string | null
+}
+
+/** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
+export class StatusReporter {
+  readonly #options: StatusReporterOptions
+
+  constructor(options: StatusReporterOptions) {
+    this.#options = options
+  }
+
+  view(): ClusterView {
+    const { nodeConfig, selfId, shop, members, counters, primaryTracker, raftDriver } = this.#options
+    const voters = primaryTracker.voters()
+    const primary = primaryTracker.primaryForClients()
+    const { count, digest } = shop.orders.state()
+    return {
+      node: nodeConfig.node,
+      term: primaryTracker.primary()?.term ?? primaryTracker.newestTerm(),
+      primary: primary === null ? null : members.address(primary),
+      leaseRemainingMs: Math.round(raftDriver.leaseRemainingMs()),
+      condition: this.health(),
+      commitIndex: raftDriver.raft.commitIndex,
+      appliedIndex: raftDriver.appliedIndex,
+      catalog: shop.versions.current(),
+      orders: voters.includes(selfId) ? { count, digest } : null,
+      settled: this.#options.replication.isSettled(),
+      fetching: findPulling(collectReports(members.list().map((member) => this.#toMemberState(member)))).map(
+        ({ node }) => node,
+      ),
+      homes: {
+        takeovers: counters.value('takeovers_total'),
+        migrations: counters.value('migrations_total'),
+        merges: counters.value('cart_merges_total'),
+      },
+      halted: this.#options.halted(),
+      members: members
+        .list()
+        .map((member) => this.member(member.id) as MemberStatus)
+        .sort((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true })),
+    }
+  }
+
+  /** Returns the status of one member, or null if `id` is not a member. */
+  member(id: MemberId): MemberStatus | null {
+    const { members, failureDetector } = this.#options
+    const member = members.get(id)
+    if (member === null) return null
+    const info: Heartbeat | null = failureDetector.get(id)
+    const lastSeenMs = failureDetector.lastSeenMs(id)
+    const view = {
+      node: member.node,
+      peerId: member.id,
+      url: member.url,
+      eligible: member.eligible,
+      voter: this.#options.primaryTracker.voters().includes(id),
+      alive: failureDetector.alive(id),
+      primary: this.#options.primaryTracker.primaryForClients() === id,
+      draining: member.draining || (info?.draining ?? false),
+      replaceable: member.replaceable === true,
+      capacity: member.capacity,
+      zone: member.zone ?? null,
+      capacityInUse: effectiveCapacity(member),
+      catalogVersion: info?.catalogVersion ?? 0,
+      catalogDigest: info?.catalogDigest ?? '',
+      users: info?.users ?? 0,
+      carts: info?.carts ?? 0,
+      undeliveredCarts: info?.undeliveredCarts ?? 0,
+      underReplicatedCarts: info?.underReplicatedCarts ?? 0,
+      oldestUndeliveredMs: info?.oldestUndeliveredMs ?? 0,
+      oldestUnderReplicatedMs: info?.oldestUnderReplicatedMs ?? 0,
+      backlogs: info?.backlogs ?? [],
+      loadPercent: Math.round(info?.loadPercent ?? 0),
+      lastSeenMs: lastSeenMs === null || !Number.isFinite(lastSeenMs) ? neverSeenMs : Math.round(lastSeenMs),
+    }
+    return { ...view, troubles: findMemberIssues(this.#toMemberState(member)) }
+  }
+
+  /** Returns the cluster's health, including whether orders can be committed. */
+  health(): Health {
+    const { members, failureDetector, nodeConfig, selfId, primaryTracker, raftDriver } = this.#options
+    const toVoter = (id: MemberId): Voter => ({
+      node: members.get(id)?.node ?? null,
+      alive: failureDetector.alive(id),
+    })
+    return computeHealth({
+      self: nodeConfig.node,
+      isMember: members.selfIsMember(),
+      isRemoved: members.isRemoved(selfId),
+      isHandingOver: members.isRemoved(selfId) && !this.#options.replication.isSettled(),
+      refusal: members.refusal(),
+      primary: this.primaryAddress()?.node ?? null,
+      voters: primaryTracker.voters().map(toVoter),
+      eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [toVoter(id)] : [])),
+      fault: raftDriver.unfitReason,
+      siblings: this.#options.siblings.nodes(),
+      members: members.list().map((member) => this.#toMemberState(member)),
+      cutLinks: this.#options.links.cutLinks(),
+    })
+  }
+
+  #toMemberState(member: MemberRecord): MemberState {
+    const { failureDetector } = this.#options
+    const heartbeat = failureDetector.lastSaid(member.id)
+    return {
+      node: member.node,
+      absence: failureDetector.absence(member.id),
+      trouble: heartbeat?.report.trouble ?? null,
+      thinCarts: heartbeat?.underReplicatedCarts ?? 0,
+      oldestThinMs: heartbeat?.oldestUnderReplicatedMs ?? 0,
+      isOverloaded: effectiveCapacity(member) < member.capacity,
+      backlogs: heartbeat === null || heartbeat.report.trouble === 'starting' ? null : heartbeat.backlogs,
+    }
+  }
+
+  /** Returns the result of `/readyz`. A missing primary does not make a node unready. */
+  ready(): { ready: boolean; reason: string } {
+    const reason = this.#options.readiness.reason()
+    return { ready: reason === null, reason: reason ?? 'ready' }
+  }
+
+  primaryAddress(): NodeAddress | null {
+    const primary = this.#options.primaryTracker.primaryForClients()
+    return primary === null ? null : this.#options.members.address(primary)
+  }
+}

@@ -1,0 +1,51 @@
+import { z } from 'zod'
+import { memberIdSchema, nodeNameSchema, text } from '../../../util/id-schemas.ts'
+import type { ClusterId } from '../../../util/ids.ts'
+import type { Meta } from '../../sqlite/meta.ts'
+import type { Timeline } from './timeline-rules.ts'
+
+/** Bounded, because each is dialed for as long as the shop runs. One live node is enough to find a cluster. */
+const formerMembersMax = 30
+
+/** A member of an ancestor cluster, and the address at which it listened. */
+export const formerMemberSchema = z.object({ id: memberIdSchema, node: nodeNameSchema, p2p: text() })
+/** A member of an ancestor cluster, and the address at which it listened. */
+export type FormerMember = z.infer<typeof formerMemberSchema>
+
+/**
+ * Stores the shop's timelines in table `meta`. Only a restore or recovery writes them; other members get them by snapshot.
+ */
+export class TimelineTable {
+  readonly #meta: Meta
+
+  constructor(meta: Meta) {
+    this.#meta = meta
+  }
+
+  /** Returns all timelines, oldest first. Empty for a shop that was never restored or recovered. */
+  all(): readonly Timeline[] {
+    return this.#meta.get<readonly Timeline[]>('timelines', [])
+  }
+
+  /** Returns the current timeline, or null for a shop that was never restored or recovered. */
+  current(): Timeline | null {
+    return this.all().at(-1) ?? null
+  }
+
+  /** Returns the id of the shop's first cluster, which all its timelines share. Null before the node is in a cluster. */
+  origin(): ClusterId | null {
+    return this.all()[0]?.parent ?? this.#meta.clusterId()
+  }
+
+  /** Returns the members of ancestor clusters, the parent's first. */
+  formerMembers(): readonly FormerMember[] {
+    return this.#meta.get<readonly FormerMember[]>('former_members', [])
+  }
+
+  /** Makes `timeline` current. `members` are the members of its parent cluster. */
+  append(timeline: Timeline, members: readonly FormerMember[]): void {
+    const added = members.map(({ id, node, p2p }) => ({ id, node, p2p }))
+    this.#meta.set('timelines', [...this.all(), timeline])
+    this.#meta.set('former_members', [...added, ...this.formerMembers()].slice(0, formerMembersMax))
+  }
+}

@@ -1,0 +1,67 @@
+import { SoukError } from '../../util/errors.ts'
+import type { UserId } from '../../util/ids.ts'
+
+/** Maps each event kind to its data. Modules add their kinds by declaration merging. */
+export interface UserEvents {}
+/** An event on a shopper's event stream. */
+export type UserEvent = { [K in keyof UserEvents]: { kind: K; data: UserEvents[K] } }[keyof UserEvents]
+
+/** Cancels a subscription. */
+export type Unsubscribe = () => void
+
+/** A safety net: each listener holds a connection, and the HTTP layer limits those much earlier. */
+const listenersMax = 20_000
+
+type Listener = (event: UserEvent) => void
+
+/** Delivers events to each user's subscribers, in order. */
+export class UserEventBus {
+  readonly #users = new Map<UserId, Set<Listener>>()
+  #count = 0
+  #stopped = false
+
+  /**
+   * Emits an event to all of the user's listeners. If one throws, the others still run, and the first error is rethrown.
+   */
+  emit(user: UserId, event: UserEvent): void {
+    const errors: unknown[] = []
+    for (const listener of this.#users.get(user) ?? []) {
+      try {
+        listener(event)
+      } catch (error) {
+        errors.push(error)
+      }
+    }
+    if (errors.length > 0) throw errors[0]
+  }
+
+  /** Returns whether the user has a listener, so that callers can skip building an expensive event. */
+  hasListener(user: UserId): boolean {
+    return this.#users.has(user)
+  }
+
+  /** Subscribes to a user's events. @throws `overloaded` if this node has too many listeners. */
+  subscribe(user: UserId, listener: Listener): Unsubscribe {
+    if (this.#count >= listenersMax)
+      throw new SoukError('overloaded', 'too many event streams at this node', {}, { retryAfterSeconds: 5 })
+    // One entry per subscription, even if the same function subscribes twice.
+    const own: Listener = (event) => listener(event)
+    const listeners = this.#users.get(user) ?? new Set()
+    if (!this.#stopped) {
+      this.#users.set(user, listeners.add(own))
+      this.#count += 1
+    }
+    return () => {
+      if (!listeners.delete(own)) return
+      this.#count -= 1
+      if (listeners.size === 0 && this.#users.get(user) === listeners) this.#users.delete(user)
+    }
+  }
+
+  stop(): void {
+    this.#stopped = true
+    for (const listeners of this.#users.values()) listeners.clear()
+    this.#users.clear()
+    this.#count = 0
+  }
+}

@@ -1,0 +1,62 @@
+import type { HomeAssignment } from './messages.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
+import type { Connection } from '../sqlite/connection.ts'
+
+/** A user's home assignment and last activity, in cluster time. */
+export type AssignmentRow = {
+  user: UserId
+  record: HomeAssignment
+  lastActiveAtMs: number
+}
+
+type Row = { user: string; epoch: number; home: string; last_active_at_ms: number }
+
+function toAssignmentRow(row: Row): AssignmentRow {
+  return {
+    user: row.user as UserId,
+    record: { epoch: row.epoch, home: row.home as MemberId },
+    lastActiveAtMs: row.last_active_at_ms,
+  }
+}
+
+/** Stores home assignments in the table `sessions`, whose name is historical. */
+export class AssignmentTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  get(user: UserId): AssignmentRow | null {
+    const row = this.#connection.one<Row>('SELECT * FROM sessions WHERE user = ?', user)
+    return row === undefined ? null : toAssignmentRow(row)
+  }
+
+  put(row: AssignmentRow): void {
+    // Not OR REPLACE: it fires no delete trigger for the replaced row, so the trigger-maintained counts would drift.
+    this.#connection.run(
+      `INSERT INTO sessions (user, epoch, home, last_active_at_ms) VALUES (?, ?, ?, ?)
+       ON CONFLICT (user) DO UPDATE SET epoch = excluded.epoch, home = excluded.home,
+         last_active_at_ms = excluded.last_active_at_ms`,
+      row.user,
+      row.record.epoch,
+      row.record.home,
+      row.lastActiveAtMs,
+    )
+  }
+
+  delete(user: UserId): void {
+    this.#connection.run('DELETE FROM sessions WHERE user = ?', user)
+  }
+
+  page(after: UserId | null, limit: number): AssignmentRow[] {
+    const sql = 'SELECT * FROM sessions WHERE user > ? ORDER BY user LIMIT ?'
+    return this.#connection.all<Row>(sql, after ?? '', limit).map(toAssignmentRow)
+  }
+
+  /** Returns the number of users assigned to `home`. */
+  count(home: MemberId): number {
+    const sql = `SELECT count FROM counts WHERE name = 'home ' || ?`
+    return this.#connection.one<{ count: number }>(sql, home)?.count ?? 0
+  }
+}

@@ -1,0 +1,147 @@
+import type { HomeLocal } from './context.ts'
+import { isHigher } from './selection.ts'
+import type { UserId } from '../../util/ids.ts'
+import type { HomeAssignment } from './messages.ts'
+import type { AssignmentRow } from './assignments-table.ts'
+import { LruMap } from '../../util/lru.ts'
+import type { GroupCommit } from '../sqlite/group-commit.ts'
+import type { ClusterTime } from '../../util/clock.ts'
+import { isDiskFull } from '../sqlite/disk-full.ts'
+
+/** Cached assignments, about 200 bytes each. Evicted ones are read from disk or looked up again. */
+const cachedAssignmentsMax = 20_000
+/** The activity time on disk may lag this much, because users count as idle only after minutes. */
+const activityWriteIntervalMs = 60_000
+
+type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; activityWrittenAtMs: number }
+
+/**
+ * Caches this node's view of home assignments, which only ever increase. Members of a user's server set also persist them.
+ */
+export class AssignmentStore {
+  readonly #clusterTime: ClusterTime
+  readonly #local: Pick<HomeLocal, 'records'>
+  readonly #commit: GroupCommit
+  /** Entries being written are not evicted, because they are newer than the disk. */
+  readonly #cache = new LruMap<UserId, CacheEntry>(cachedAssignmentsMax, (_user, known) => known.writing > 0)
+
+  constructor(clusterTime: ClusterTime, local: Pick<HomeLocal, 'records'>, commit: GroupCommit) {
+    this.#clusterTime = clusterTime
+    this.#local = local
+    this.#commit = commit
+  }
+
+  get(user: UserId): AssignmentRow | null {
+    return this.#entry(user)?.row ?? null
+  }
+
+  record(user: UserId): HomeAssignment | null {
+    return this.get(user)?.record ?? null
+  }
+
+  /** Returns whether this node knows no assignment at all. */
+  isEmpty(): boolean {
+    return this.#cache.size === 0 && this.#local.records.page(null, 1).length === 0
+  }
+
+  #entry(user: UserId): CacheEntry | null {
+    const known = this.#cache.get(user)
+    if (known !== undefined) return known
+    const row = this.#local.records.get(user)
+    if (row === null) return null
+    const entry = { row, writing: 0, isStored: true, activityWrittenAtMs: row.lastActiveAtMs }
+    this.#cache.set(user, entry)
+    return entry
+  }
+
+  /**
+   * Adopts an assignment if it is higher than the local one, and returns whether it was. With `persist`, resolves only
+   * after the write. `isHome`: the assignment names this node.
+   */
+  async adopt(
+    user: UserId,
+    record: HomeAssignment,
+    { persist, isHome }: { persist: boolean; isHome: boolean },
+  ): Promise<boolean> {
+    const before = this.#entry(user)
+    if (before !== null && !isHigher(record, before.row.record)) {
+      if (persist && !before.isStored) await this.#write(user, before)
+      return false
+    }
+    const lastActiveAtMs = before?.row.lastActiveAtMs ?? this.#clusterTime.nowMs()
+    const row: AssignmentRow = { user, record, lastActiveAtMs }
+    // Overwrite an older row on disk too, or it would reappear after eviction.
+    const hasOlder = before !== null && (before.isStored || before.writing > 0)
+    await this.#replace(user, row, persist || hasOlder, !isHome)
+    return true
+  }
+
+  /** Records activity of the user, in memory only. */
+  touch(user: UserId): void {
+    const known = this.#entry(user)
+    if (known === null) return
+    const nowMs = this.#clusterTime.nowMs()
+    known.row = { ...known.row, lastActiveAtMs: nowMs }
+  }
+
+  /** Persists the activity time of each given user whose row on disk is too old. */
+  async writeActivity(users: Iterable<UserId>): Promise<void> {
+    const due: Promise<void>[] = []
+    for (const user of users) {
+      const known = this.#cache.peek(user)
+      if (known === undefined || !known.isStored) continue
+      if (known.row.lastActiveAtMs - known.activityWrittenAtMs < activityWriteIntervalMs) continue
+      due.push(this.#write(user, known, true))
+    }
+    await Promise.all(due)
+  }
+
+  async forget(user: UserId): Promise<void> {
+    this.#cache.delete(user)
+    await this.#commit.write(() => this.#local.records.delete(user))
+  }
+
+  page(after: UserId | null, limit: number): AssignmentRow[] {
+    return this.#local.records.page(after, limit).map((row) => this.#cache.peek(row.user)?.row ?? row)
+  }
+
+  async #replace(
+    user: UserId,
+    row: AssignmentRow,
+    persist: boolean,
+    toleratesDiskFull = false,
+  ): Promise<void> {
+    const before = this.#cache.get(user)
+    const entry: CacheEntry = {
+      row,
+      writing: before?.writing ?? 0,
+      isStored: before?.isStored ?? false,
+      activityWrittenAtMs: before?.activityWrittenAtMs ?? row.lastActiveAtMs,
+    }
+    if (before === undefined) this.#cache.set(user, entry)
+    else Object.assign(before, entry)
+    if (persist) await this.#write(user, before ?? entry, toleratesDiskFull)
+  }
+
+  /**
+   * With `toleratesDiskFull`, a full disk keeps the older row. A restart then forgets that another member is the home
+   * server, which is harmless: a node queries the server set before it first serves a cart.
+   */
+  async #write(user: UserId, entry: CacheEntry, toleratesDiskFull = false): Promise<void> {
+    entry.writing += 1
+    try {
+      // Read `entry.row` when the transaction runs, so that an older row never overwrites a newer one.
+      await this.#commit.write(() => this.#local.records.put(entry.row))
+      entry.isStored = true
+      entry.activityWrittenAtMs = entry.row.lastActiveAtMs
+    } catch (error) {
+      entry.isStored = false
+      if (toleratesDiskFull && isDiskFull(error)) return
+      // Evict the entry: after a failed write the cache must not be ahead of the disk.
+      this.#cache.delete(user)
+      throw error
+    } finally {
+      entry.writing -= 1
+    }
+  }
+}

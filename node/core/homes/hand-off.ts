@@ -1,0 +1,100 @@
+import type { LogIndex, MemberId } from '../../util/ids.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { PlacementVersions } from '../cluster/failure-detector.ts'
+import type { HomeContext } from './context.ts'
+
+type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
+
+type HandOffCarts = {
+  /** Returns whether some local cart has been under-replicated continuously since `atMs`. */
+  hasWaitedSince(atMs: number): boolean
+  /** Returns whether this node has never served a user. */
+  isUnused(): boolean
+}
+
+/**
+ * Tracks the hand-off of carts after a placement change, and has the log drop earlier placements once no cart depends on
+ * them. Phase 1 (`placedVersion`): every member scans its carts under the new placement, so none writes to earlier sets
+ * anymore. Phase 2 (`settledVersion`): every member waits until what it held by then is replicated in the new sets.
+ */
+export class HandOffTracker {
+  readonly #context: HomeContext
+  readonly #carts: HandOffCarts
+  #scanned: Checkpoint = { version: 0, atMs: 0 }
+  #placed: Checkpoint = { version: 0, atMs: 0 }
+  #own: PlacementVersions = { placedVersion: 0, settledVersion: 0 }
+  #isProposing = false
+
+  constructor(context: HomeContext, carts: HandOffCarts) {
+    this.#context = context
+    this.#carts = carts
+    context.failureDetector.says(() => this.#own)
+    context.members.changed.on(() => this.#dropFounderPlacements())
+  }
+
+  /**
+   * Drops the founder's single-node placements at once if it has served no user, so that its death blocks no read quorum.
+   */
+  #dropFounderPlacements(): void {
+    const { log, members, selfId } = this.#context
+    const first = members.placements().findLast((list) => list.members.some(({ id }) => id !== selfId))
+    if (first !== undefined && log.isPrimary() && this.#carts.isUnused()) this.#proposeSettled(first.since)
+  }
+
+  /** Records that this node has scanned all its carts under member list `version`. */
+  scanned(version: LogIndex): void {
+    if (version > this.#scanned.version) this.#scanned = this.#now(version)
+  }
+
+  /** Advances both phases. On the primary, also proposes `member.settled` when all members are done. */
+  tick(): void {
+    const { members, log, failureDetector } = this.#context
+    if (!members.selfIsMember()) return
+    const placedVersion = this.#reached(this.#own.placedVersion, this.#scanned)
+    this.#own = { ...this.#own, placedVersion }
+    const clusterPlacedVersion = this.#minVersion(({ placedVersion: version }) => version)
+    if (clusterPlacedVersion > this.#placed.version) this.#placed = this.#now(clusterPlacedVersion)
+    const before = this.#own.settledVersion
+    this.#own = { ...this.#own, settledVersion: this.#reached(before, this.#placed) }
+    // The primary is waiting for this, and in a large cluster the next heartbeat is seconds away.
+    if (before < members.version() && this.#own.settledVersion === members.version())
+      failureDetector.announce()
+    if (log.isPrimary()) this.#proposeSettled(this.#minVersion(({ settledVersion }) => settledVersion))
+  }
+
+  /** Proposes to drop the placements that were superseded by member list `version` or earlier. */
+  #proposeSettled(version: LogIndex): void {
+    const { log, members, logger } = this.#context
+    const isDue = members
+      .placements()
+      .some(({ since }, index, all) => since <= version && index < all.length - 1)
+    if (!isDue || this.#isProposing) return
+    this.#isProposing = true
+    log
+      .propose(log.freshCommandId(), { kind: 'member.settled', version })
+      .catch((error: unknown) => {
+        if (!isSoukError(error)) throw error
+        logger.debug({ code: error.code }, 'earlier lists of members could not be forgotten yet')
+      })
+      .finally(() => {
+        this.#isProposing = false
+      })
+  }
+
+  #now(version: LogIndex): Checkpoint {
+    return { version, atMs: this.#context.clock.monotonicMs() }
+  }
+
+  #reached(before: LogIndex, { version, atMs }: Checkpoint): LogIndex {
+    return version > before && !this.#carts.hasWaitedSince(atMs) ? version : before
+  }
+
+  /** Returns the minimum over all members. A member without a heartbeat counts as 0. */
+  #minVersion(versionOf: (versions: PlacementVersions) => LogIndex): LogIndex {
+    const { members, failureDetector, selfId } = this.#context
+    const nothing = { placedVersion: 0, settledVersion: 0 }
+    const of = (id: MemberId): PlacementVersions =>
+      id === selfId ? this.#own : (failureDetector.get(id) ?? nothing)
+    return Math.min(...members.list().map(({ id }) => versionOf(of(id))))
+  }
+}

@@ -1,0 +1,172 @@
+import { pause } from '../../util/timing.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
+import type { Trace } from '../../util/trace.ts'
+import type { PeerRequestKind, PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
+import type { HomeContext } from './context.ts'
+import type { Homes } from './homes.ts'
+import { classifyFailure } from './retry-policy.ts'
+import { LivenessProbe } from './liveness-probe.ts'
+
+/** The deadline of a shopper's request, including retries. A takeover takes at most a second. */
+const requestTimeoutMs = 8_000
+/** How long to keep retrying while no member of the server set is reachable. */
+const unreachableTimeoutMs = 1_000
+const retryDelayMs = 100
+/** Bounds the attempts when each fails at once. Normally the deadline comes first. */
+const attemptsMax = 20
+
+/** The fields of every request to a home server. */
+type HomeRequest = { user: UserId; catalogVersion: CatalogVersion; trace?: Trace | undefined }
+type HomeRequestKind = {
+  [K in PeerRequestKind]: PeerRequestOf<K> extends HomeRequest ? K : never
+}[PeerRequestKind]
+
+/** `keyed` and `unkeyed` are writes with and without an idempotency key. */
+type RequestOptions = { readonly kind: 'read' | 'keyed' | 'unkeyed'; readonly workMs?: number }
+
+/** The state of one request across its attempts. */
+type RetryState = {
+  readonly request: HomeRequest & { key?: string | undefined }
+  change: RequestOptions['kind']
+  readonly deadlineMs: number
+  /** Since when no home server could be found. */
+  unreachableSinceMs: number | null
+  /** Members that failed this request. They are retried only when no others are left. */
+  readonly failed: Set<MemberId>
+  isSent: boolean
+  /** True if an earlier attempt may have taken effect without a response. */
+  isUnknown: boolean
+  /** The last `disk-full` or `behind` error, which tells the shopper more than `no-home`. */
+  reason: SoukError | null
+}
+
+type ClientContext = HomeContext & {
+  /** Returns the trace context of the current shopper request. */
+  readonly currentTrace: () => Trace | undefined
+}
+
+/** Forwards a shopper's request to the user's home server, and fails over to a new home server if needed. */
+export class HomeClient {
+  readonly #context: ClientContext
+  readonly #homes: Homes
+  readonly #probe: LivenessProbe
+
+  constructor(context: ClientContext, homes: Homes) {
+    this.#context = context
+    this.#homes = homes
+    this.#probe = new LivenessProbe(context)
+  }
+
+  /**
+   * Runs the request at the home server. A write gets an idempotency key before it leaves this node. `workMs` extends the
+   * deadline.
+   * @throws the home server's error, `no-home`, or `outcome-unknown` if a write may have taken effect.
+   */
+  async request<K extends HomeRequestKind>(
+    request: Omit<PeerRequestOf<K>, 'catalogVersion'>,
+    { kind, workMs = 0 }: RequestOptions,
+  ): Promise<PeerResponseOf<K>> {
+    const catalogVersion = this.#context.stores.shop.versions.current().version
+    const trace = this.#context.currentTrace()
+    const state: RetryState = {
+      request: { ...(request as unknown as HomeRequest), catalogVersion, ...(trace && { trace }) },
+      change: kind,
+      deadlineMs: this.#context.clock.monotonicMs() + requestTimeoutMs + workMs,
+      unreachableSinceMs: null,
+      failed: new Set(),
+      isSent: false,
+      isUnknown: false,
+      reason: null,
+    }
+    for (let attempt = 0; attempt < attemptsMax && this.#remainingMs(state) > 0; attempt += 1) {
+      const home = await this.#find(state)
+      if (home === null) continue
+      if (state.isSent) this.#context.counters.add('requests_repeated_total')
+      state.isSent = true
+      try {
+        return (await this.#send(home, state)) as PeerResponseOf<K>
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        await this.#handleFailure(home, state, error)
+      }
+    }
+    const changing = new SoukError(
+      'no-home',
+      'the home of this user is changing',
+      {},
+      { retryAfterSeconds: 1 },
+    )
+    throw this.#finalError(state, state.reason ?? changing)
+  }
+
+  #remainingMs({ deadlineMs }: RetryState): number {
+    return deadlineMs - this.#context.clock.monotonicMs()
+  }
+
+  /** Returns the home server, or null if there is none yet and the caller should retry. */
+  async #find(state: RetryState): Promise<MemberId | null> {
+    const { clock } = this.#context
+    const isExcluded = (member: MemberId): boolean =>
+      state.failed.has(member) || this.#probe.isUnresponsive(member)
+    try {
+      const { home } = await this.#homes.find(state.request.user, { isExcluded })
+      state.unreachableSinceMs = null
+      return home
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      // Every candidate has already given a reason, so retrying is futile.
+      if (state.reason !== null) throw this.#finalError(state, state.reason)
+      state.unreachableSinceMs ??= clock.monotonicMs()
+      if (clock.monotonicMs() - state.unreachableSinceMs > unreachableTimeoutMs)
+        throw this.#finalError(state, error)
+      state.failed.clear()
+      await pause(this.#context.clock, retryDelayMs)
+      return null
+    }
+  }
+
+  async #send(home: MemberId, state: RetryState): Promise<unknown> {
+    const { selfId, rpc, counters, random } = this.#context
+    const request = state.request as PeerRequestOf<HomeRequestKind> & { key?: string }
+    if (home === selfId) return await rpc.request(home, request, { timeoutMs: this.#remainingMs(state) })
+    counters.add('requests_passed_on_total')
+    // A forwarded write may have to be retried elsewhere, so it needs an idempotency key.
+    if (state.change === 'unkeyed') {
+      request.key = Buffer.from(random.bytes(16)).toString('base64url')
+      state.change = 'keyed'
+    }
+    const response = rpc.request(home, request, { timeoutMs: this.#remainingMs(state) })
+    return await this.#probe.whileResponsive(home, response)
+  }
+
+  /** Returns if the request may be retried. Otherwise throws the error for the shopper. */
+  async #handleFailure(home: MemberId, state: RetryState, error: SoukError): Promise<void> {
+    const failure = classifyFailure(error)
+    if (failure === 'refused') throw this.#finalError(state, error)
+    if (failure === 'unknown') {
+      // A write without a key, which only ever runs locally, is not safe to retry.
+      if (state.change === 'unkeyed') throw error
+      state.isUnknown ||= state.change === 'keyed'
+      // A live home server deduplicates by the key, so retry there.
+      const isSelf = home === this.#context.selfId
+      if (isSelf || (!this.#probe.isUnresponsive(home) && (await this.#probe.ping(home))))
+        return await pause(this.#context.clock, retryDelayMs)
+    } else {
+      if (error.code === 'disk-full' || error.code === 'behind') state.reason = error
+      await this.#homes.learn(state.request.user, error)
+    }
+    state.failed.add(home)
+  }
+
+  /** Returns `outcome-unknown` instead of `refusal` if an earlier attempt may have taken effect. */
+  #finalError({ isUnknown }: RetryState, refusal: SoukError): SoukError {
+    if (!isUnknown) return refusal
+    return new SoukError(
+      'outcome-unknown',
+      'the home of this user died or did not answer',
+      {},
+      { cause: refusal },
+    )
+  }
+}

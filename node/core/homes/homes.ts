@@ -1,0 +1,394 @@
+import { every } from '../../util/timing.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { selectHome, isHigher } from './selection.ts'
+import { notHome } from './retry-policy.ts'
+import { serverSet } from './placement.ts'
+import type { Load } from './placement.ts'
+import { SoukError, assert } from '../../util/errors.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
+import type { Placement } from '../cluster/members-table.ts'
+import type { HomeAssignment } from './messages.ts'
+import type { PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
+import { homeAssignmentSchema } from './messages.ts'
+import type { NodeAddress } from '../cluster/member.ts'
+import type { HomeContext } from './context.ts'
+import { HomeLookup } from './lookup.ts'
+import { LruMap } from '../../util/lru.ts'
+import { AssignmentStore } from './assignments.ts'
+import { GroupCommit } from '../sqlite/group-commit.ts'
+import { effectiveCapacity } from '../cluster/capacity/overload.ts'
+
+/** Rounds per search. Each round excludes a member or learns a higher assignment, so a few suffice. */
+const roundsMax = 4
+/** Shorter than the liveness probe needs to trigger a takeover. */
+const stallThresholdMs = 500
+const stallCheckIntervalMs = 200
+/** Size of the server set cache. */
+const cachedUsersMax = 20_000
+/** The addresses of a user's home server and server set, and the assignment's epoch. */
+export type HomeLocation = { home: NodeAddress; epoch: number; serverSet: NodeAddress[] }
+
+type FindOptions = {
+  /** Excludes members that have just failed to serve. */
+  readonly isExcluded?: (member: MemberId) => boolean
+  /** The user is new and has no cart. */
+  readonly isNew?: boolean
+  /** Requires a remote home server to confirm, for callers that can't retry elsewhere. */
+  readonly mustConfirm?: boolean
+}
+
+interface HomeCarts {
+  /** Activates the cart: reads a quorum of its replicas before it is served. */
+  open(user: UserId): Promise<void>
+  /** Activates an empty cart for a new user, without any reads. */
+  begin(user: UserId): void
+  /** Deactivates the cart, because another member is its home server now. */
+  close(user: UserId): void
+  /** Deactivates all carts, so that each is read from a quorum again before it is served. */
+  closeAll(): void
+  /** Sends the cart to a member. Resolves false unless the member confirms the same content. */
+  deliver(user: UserId, to: MemberId): Promise<boolean>
+}
+
+const toSetKey = (set: readonly MemberId[]): string => set.toSorted().join()
+
+function noHome(why: string): SoukError {
+  return new SoukError('no-home', why, {}, { retryAfterSeconds: 1 })
+}
+
+/** Finds each user's home server, and appoints a new one from the server set when it is dead or draining. */
+export class Homes {
+  readonly #context: HomeContext
+  /** Emitted when this node serves a shopper's request. */
+  readonly visited = new Emitter<[user: UserId]>()
+  /** Emitted when the placement changes, so that users may have new server sets. */
+  readonly setsChanged = new Emitter()
+  readonly lookup: HomeLookup
+  readonly assignments: AssignmentStore
+  /** Shared with the carts, so that a cart and its assignment commit together. */
+  readonly commit: GroupCommit
+  #carts: HomeCarts | null
+  /** Caches each user's current server set, and the earlier sets that may still hold changes. */
+  #sets = new LruMap<UserId, { readonly present: MemberId[]; readonly earlier: readonly MemberId[][] }>(
+    cachedUsersMax,
+  )
+  #placements: readonly Placement[] = []
+  /** Coalesces concurrent searches per user, so that they don't appoint different home servers. */
+  readonly #searches = new Map<UserId, Promise<HomeAssignment>>()
+  #lastTickAtMs = 0
+  /** Users assigned to each member since its last heartbeat, so that a burst does not all go to one member. */
+  readonly #recentlyAssigned = new Map<MemberId, { heardAtMs: number; count: number }>()
+
+  constructor(context: HomeContext, carts: HomeCarts | null = null) {
+    this.#context = context
+    this.#carts = carts
+    this.commit = new GroupCommit(context, context.stores.local, () => context.draining.foundNoSpace())
+    this.assignments = new AssignmentStore(context.clusterTime, context.stores.local, this.commit)
+    this.lookup = new HomeLookup(context, this)
+    context.failureDetector.says(() => ({ users: context.stores.local.records.count(context.selfId) }))
+    context.rpc.handle({
+      ping: async () => ({}),
+      'home-ask': (_from, { user }) => this.#handleLookup(user),
+      'home-assume': (_from, request) => this.#handleAssume(request),
+    })
+  }
+
+  /** Late binding: the cart service depends on this object, so it can't be passed to the constructor. */
+  attach(carts: HomeCarts): void {
+    this.#carts = carts
+  }
+
+  get carts(): HomeCarts {
+    assert(this.#carts !== null, 'homes serve carts: CartService attaches itself')
+    return this.#carts
+  }
+
+  start(): void {
+    let since = this.#context.members.placements()[0]?.since
+    this.#context.members.changed.on(() => {
+      const before = since
+      since = this.#context.members.placements()[0]?.since
+      if (since !== before) this.setsChanged.emit()
+    })
+    this.#lastTickAtMs = this.#context.clock.monotonicMs()
+    every(this.#context.clock, stallCheckIntervalMs, () => this.#detectStall())
+  }
+
+  /** Returns whether this node is draining and is no user's home server anymore. */
+  drained(): boolean {
+    return this.isDraining() && this.#context.stores.local.records.count(this.#context.selfId) === 0
+  }
+
+  isDraining(): boolean {
+    return this.#context.draining.isDraining(this.#context.selfId)
+  }
+
+  /** Returns the user's current server set, in order of preference. */
+  serverSet(user: UserId): MemberId[] {
+    return this.#getSets(user).present
+  }
+
+  /** Returns the user's earlier server sets, whose members may still hold changes to the cart. */
+  earlierSets(user: UserId): readonly MemberId[][] {
+    return this.#getSets(user).earlier
+  }
+
+  #getSets(user: UserId): { readonly present: MemberId[]; readonly earlier: readonly MemberId[][] } {
+    const { members, nodeConfig } = this.#context
+    if (members.placements() !== this.#placements) this.#sets.clear()
+    this.#placements = members.placements()
+    const known = this.#sets.get(user)
+    if (known !== undefined) return known
+    const all = this.#placements.map((list) => serverSet(user, list.members, nodeConfig.serverSetSize))
+    const present = all[0] ?? []
+    const distinct = new Map(all.map((set) => [toSetKey(set), set]))
+    distinct.delete(toSetKey(present))
+    const sets = { present, earlier: [...distinct.values()] }
+    this.#sets.set(user, sets)
+    return sets
+  }
+
+  /** Returns the user's assignment as this node knows it, or null. */
+  record(user: UserId): HomeAssignment | null {
+    return this.assignments.record(user)
+  }
+
+  isInSet(user: UserId): boolean {
+    return this.serverSet(user).includes(this.#context.selfId)
+  }
+
+  /** Returns whether this node is the assigned home server and is still in the server set. */
+  isHome(user: UserId): boolean {
+    return this.record(user)?.home === this.#context.selfId && this.isInSet(user)
+  }
+
+  /**
+   * Returns whether this node is the first live member of the user's set, counting the home server first. Two nodes may
+   * both believe so.
+   */
+  isResponsibleFor(user: UserId): boolean {
+    const { failureDetector, selfId } = this.#context
+    const home = this.record(user)?.home
+    const set = this.serverSet(user)
+    const order = home !== undefined && set.includes(home) ? [home, ...set] : set
+    // Right after startup, assume that members without a heartbeat are alive.
+    const mayLive = (member: MemberId): boolean =>
+      failureDetector.alive(member) ||
+      (failureDetector.get(member) === null && !failureDetector.hasHeardAll())
+    return order.find(mayLive) === selfId
+  }
+
+  /**
+   * Adopts an assignment if it is higher than the local one, and returns whether it was. A member of the server set
+   * persists it first. If this node was the home server, the cart is deactivated.
+   */
+  async adopt(user: UserId, record: HomeAssignment | null): Promise<boolean> {
+    if (record === null || !isHigher(record, this.record(user))) return false
+    const { selfId, stores } = this.#context
+    // Never store anything about an erased account.
+    if (stores.local.endedSessions.isErased(user)) return false
+    const wasHome = this.record(user)?.home === selfId
+    const taken = this.assignments.adopt(user, record, {
+      persist: this.isInSet(user),
+      isHome: record.home === selfId,
+    })
+    // Even if this node stays the home server: another member may have served the cart in between.
+    if (wasHome) this.carts.close(user)
+    return await taken
+  }
+
+  /** Returns a member's load from its last heartbeat, plus the users assigned to it since. */
+  getLoad(member: MemberId): Load {
+    const info = this.#context.failureDetector.get(member)
+    const known = this.#context.members.get(member)
+    const capacity = known === null ? 0 : effectiveCapacity(known)
+    const given = this.#recentlyAssigned.get(member)
+    const extra = given !== undefined && info !== null && given.heardAtMs === info.heardAtMs ? given.count : 0
+    return { users: (info?.users ?? 0) + extra, loadPercent: info?.loadPercent ?? 0, capacity }
+  }
+
+  /** Counts a user assigned to `member` since its last heartbeat. */
+  countAssigned(member: MemberId): void {
+    const info = this.#context.failureDetector.get(member)
+    // This node's own count is always current.
+    if (info === null || member === this.#context.selfId) return
+    const given = this.#recentlyAssigned.get(member)
+    const isSame = given?.heardAtMs === info.heardAtMs
+    this.#recentlyAssigned.set(member, { heardAtMs: info.heardAtMs, count: isSame ? given.count + 1 : 1 })
+  }
+
+  /**
+   * Resolves when this node may serve the user.
+   * @throws `no-home`, with the known assignment, if it is not the home server.
+   */
+  async serve(user: UserId, isVisit: boolean): Promise<void> {
+    await this.#context.incarnations.met()
+    this.#detectStall()
+    if (this.isHome(user)) await this.carts.open(user)
+    // Activation queries other members, and may have revealed a higher assignment.
+    if (!this.isHome(user) || this.#context.members.refusal() !== null) throw notHome(this.record(user))
+    if (!isVisit) return
+    this.assignments.touch(user)
+    this.visited.emit(user)
+  }
+
+  /** Deactivates all carts after a stall, during which another member may have taken over. */
+  #detectStall(): void {
+    const nowMs = this.#context.clock.monotonicMs()
+    if (nowMs - this.#lastTickAtMs > stallThresholdMs) this.carts.closeAll()
+    this.#lastTickAtMs = nowMs
+  }
+
+  /** Adopts the assignment carried by a `no-home` error, if any. */
+  async learn(user: UserId, { data }: SoukError): Promise<void> {
+    const record = homeAssignmentSchema.safeParse(data['record'])
+    if (record.success) await this.adopt(user, record.data)
+  }
+
+  /** Like `find`, but returns the addresses of the home server and the server set. */
+  async assign(user: UserId, isNew: boolean): Promise<HomeLocation> {
+    const { home, epoch } = await this.find(user, { isNew })
+    const address = this.#context.members.address(home)
+    if (address === null) throw noHome('the home of this user is not a member any more')
+    const serverSet = this.serverSet(user).flatMap((member) => this.#context.members.address(member) ?? [])
+    return { home: address, epoch, serverSet }
+  }
+
+  /** Returns the address of the locally known home server, or null. */
+  getHomeAddress(user: UserId): NodeAddress | null {
+    const home = this.record(user)?.home
+    return home === undefined ? null : this.#context.members.address(home)
+  }
+
+  /**
+   * Returns the user's assignment, and appoints a home server if there is no usable one.
+   * @throws `no-home` if no member of the server set can serve.
+   */
+  async find(user: UserId, options: FindOptions = {}): Promise<HomeAssignment> {
+    this.#assertAccepted()
+    const cached = this.#findLocally(user, options)
+    if (cached !== null) return cached
+    const running = this.#searches.get(user)
+    const found = running === undefined ? null : await running
+    if (found !== null && options.isExcluded?.(found.home) !== true) return found
+    const search = this.#search(user, options)
+    this.#searches.set(user, search)
+    try {
+      return await search
+    } finally {
+      if (this.#searches.get(user) === search) this.#searches.delete(user)
+    }
+  }
+
+  #findLocally(
+    user: UserId,
+    { isExcluded: isBarred, mustConfirm: isSure = false }: FindOptions,
+  ): HomeAssignment | null {
+    const record = this.record(user)
+    if (record === null || isBarred?.(record.home) === true) return null
+    if (isSure && record.home !== this.#context.selfId) return null
+    const { failureDetector, draining, selfId } = this.#context
+    const set = this.serverSet(user)
+    if (!set.includes(record.home) || draining.shouldYield(record.home, set)) return null
+    return record.home === selfId || failureDetector.alive(record.home) ? record : null
+  }
+
+  async #search(
+    user: UserId,
+    { isExcluded = () => false, isNew = false }: FindOptions,
+  ): Promise<HomeAssignment> {
+    const excluded = new Set(this.serverSet(user).filter(isExcluded))
+    for (let round = 0; round < roundsMax; round += 1) {
+      const responses = await this.lookup.queryAll(user, excluded)
+      const decision = selectHome({
+        self: this.#context.selfId,
+        isSelfDraining: this.isDraining(),
+        // Read again: a node that has just started may have received the member list only now.
+        set: this.serverSet(user),
+        answers: responses,
+        record: this.record(user),
+        excluded,
+        loadOf: (member) => this.getLoad(member),
+      })
+      if (decision.kind === 'unreachable') throw noHome('no member of this user’s server set can be reached')
+      const { record } = decision
+      if (decision.kind === 'home') {
+        await this.adopt(user, record)
+        return record
+      }
+      const assumed = await this.#assume(user, record, isNew)
+      if (assumed !== null) return assumed
+      excluded.add(record.home)
+    }
+    throw noHome('no member of this user’s server set became home in time')
+  }
+
+  /** A rejected node can't replicate, so the next home server would miss the changes that it accepted. */
+  #assertAccepted(): void {
+    const refusal = this.#context.members.refusal()
+    if (refusal !== null) throw noHome(refusal)
+  }
+
+  /** Makes `record.home` the home server. Returns the assignment under which it serves, or null if it does not. */
+  async #assume(user: UserId, record: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
+    const { selfId, counters } = this.#context
+    if (record.home === selfId) {
+      if (record.epoch > 1) counters.add('takeovers_total')
+      await this.adopt(user, record)
+      if (isNew) this.carts.begin(user)
+      return this.record(user)?.home === selfId ? this.record(user) : null
+    }
+    const response = await this.lookup.assume(user, record, isNew)
+    if (response === null) return null
+    if (!response.serving || response.record.home !== record.home) {
+      await this.adopt(user, response.record)
+      return null
+    }
+    this.countAssigned(record.home)
+    await this.adopt(user, response.record)
+    return response.record
+  }
+
+  async #handleLookup(user: UserId): Promise<PeerResponseOf<'home-ask'>> {
+    const { loadPercent } = this.getLoad(this.#context.selfId)
+    return {
+      record: this.record(user),
+      serving: this.isHome(user),
+      draining: this.isDraining(),
+      loadPercent,
+    }
+  }
+
+  async #handleAssume({
+    user,
+    record,
+    isNew = false,
+  }: PeerRequestOf<'home-assume'>): Promise<PeerResponseOf<'home-assume'>> {
+    const { selfId, members, counters } = this.#context
+    if (record.home !== selfId) throw new SoukError('invalid-request', 'the record names another home')
+    if (!this.isInSet(user)) {
+      throw new SoukError('conflict', 'this node is not in the user’s server set', {
+        membersVersion: members.version(),
+      })
+    }
+    const own = this.record(user)
+    if (own !== null && !isHigher(record, own)) return { record: own, serving: this.isHome(user) }
+    if (this.#context.draining.shouldYield(selfId, this.serverSet(user))) {
+      if (own === null) throw new SoukError('no-home', 'this node is draining', {}, { retryAfterSeconds: 1 })
+      return { record: own, serving: this.isHome(user) }
+    }
+    if (own !== null && own.home !== selfId && record.epoch > 1) counters.add('takeovers_total')
+    await this.adopt(user, record)
+    if (isNew) this.carts.begin(user)
+    else this.#prefetch(user)
+    const taken = this.record(user) ?? record
+    return { record: taken, serving: this.isHome(user) }
+  }
+
+  /** Prefetches the cart while the user's request is still in flight. */
+  #prefetch(user: UserId): void {
+    this.carts.open(user).catch((error: unknown) => {
+      this.#context.logger.debug({ reason: String(error) }, 'a cart could not be opened ahead of its user')
+    })
+  }
+}

@@ -1,0 +1,87 @@
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import type { HomeContext } from './context.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+
+/** While a response is outstanding, the member is pinged at this interval. */
+const pingIntervalMs = 100
+/** One pass of a busy event loop can take 150 ms at each end, and longer with a slow disk. */
+const pingTimeoutMs = 500
+
+/** A timeout that fires later than this shows that this process stalled. */
+const stallToleranceMs = 50
+
+type ProbeState = {
+  /** Each function aborts one pending request to this member. */
+  readonly waiting: Set<() => void>
+  isUnresponsive: boolean
+  cancel: CancelTimer
+}
+
+/**
+ * Distinguishes an unresponsive member from a busy one by pinging it. A paused process keeps its connections open, and
+ * heartbeats detect it too slowly.
+ */
+export class LivenessProbe {
+  readonly #context: Pick<HomeContext, 'clock' | 'rpc' | 'failureDetector'>
+  readonly #watched = new Map<MemberId, ProbeState>()
+
+  constructor(context: Pick<HomeContext, 'clock' | 'rpc' | 'failureDetector'>) {
+    this.#context = context
+  }
+
+  /** Returns whether the member's last ping failed. */
+  isUnresponsive(member: MemberId): boolean {
+    return this.#watched.get(member)?.isUnresponsive ?? false
+  }
+
+  /** Awaits `response`. @throws `outcome-unknown` as soon as the member fails a ping. */
+  async whileResponsive<T>(member: MemberId, response: Promise<T>): Promise<T> {
+    const { waiting } = this.#watched.get(member) ?? this.#watch(member)
+    return await new Promise<T>((resolve, reject) => {
+      const giveUp = (): void => {
+        waiting.delete(giveUp)
+        reject(new SoukError('outcome-unknown', 'the member is silent'))
+      }
+      waiting.add(giveUp)
+      response.then(resolve, reject).finally(() => waiting.delete(giveUp))
+    })
+  }
+
+  #watch(member: MemberId): ProbeState {
+    const watched: ProbeState = { waiting: new Set(), isUnresponsive: false, cancel: () => undefined }
+    this.#watched.set(member, watched)
+    this.#schedulePing(member, watched)
+    return watched
+  }
+
+  #schedulePing(member: MemberId, watched: ProbeState): void {
+    watched.cancel = this.#context.clock.timer(pingIntervalMs, () => void this.#probe(member, watched))
+  }
+
+  async #probe(member: MemberId, watched: ProbeState): Promise<void> {
+    const isDead = !this.#context.failureDetector.alive(member)
+    // Stop probing an idle member that is responsive, or that the failure detector already considers dead.
+    if (watched.waiting.size === 0 && (!watched.isUnresponsive || isDead)) {
+      this.#watched.delete(member)
+      return
+    }
+    watched.isUnresponsive = !(await this.ping(member))
+    if (watched.isUnresponsive) for (const giveUp of watched.waiting) giveUp()
+    this.#schedulePing(member, watched)
+  }
+
+  /** Pings the member once, and returns whether it counts as responsive. */
+  async ping(member: MemberId): Promise<boolean> {
+    const { clock, rpc } = this.#context
+    const sentAtMs = clock.monotonicMs()
+    try {
+      await rpc.request(member, { kind: 'ping' }, { timeoutMs: pingTimeoutMs })
+      return true
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      // If this process stalled, the timeout says nothing about the member.
+      return clock.monotonicMs() - sentAtMs > pingTimeoutMs + stallToleranceMs
+    }
+  }
+}

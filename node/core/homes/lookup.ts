@@ -1,0 +1,117 @@
+import { isHigher } from './selection.ts'
+import type { LookupResponse } from './selection.ts'
+import type { SoukError } from '../../util/errors.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
+import type { HomeAssignment } from './messages.ts'
+import type { PeerResponseOf } from '../network/messages.ts'
+import type { HomeContext } from './context.ts'
+
+/** What an unresponsive member costs a lookup. A closed port fails at once. */
+const lookupTimeoutMs = 500
+/** Longer, because the new home server writes its assignment to disk. */
+const assumeTimeoutMs = 1_000
+
+type LocalAssignments = {
+  serverSet(user: UserId): MemberId[]
+  record(user: UserId): HomeAssignment | null
+  isInSet(user: UserId): boolean
+}
+
+/** Sends the RPCs that find a user's home server (`home-ask`) and appoint one (`home-assume`). */
+export class HomeLookup {
+  readonly #context: HomeContext
+  readonly #homes: LocalAssignments
+
+  constructor(context: HomeContext, homes: LocalAssignments) {
+    this.#context = context
+    this.#homes = homes
+  }
+
+  /**
+   * Returns whether the failure detector has seen the member and now considers it dead. Always false on a removed node,
+   * which gets no heartbeats but still has carts to hand off.
+   */
+  isKnownDead(member: MemberId): boolean {
+    const { failureDetector, members, selfId } = this.#context
+    if (members.isRemoved(selfId)) return false
+    return !failureDetector.alive(member) && failureDetector.get(member) !== null
+  }
+
+  /**
+   * Queries the assigned home server and the server set in parallel, except `excluded`. Returns early if the assigned home
+   * server confirms.
+   */
+  async queryAll(user: UserId, excluded: ReadonlySet<MemberId>): Promise<Map<MemberId, LookupResponse>> {
+    const { selfId, members } = this.#context
+    const own = this.#homes.record(user)
+    const all = [...new Set([...(own === null ? [] : [own.home]), ...this.#homes.serverSet(user)])]
+    const targets = all.filter(
+      (member) => member !== selfId && members.get(member) !== null && !excluded.has(member),
+    )
+    const live = targets.filter((member) => !this.isKnownDead(member))
+    const responses = await this.#query(user, live, own)
+    // The failure detector may be wrong, so try the members it considers dead before failing the request.
+    if (responses.size > 0 || this.#homes.isInSet(user)) return responses
+    const others = targets.filter((member) => !live.includes(member))
+    return await this.#query(user, others, own)
+  }
+
+  #query(
+    user: UserId,
+    members: readonly MemberId[],
+    own: HomeAssignment | null,
+  ): Promise<Map<MemberId, LookupResponse>> {
+    const responses = new Map<MemberId, LookupResponse>()
+    return new Promise((resolve, reject) => {
+      let waitingFor = members.length
+      if (waitingFor === 0) resolve(responses)
+      for (const member of members) {
+        this.#queryOne(user, member).then((response) => {
+          if (response !== null) responses.set(member, response)
+          const isOwnHome = own !== null && own.home === member && response !== null
+          const isConfirmed =
+            isOwnHome && response.serving && !response.draining && !isHigher(own, response.record)
+          waitingFor -= 1
+          if (isConfirmed || waitingFor === 0) resolve(new Map(responses))
+        }, reject)
+      }
+    })
+  }
+
+  async #queryOne(user: UserId, member: MemberId): Promise<LookupResponse | null> {
+    try {
+      const request = { kind: 'home-ask', user } as const
+      return await this.#context.rpc.request(member, request, { timeoutMs: lookupTimeoutMs })
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.recordFailure('home-ask', member, error)
+      return null
+    }
+  }
+
+  /** Asks `record.home` to become the user's home server. Returns null if the RPC fails. */
+  async assume(
+    user: UserId,
+    record: HomeAssignment,
+    isNew = false,
+  ): Promise<PeerResponseOf<'home-assume'> | null> {
+    const request = { kind: 'home-assume', user, record, ...(isNew ? { isNew } : {}) } as const
+    try {
+      return await this.#context.rpc.request(record.home, request, { timeoutMs: assumeTimeoutMs })
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.recordFailure('home-assume', record.home, error)
+      return null
+    }
+  }
+
+  /** Counts and logs a failed RPC. */
+  recordFailure(kind: string, member: MemberId, error: SoukError): void {
+    this.#context.counters.add('peer_requests_failed_total')
+    this.#context.logger.debug(
+      { kind, member, code: error.code, reason: error.message },
+      'a peer gave no answer',
+    )
+  }
+}

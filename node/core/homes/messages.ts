@@ -1,0 +1,43 @@
+import { z } from 'zod'
+import { memberIdSchema, userIdSchema } from '../../util/id-schemas.ts'
+import { traceSchema } from '../../util/trace.ts'
+import type { RequestTypes } from '../network/messages.ts'
+
+/** A user's home server and the epoch of that choice. Every message about a cart carries one. */
+export const homeAssignmentSchema = z.object({ epoch: z.int().min(1), home: memberIdSchema })
+/** A user's home server and the epoch of that choice. The higher (epoch, home) wins. */
+export type HomeAssignment = z.infer<typeof homeAssignmentSchema>
+
+/** The fields of every request that is forwarded to a home server. */
+export const homeRequestFields = {
+  user: userIdSchema,
+  /** The forwarding node's catalog version, which the shopper may already have seen (monotonic reads). */
+  catalogVersion: z.int().min(0),
+  /** Trace context for logging. Absent if the client sent none. */
+  trace: traceSchema.optional(),
+} as const
+
+/** The RPCs of the homes module. */
+export const homeRequests = {
+  /** The liveness probe. Its handler does no work. */
+  ping: { request: z.object({}), response: z.object({}) },
+  'home-ask': {
+    request: z.object({ user: userIdSchema }),
+    response: z.object({
+      record: homeAssignmentSchema.nullable(),
+      /** True if the responder is the home server under `record`. */
+      serving: z.boolean(),
+      draining: z.boolean(),
+      loadPercent: z.number(),
+    }),
+  },
+  'home-assume': {
+    /** `isNew`: the user is new, so there is no cart to fetch. Older releases omit it. */
+    request: z.object({ user: userIdSchema, record: homeAssignmentSchema, isNew: z.boolean().optional() }),
+    response: z.object({ record: homeAssignmentSchema, serving: z.boolean() }),
+  },
+} as const
+
+declare module '../network/messages.ts' {
+  interface PeerRequests extends RequestTypes<typeof homeRequests> {}
+}

@@ -1,0 +1,112 @@
+/**
+ * Weighted rendezvous hashing (Thaler and Ravishankar, 1998, "Using name-based mappings to increase hit rates"), with
+ * scores −w / ln h (Schindelhauer and Schomaker, 2005, "Weighted distributed hash tables").
+ */
+import { hash } from 'node:crypto'
+import { effectiveCapacity } from '../cluster/capacity/overload.ts'
+import type { PlacementMember } from '../cluster/capacity/overload.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
+
+/** As many bits as a double holds exactly. */
+const hashBits = 52
+
+/** Hashes a user and a member to a uniform number in the open interval (0, 1). */
+function unitHash(user: UserId, member: MemberId): number {
+  const digest = hash('sha256', `souk placement\n${user}\n${member}`, 'buffer')
+  const bits = Number(digest.readBigUInt64BE(0) >> BigInt(64 - hashBits))
+  return (bits + 0.5) / 2 ** hashBits
+}
+
+/** The probability that a member has the highest score is proportional to its effective capacity. */
+function rendezvousScore(user: UserId, member: PlacementMember): number {
+  return -effectiveCapacity(member) / Math.log(unitHash(user, member.id))
+}
+
+/**
+ * Returns the user's server set, in order of preference. Draining members stay in it, so a restart changes no set. Members
+ * with capacity 0 are in no set.
+ *
+ * If the set would lie in one zone, its last slot goes to a member of another zone. Zones matter only then, which keeps
+ * sets balanced and stable.
+ */
+export function serverSet(user: UserId, members: readonly PlacementMember[], size: number): MemberId[] {
+  const ranked = members
+    .filter((member) => member.capacity > 0)
+    .map((member) => ({ id: member.id, zone: member.zone, score: rendezvousScore(user, member) }))
+    .sort((one, other) => other.score - one.score || (one.id < other.id ? -1 : 1))
+  const [first, rest] = [ranked.slice(0, size - 1), ranked.slice(size - 1)]
+  const last = rest.find(({ zone }) => first.some((member) => member.zone !== zone)) ?? rest[0]
+  return [...first, ...(last === undefined ? [] : [last])].map(({ id }) => id)
+}
+
+/** A member's load according to its last heartbeat. */
+export type Load = { readonly users: number; readonly loadPercent: number; readonly capacity: number }
+
+/** CPU loads within one step count as equal, because they fluctuate. */
+const loadStepPercent = 25
+
+function usersPerCapacity(load: Load): number {
+  return load.capacity > 0 ? load.users / load.capacity : Number.POSITIVE_INFINITY
+}
+
+/**
+ * Returns the least loaded candidate, by CPU step and then users per capacity. Ties go to the first. Null if there is none.
+ */
+export function leastLoaded(
+  candidates: readonly MemberId[],
+  loadOf: (member: MemberId) => Load,
+): MemberId | null {
+  let best: { member: MemberId; step: number; users: number } | null = null
+  for (const member of candidates) {
+    const load = loadOf(member)
+    const step = Math.floor(load.loadPercent / loadStepPercent)
+    const users = usersPerCapacity(load)
+    if (best === null || step < best.step || (step === best.step && users < best.users))
+      best = { member, step, users }
+  }
+  return best?.member ?? null
+}
+
+/** Returns the candidate with the fewest users per capacity, ignoring CPU load. Ties go to the first. */
+export function fewestUsers(
+  candidates: readonly MemberId[],
+  loadOf: (member: MemberId) => Load,
+): MemberId | null {
+  return leastLoaded(candidates, (member) => ({ ...loadOf(member), loadPercent: 0 }))
+}
+
+/** Rebalancing starts when a member has this many times another's users per capacity. */
+const migrationRatio = 1.5
+/** It also needs this absolute difference, because small counts vary by chance. */
+const migrationUsersMin = 20
+/** Rebalancing stops at this ratio, well within the documented 10%. */
+const migrationEndRatio = 1.04
+/** Rebalancing also stops at this absolute difference. Each move changes the difference by two. */
+const migrationEndUsers = 2
+/** The CPU difference, in percentage points, at which idle users move. Wide, so that they don't move back and forth. */
+const migrationLoadPercent = 50
+
+/** Returns whether the imbalance in users per capacity is large enough to start moving users from `from` to `to`. */
+export function shouldStartRebalancing(from: Load, to: Load): boolean {
+  if (to.capacity <= 0) return false
+  const difference = usersPerCapacity(from) - usersPerCapacity(to)
+  return (
+    usersPerCapacity(from) > migrationRatio * usersPerCapacity(to) &&
+    difference > migrationUsersMin / Math.max(from.capacity, to.capacity)
+  )
+}
+
+/** Returns whether rebalancing should go on. The threshold is far below the one that starts it (hysteresis). */
+export function shouldContinueRebalancing(from: Load, to: Load): boolean {
+  if (to.capacity <= 0) return false
+  const difference = usersPerCapacity(from) - usersPerCapacity(to)
+  return (
+    usersPerCapacity(from) > migrationEndRatio * usersPerCapacity(to) &&
+    difference > migrationEndUsers / Math.min(from.capacity, to.capacity)
+  )
+}
+
+/** Returns whether the CPU load of `from` exceeds that of `to` by 50 points or more. */
+export function isMuchBusier(from: Load, to: Load): boolean {
+  return to.capacity > 0 && from.loadPercent - to.loadPercent >= migrationLoadPercent
+}

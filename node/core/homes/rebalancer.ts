@@ -1,0 +1,159 @@
+import { repeatingTask } from '../../util/timing.ts'
+import {
+  fewestUsers,
+  shouldStartRebalancing,
+  shouldContinueRebalancing,
+  isMuchBusier,
+  leastLoaded,
+} from './placement.ts'
+import type { Load } from './placement.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
+import type { AssignmentRow } from './assignments-table.ts'
+import type { HomeContext } from './context.ts'
+import type { Homes } from './homes.ts'
+
+const rebalanceIntervalMs = 1_000
+/** Users that a draining node moves per tick. Each costs two RPCs and two writes. */
+const drainUsersMax = 100
+/** Users moved per tick to balance load. Few, so that heartbeats show the effect before the next tick. */
+const balancedUsersMax = 10
+/** Recently served users considered per tick. The rest are considered after their next request. */
+const visitorsMax = 1_000
+/** Assignments scanned per tick. The next tick continues at the cursor. */
+const rowsPerTickMax = 500
+
+/**
+ * Moves users to another home server when this node drains, has left their server set, or is much more loaded than another
+ * member of the set.
+ */
+export class Rebalancer {
+  readonly #context: HomeContext
+  readonly #homes: Homes
+  #cursor: UserId | null = null
+  /** Users served here since the last tick. */
+  readonly #visitors = new Set<UserId>()
+  /** True from when a clear imbalance is found until the user counts are even (hysteresis). */
+  #isBalancing = false
+
+  constructor(context: HomeContext, homes: Homes) {
+    this.#context = context
+    this.#homes = homes
+    homes.visited.on((user) => this.#onVisit(user))
+  }
+
+  start(): void {
+    const failureMessage = 'moving users failed; it is tried again'
+    repeatingTask(this.#context, rebalanceIntervalMs, () => this.#tick(), failureMessage)
+  }
+
+  #onVisit(user: UserId): void {
+    if (this.#visitors.size < visitorsMax) this.#visitors.add(user)
+  }
+
+  async #tick(): Promise<void> {
+    const { members, selfId } = this.#context
+    if (!members.selfIsMember()) return
+    const page = this.#homes.assignments.page(this.#cursor, rowsPerTickMax)
+    this.#cursor = page.length < rowsPerTickMax ? null : (page.at(-1)?.user ?? null)
+    const mine = page.filter((row) => row.record.home === selfId)
+    await this.#homes.assignments.writeActivity(mine.map((row) => row.user))
+    const isDraining = this.#homes.isDraining()
+    const misplaced = mine
+      .filter((row) => isDraining || !this.#homes.isInSet(row.user))
+      .slice(0, drainUsersMax)
+    await Promise.all(misplaced.map((row) => this.#moveAway(row)))
+    const visitors = [...this.#visitors]
+    this.#visitors.clear()
+    if (!isDraining) await this.#balance(mine, visitors)
+  }
+
+  #candidates(user: UserId): MemberId[] {
+    const { selfId, draining } = this.#context
+    return this.#homes.serverSet(user).filter((member) => member !== selfId && draining.isTaking(member))
+  }
+
+  async #moveAway(row: AssignmentRow): Promise<void> {
+    const target = leastLoaded(this.#candidates(row.user), (member) => this.#homes.getLoad(member))
+    if (target !== null) await this.#move(row, target)
+  }
+
+  /** Moves recently served and long-idle users to less loaded members. */
+  async #balance(rows: readonly AssignmentRow[], visitors: readonly UserId[]): Promise<void> {
+    const { clusterTime, nodeConfig, selfId } = this.#context
+    const idleSinceMs = clusterTime.nowMs() - nodeConfig.idleAfterMs
+    const isIdle = (row: AssignmentRow): boolean => row.lastActiveAtMs <= idleSinceMs
+    const visiting = visitors.flatMap((user) => this.#homes.assignments.get(user) ?? [])
+    // Once per tick, because counting this node's users is a database query.
+    const own = this.#homes.getLoad(selfId)
+    let moved = 0
+    let isUneven: boolean | null = null
+    for (const row of this.#shuffled([...visiting, ...rows.filter(isIdle)])) {
+      if (moved >= balancedUsersMax) break
+      if (row.record.home !== selfId) continue
+      const left = { ...own, users: own.users - moved }
+      const fewer = this.#findTargetByUsers(row.user, left)
+      isUneven = isUneven === true || fewer !== null
+      // Only idle users move because of CPU load, which may have passed before an active user returns.
+      const target = fewer ?? (isIdle(row) ? this.#findTargetByCpu(row.user, left) : null)
+      if (target === null || !(await this.#move(row, target))) continue
+      this.#homes.countAssigned(target)
+      moved += 1
+    }
+    // With no candidate user this tick says nothing about the balance, so keep the state.
+    this.#isBalancing = isUneven ?? this.#isBalancing
+  }
+
+  /**
+   * Mixes active and idle users. If active users moved first, a returning member would become the busiest before it had its
+   * share.
+   */
+  #shuffled(rows: readonly AssignmentRow[]): AssignmentRow[] {
+    const { random } = this.#context
+    return rows
+      .map((row) => ({ row, place: random.next() }))
+      .sort((one, other) => one.place - other.place)
+      .map(({ row }) => row)
+  }
+
+  /**
+   * Returns the member of the user's set with the fewest users, or null if the difference is too small. Skips members whose
+   * CPU is so busy that they would move idle users away again.
+   */
+  #findTargetByUsers(user: UserId, own: Load): MemberId | null {
+    const loadOf = (member: MemberId): Load => this.#homes.getLoad(member)
+    const calm = this.#candidates(user).filter((member) => !isMuchBusier(loadOf(member), own))
+    const fewest = fewestUsers(calm, loadOf)
+    if (fewest === null) return null
+    const hasMore = this.#isBalancing ? shouldContinueRebalancing : shouldStartRebalancing
+    if (!hasMore(own, loadOf(fewest))) return null
+    this.#isBalancing = true
+    return fewest
+  }
+
+  #findTargetByCpu(user: UserId, own: Load): MemberId | null {
+    const loadOf = (member: MemberId): Load => this.#homes.getLoad(member)
+    const idlest = leastLoaded(this.#candidates(user), loadOf)
+    return idlest !== null && isMuchBusier(own, loadOf(idlest)) ? idlest : null
+  }
+
+  /** Sends the cart to `target`, then appoints it at the next epoch. Returns false if either step fails. */
+  async #move(row: AssignmentRow, target: MemberId): Promise<boolean> {
+    const { counters, selfId } = this.#context
+    try {
+      if (!(await this.#homes.carts.deliver(row.user, target))) return false
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#homes.lookup.recordFailure('cart-push', target, error)
+      return false
+    }
+    const now = this.#homes.record(row.user)
+    if (this.#context.clock.isStopped || now === null || now.home !== selfId) return false
+    const response = await this.#homes.lookup.assume(row.user, { epoch: now.epoch + 1, home: target })
+    if (response === null) return false
+    await this.#homes.adopt(row.user, response.record)
+    if (!response.serving) return false
+    counters.add('migrations_total')
+    return true
+  }
+}

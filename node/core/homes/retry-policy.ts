@@ -1,0 +1,35 @@
+import { SoukError } from '../../util/errors.ts'
+import type { HomeAssignment } from './messages.ts'
+
+/**
+ * How a request to a home server failed.
+ * - `refused`: final. Any other home server would respond the same way.
+ * - `not-done`: it had no effect, and may be retried at another home server.
+ * - `unknown`: it may have taken effect, so only a retry with the same idempotency key is safe.
+ */
+export type FailureKind = 'refused' | 'not-done' | 'unknown'
+
+/** Returns the `no-home` error of a member that is not the home server. It carries the assignment that the member knows. */
+export function notHome(record: HomeAssignment | null): SoukError {
+  return new SoukError('no-home', 'another member is home of this user', { record }, { retryAfterSeconds: 1 })
+}
+
+/** Classifies an error from a home server for the retry logic. */
+export function classifyFailure({ code, data }: SoukError): FailureKind {
+  switch (code) {
+    case 'outcome-unknown':
+      return 'unknown'
+    case 'no-home':
+      // Without an assignment, the member is the home server but lacks part of the cart.
+      return 'record' in data ? 'not-done' : 'refused'
+    case 'disk-full':
+    case 'behind':
+    // `forbidden`: the two nodes disagree about membership.
+    case 'forbidden':
+      return 'not-done'
+    case 'internal':
+      return data['notSent'] === true ? 'not-done' : 'refused'
+    default:
+      return 'refused'
+  }
+}

@@ -1,0 +1,124 @@
+import type { MemberId } from '../../util/ids.ts'
+import type { HomeAssignment } from './messages.ts'
+import type { Load } from './placement.ts'
+import { leastLoaded } from './placement.ts'
+
+/** Orders assignments by (epoch, home). The order is total, so all nodes agree on which assignment wins. */
+export function compareAssignments(one: HomeAssignment, other: HomeAssignment): number {
+  if (one.epoch !== other.epoch) return one.epoch - other.epoch
+  if (one.home === other.home) return 0
+  return one.home < other.home ? -1 : 1
+}
+
+/** Returns the higher of two assignments. Null is lower than any assignment. */
+export function maxAssignment(
+  one: HomeAssignment | null,
+  other: HomeAssignment | null,
+): HomeAssignment | null {
+  if (one === null) return other
+  if (other === null) return one
+  return compareAssignments(one, other) >= 0 ? one : other
+}
+
+/** Returns whether `one` is strictly higher. Null is lower than any assignment. */
+export function isHigher(one: HomeAssignment | null, than: HomeAssignment | null): boolean {
+  if (one === null) return false
+  return than === null || compareAssignments(one, than) > 0
+}
+
+/** A member's response to `home-ask`. */
+export type LookupResponse = {
+  readonly record: HomeAssignment | null
+  /** True if the responder is the home server under `record`. */
+  readonly serving: boolean
+  readonly draining: boolean
+}
+
+/** The input of `selectHome`: what one node knows about a user's home server. */
+export type SelectionInput = {
+  readonly self: MemberId
+  readonly isSelfDraining: boolean
+  /** The user's server set, in order of preference. */
+  readonly set: readonly MemberId[]
+  /** This node's own assignment for the user. */
+  readonly record: HomeAssignment | null
+  /** The responses of the members that could be reached. */
+  readonly answers: ReadonlyMap<MemberId, LookupResponse>
+  /** Members that have just refused or failed to serve this user. */
+  readonly excluded: ReadonlySet<MemberId>
+  readonly loadOf: (member: MemberId) => Load
+}
+
+type HomeSelection =
+  /** The assigned home server is this node, or has just confirmed the assignment. */
+  | { readonly kind: 'home'; readonly record: HomeAssignment }
+  /** `record.home`, which may be this node, should become the home server under the new assignment. */
+  | { readonly kind: 'assume'; readonly record: HomeAssignment }
+  /** No member of the server set is reachable. */
+  | { readonly kind: 'unreachable' }
+
+/** Returns the highest assignment known to this node or any responder. */
+function highestAssignment(input: Pick<SelectionInput, 'record' | 'answers'>): HomeAssignment | null {
+  let best = input.record
+  for (const response of input.answers.values()) best = maxAssignment(best, response.record)
+  return best
+}
+
+/**
+ * Keeps the home server if it has confirmed the highest known assignment and need not drain. Otherwise picks a new one at
+ * the next epoch.
+ */
+export function selectHome(input: SelectionInput): HomeSelection {
+  const best = highestAssignment(input)
+  const next = bestHome(input, best?.home ?? null)
+  if (best !== null && isServing(input, best) && (next === best.home || !isDraining(input, best.home)))
+    return { kind: 'home', record: best }
+  if (next === null) return { kind: 'unreachable' }
+  return { kind: 'assume', record: { epoch: (best?.epoch ?? 0) + 1, home: next } }
+}
+
+function isServing(
+  { self, set, answers, excluded: unwilling }: SelectionInput,
+  record: HomeAssignment,
+): boolean {
+  if (!set.includes(record.home) || unwilling.has(record.home)) return false
+  if (record.home === self) return true
+  const response = answers.get(record.home)
+  return (
+    response?.serving === true &&
+    response.record !== null &&
+    compareAssignments(response.record, record) === 0
+  )
+}
+
+function isDraining({ self, isSelfDraining, answers }: SelectionInput, member: MemberId): boolean {
+  return member === self ? isSelfDraining : (answers.get(member)?.draining ?? false)
+}
+
+/** Returns the least loaded live member of the set. If all are draining, prefers the assigned home server. */
+function bestHome(input: SelectionInput, recorded: MemberId | null): MemberId | null {
+  const { self, set, answers, excluded: unwilling } = input
+  const live = set.filter((member) => (member === self || answers.has(member)) && !unwilling.has(member))
+  const staying = live.filter((member) => !isDraining(input, member))
+  if (staying.length > 0) return leastLoaded(staying, input.loadOf)
+  return live.find((member) => member === recorded) ?? leastLoaded(live, input.loadOf)
+}
+
+/** Returns the read quorum S − W + 1, which overlaps every write quorum of W = `acks` members. */
+function readQuorum(setSize: number, acks: number): number {
+  return Math.min(setSize, Math.max(1, setSize - acks + 1))
+}
+
+/**
+ * Checks the read quorum: in the current server set and each earlier one (`groups`), S − `acks` + 1 of the S members must have
+ * responded (Dynamo, section 4.5). Removed members count toward S, because they may not have handed off their carts yet.
+ */
+export function hasReadQuorum(
+  groups: readonly (readonly MemberId[])[],
+  responded: ReadonlySet<MemberId>,
+  acks: number,
+): boolean {
+  return groups.every(
+    (group) => group.filter((member) => responded.has(member)).length >= readQuorum(group.length, acks),
+  )
+}

@@ -1,0 +1,149 @@
+import type { Environment } from '../../util/environment.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { LagTracker } from '../../util/lag.ts'
+import { yieldToEventLoop } from '../../util/timing.ts'
+import type { LogIndex, MemberId } from '../../util/ids.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import type { LogClient } from './client.ts'
+
+const pullTimeoutMs = 2_000
+/** The delay after a pull that no member could serve. */
+const retryDelayMs = 1_000
+
+/** A page contains every change after the requested index, up to and including `throughIndex`. */
+type ChangePage = { readonly throughIndex: LogIndex }
+
+type ChangePullerContext = Environment & {
+  readonly log: Pick<LogClient, 'primary'>
+  readonly members: { list(): readonly { readonly id: MemberId; readonly eligible: boolean }[] }
+  readonly failureDetector: { alive(member: MemberId): boolean }
+}
+
+interface ChangeSource<Page extends ChangePage> {
+  /** The name of the changes in log messages. */
+  readonly title: string
+  watermark(): LogIndex
+  /** Reads a page from this node's own rows. */
+  localPage(afterIndex: LogIndex): Page
+  fetchPage(
+    member: MemberId,
+    afterIndex: LogIndex,
+    options: { timeoutMs: number; lane: 'bulk' },
+  ): Promise<Page>
+  /** Resolves once the page and the new watermark are durable. */
+  storePage(page: Page): Promise<void>
+}
+
+/**
+ * Returns the index through which a page is complete. Lists are in log order: one that reached its limit is complete
+ * through its last row, any other through `newest`.
+ */
+export function pageEnd(
+  newest: LogIndex,
+  lists: readonly { readonly rows: readonly { readonly index: LogIndex }[]; readonly limit: number }[],
+): LogIndex {
+  return Math.min(
+    ...lists.map(({ rows, limit }) => (rows.length >= limit ? (rows.at(-1)?.index ?? newest) : newest)),
+  )
+}
+
+/** Pulls the changes after a watermark, for members that do not apply the log or were offline. */
+export class ChangePuller<Page extends ChangePage> {
+  readonly #context: ChangePullerContext
+  readonly #source: ChangeSource<Page>
+  readonly #lag: LagTracker
+  #target: LogIndex = 0
+  #isPulling = false
+  #cancel: CancelTimer = () => undefined
+
+  constructor(context: ChangePullerContext, source: ChangeSource<Page>) {
+    this.#context = context
+    this.#source = source
+    this.#lag = new LagTracker(context.clock)
+  }
+
+  /** Returns how many log entries this node is behind. */
+  backlog(): { pending: number; isBehind: boolean } {
+    return this.#lag.measure(this.#source.watermark(), this.#target)
+  }
+
+  /** Returns whether committed changes are known that this node has not stored yet. */
+  isBehind(): boolean {
+    return this.#source.watermark() < this.#target
+  }
+
+  /** Records that changes exist through `index`, and starts pulling if the watermark is lower. */
+  pullThrough(index: LogIndex): void {
+    this.#target = Math.max(this.#target, index)
+    if (this.#isPulling || this.#target <= this.#source.watermark()) return
+    this.#isPulling = true
+    this.#cancel()
+    this.#pull().then(
+      (isDone) => {
+        this.#isPulling = false
+        if (!isDone) this.#retryLater()
+        // The target may have advanced during the pull.
+        else this.#context.clock.defer(() => this.pullThrough(0))
+      },
+      (error: unknown) => {
+        this.#isPulling = false
+        const { title } = this.#source
+        this.#context.logger.warn(
+          { reason: String(error) },
+          `${title} could not be stored; this node tries again soon`,
+        )
+        this.#retryLater()
+      },
+    )
+  }
+
+  #retryLater(): void {
+    this.#cancel = this.#context.clock.timer(retryDelayMs, () => this.pullThrough(0))
+  }
+
+  /** Pulls pages up to the target. Returns false if no member had the next page. */
+  async #pull(): Promise<boolean> {
+    while (!this.#context.clock.isStopped && this.#source.watermark() < this.#target) {
+      const page = await this.#nextPage(this.#source.watermark())
+      if (page === null) return false
+      if (!this.#context.clock.isStopped) await this.#source.storePage(page)
+      // Reading and storing a local page may both be synchronous, which would block the event loop.
+      if (this.isBehind()) await yieldToEventLoop(this.#context.clock)
+    }
+    return true
+  }
+
+  /** Gets the next page from local rows, else from the primary, else from any member that is further ahead. */
+  async #nextPage(afterIndex: LogIndex): Promise<Page | null> {
+    const own = this.#source.localPage(afterIndex)
+    if (own.throughIndex > afterIndex) return own
+    for (const member of this.#sources()) {
+      try {
+        const page = await this.#source.fetchPage(member, afterIndex, {
+          timeoutMs: pullTimeoutMs,
+          lane: 'bulk',
+        })
+        if (page.throughIndex > afterIndex) return page
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        this.#context.counters.add('peer_requests_failed_total')
+        const { title } = this.#source
+        this.#context.logger.debug({ member, code: error.code }, `a peer gave no ${title}`)
+      }
+    }
+    return null
+  }
+
+  /** Returns the primary, then the other live, eligible members from a random offset to spread the load. */
+  #sources(): MemberId[] {
+    const { log, members, failureDetector, selfId, random } = this.#context
+    const primary = log.primary()?.id
+    const others = members
+      .list()
+      .filter(({ id, eligible }) => eligible && id !== selfId && id !== primary && failureDetector.alive(id))
+      .map(({ id }) => id)
+    const first = Math.floor(random.next() * Math.max(1, others.length))
+    const rotated = [...others.slice(first), ...others.slice(0, first)]
+    return primary === undefined || primary === selfId ? rotated : [primary, ...rotated]
+  }
+}

@@ -1,0 +1,342 @@
+import type { z } from 'zod'
+import { commandVersion } from './commands.ts'
+import type { Command, CommandBody, AppliedEntry } from './commands.ts'
+import type { CommandResult } from './outcome.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { randomCommandId } from '../../util/ids.ts'
+import type { CommandId, LogIndex, MemberId, Term } from '../../util/ids.ts'
+import { WaiterMap } from './pending.ts'
+import { nextTimestampMs } from './cluster-time.ts'
+import { VoterReads } from './reads.ts'
+import type { LogClientOptions, VoterQueries, VoterQuery, VoterQueryKind } from './reads.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { noPrimary, outcomeUnknown, withTimeout } from '../../util/timing.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import { isDiskFull } from '../sqlite/disk-full.ts'
+
+/** The default timeout of a proposal: longer than an election, shorter than a browser's timeout. */
+const proposeTimeoutMs = 5_000
+/** Limits each attempt, so that an unresponsive primary cannot use up the caller's whole timeout. */
+const attemptTimeoutMs = 1_500
+/** The delay between attempts. A change of primary ends it early. */
+const retryDelayMs = 50
+/** Bounds memory, because each command in flight holds its body. */
+const commandsInFlightMax = 10_000
+/** Leaves headroom below the 4 MiB limit of a log entry. */
+const commandSizeBytesMax = 3 * 1024 * 1024
+/** How long `waitLocal` waits for this node to apply the command. */
+const applyWaitMs = 2_000
+
+/** Gives any node access to the replicated log: proposes commands at the primary, and queries voters. */
+export class LogClient {
+  readonly #options: LogClientOptions
+  /** Waiters for entries that this node appended but has not yet applied, by log index. */
+  readonly #entries = new WaiterMap<AppliedEntry>()
+  readonly #inFlight = new Map<CommandId, Promise<{ result: CommandResult; index: LogIndex }>>()
+  readonly #reads: VoterReads
+  /** Emitted when this node learns of a new primary or term. */
+  readonly changed = new Emitter()
+  readonly #wakeUps = new Set<() => void>()
+  #proposalCount = 0
+  #lastAtMs = 0
+
+  constructor(options: LogClientOptions) {
+    this.#options = options
+    this.#reads = new VoterReads(options, {
+      waitForPrimary: () => this.#waitForPrimary(retryDelayMs),
+      whilePrimary: (primary, response) => this.#whilePrimary(primary, response),
+    })
+    options.primaryTracker.changed.on(() => {
+      for (const wakeUp of this.#wakeUps) wakeUp()
+      this.changed.emit()
+    })
+    options.raftDriver.applied.on((batch) => {
+      for (const entry of batch) this.#entries.resolve(entry.index, entry)
+    })
+    options.shop.replaced.on((by) => {
+      if (by === 'full') this.#rejectThrough(options.raftDriver.appliedIndex)
+    })
+    options.rpc.handle({
+      propose: async (_from, { id, body, timeoutMs }) =>
+        await this.proposeLocally(id, body as CommandBody, timeoutMs),
+    })
+  }
+
+  /** The client and handlers for reads that only voters can serve. */
+  get reads(): VoterReads {
+    return this.#reads
+  }
+
+  /** Returns the last known primary, or null if none is known. */
+  primary(): { id: MemberId; term: Term } | null {
+    return this.#options.primaryTracker.primary()
+  }
+
+  /** Returns whether this node is the primary and holds a valid lease right now. */
+  isPrimary(): boolean {
+    return this.#options.raftDriver.isPrimary()
+  }
+
+  /** Returns a random command id, for an operation without an idempotency key. */
+  freshCommandId(): CommandId {
+    return randomCommandId(this.#options.random.bytes(16))
+  }
+
+  /** Rejects the waiters up to `index` after a snapshot install, which does not reveal which commands committed. */
+  #rejectThrough(index: LogIndex): void {
+    for (const waitingIndex of this.#entries.keys())
+      if (waitingIndex <= index) this.#entries.reject(waitingIndex, outcomeUnknown)
+  }
+
+  /**
+   * Commits a command exactly once per id, retrying across changes of primary, and returns its result. With `waitLocal`, a
+   * node that replicates the log also waits until it has applied the command.
+   * @throws The command's own error; `no-primary` if it was not committed and never will be; `outcome-unknown`;
+   * `overloaded`.
+   */
+  async propose(
+    id: CommandId,
+    body: CommandBody,
+    options: { timeoutMs?: number; waitLocal?: boolean } = {},
+  ): Promise<unknown> {
+    if (this.#proposalCount >= commandsInFlightMax) {
+      throw new SoukError(
+        'overloaded',
+        'too many commands are under way at this node',
+        {},
+        { retryAfterSeconds: 1 },
+      )
+    }
+    this.#proposalCount += 1
+    try {
+      const { result, index } = await this.#proposeWithRetry(id, body, options.timeoutMs ?? proposeTimeoutMs)
+      if (options.waitLocal === true) await this.#waitForLocalApply(index)
+      if (!result.ok) throw new SoukError(result.code, result.message, result.data)
+      return result.value
+    } finally {
+      this.#proposalCount -= 1
+    }
+  }
+
+  /** Waits for the local apply. A timeout is ignored, because the command is already committed. */
+  async #waitForLocalApply(index: LogIndex): Promise<void> {
+    if (!this.#options.primaryTracker.followsLog()) return
+    await this.#reads.waitApplied(index, applyWaitMs).catch((error: unknown) => {
+      if (!isSoukError(error)) throw error
+    })
+  }
+
+  async #proposeWithRetry(
+    id: CommandId,
+    body: CommandBody,
+    timeoutMs: number,
+  ): Promise<{ result: CommandResult; index: LogIndex }> {
+    const startMs = this.#options.clock.monotonicMs()
+    const deadlineMs = startMs + timeoutMs
+    let maybeSent = false
+    let diskFullError: SoukError | null = null
+    for (;;) {
+      const remainingMs = deadlineMs - this.#options.clock.monotonicMs()
+      if (remainingMs <= 0)
+        throw maybeSent ? outcomeUnknown() : (diskFullError ?? noPrimary('no primary could be reached'))
+      const primary = this.#targetPrimary()
+      // A long `timeoutMs` is meant for slow commands. A missing primary is still reported after the default timeout.
+      if (!maybeSent && this.#options.clock.monotonicMs() - startMs >= proposeTimeoutMs)
+        throw diskFullError ?? noPrimary('no primary takes commands now')
+      if (primary !== null) {
+        try {
+          return await this.#attempt(primary.id, id, body, Math.min(remainingMs, attemptTimeoutMs))
+        } catch (error) {
+          const verdict = classifyFailure(error)
+          // A command that this primary rejects may still be in the log from an attempt at the previous primary.
+          if (verdict === 'final') throw maybeSent && !isInvalidCommand(error) ? outcomeUnknown() : error
+          if (verdict === 'unknown') maybeSent = true
+          // A primary with a full disk transfers its role, so a retry helps unless it is the only voter.
+          if (isDiskFull(error)) diskFullError = error
+          if (diskFullError !== null && !maybeSent && this.#options.primaryTracker.voters().length === 1)
+            throw diskFullError
+        }
+      }
+      await this.#waitForPrimary(
+        Math.min(retryDelayMs, Math.max(1, deadlineMs - this.#options.clock.monotonicMs())),
+      )
+    }
+  }
+
+  /** Returns the primary. A sole voter with a full disk returns itself, so that the caller gets `disk-full`. */
+  #targetPrimary(): { id: MemberId; term: Term } | null {
+    const { primaryTracker, raftDriver, selfId } = this.#options
+    const known = primaryTracker.primary()
+    if (known !== null || !primaryTracker.followsLog() || raftDriver.diskFull === null) return known
+    return primaryTracker.voters().join() === selfId ? { id: selfId, term: raftDriver.raft.term } : null
+  }
+
+  async #attempt(
+    primary: MemberId,
+    id: CommandId,
+    body: CommandBody,
+    timeoutMs: number,
+  ): Promise<{ result: CommandResult; index: LogIndex }> {
+    if (primary === this.#options.selfId) return this.proposeLocally(id, body, timeoutMs)
+    this.#options.counters.add('commands_forwarded_total')
+    const attemptMs = Math.max(1, Math.ceil(timeoutMs))
+    const request = { kind: 'propose', id, body, timeoutMs: attemptMs } as const
+    const response = this.#options.rpc.request(primary, request, { timeoutMs: attemptMs })
+    return this.#whilePrimary(primary, response)
+  }
+
+  /** Awaits `response`, but rejects with `outcome-unknown` as soon as another member becomes primary. */
+  async #whilePrimary<T>(primary: MemberId, response: Promise<T>): Promise<T> {
+    const primaryChanged = Promise.withResolvers<never>()
+    const checkPrimary = (): void => {
+      const known = this.#options.primaryTracker.primary()
+      if (known !== null && known.id !== primary) primaryChanged.reject(outcomeUnknown())
+    }
+    this.#wakeUps.add(checkPrimary)
+    try {
+      return await Promise.race([response, primaryChanged.promise])
+    } finally {
+      this.#wakeUps.delete(checkPrimary)
+    }
+  }
+
+  /**
+   * Appends a command to this node's log and waits until it is applied.
+   * @throws `no-primary` or `disk-full` if it was not appended; `outcome-unknown` if it was not committed in time.
+   */
+  proposeLocally(
+    id: CommandId,
+    body: CommandBody,
+    timeoutMs: number,
+  ): Promise<{ result: CommandResult; index: LogIndex }> {
+    const { diskFull } = this.#options.raftDriver
+    if (diskFull !== null) return Promise.reject(diskFull)
+    if (!this.#acceptsCommands()) {
+      const primary = this.#options.primaryTracker.primary()
+      return Promise.reject(
+        new SoukError(
+          'no-primary',
+          'this node is not the primary',
+          { primary: primary?.id ?? null },
+          { retryAfterSeconds: 1 },
+        ),
+      )
+    }
+    const stored = this.#options.checks.storedResult({ id, body })
+    if (stored !== null)
+      return Promise.resolve({ result: stored, index: this.#options.raftDriver.appliedIndex })
+    const inFlight = this.#inFlight.get(id) ?? this.#append(id, body)
+    return withTimeout(this.#options.clock, inFlight, timeoutMs, outcomeUnknown)
+  }
+
+  /**
+   * A new primary accepts commands before it has a lease. That is safe, because they can commit only after the first entry
+   * of its term, and it saves the caller a retry.
+   */
+  #acceptsCommands(): boolean {
+    const { raft, halted } = this.#options.raftDriver
+    const isNew = raft.role === 'primary' && !raft.hasCommittedInTerm && halted === null
+    return isNew || this.isPrimary()
+  }
+
+  #append(id: CommandId, body: CommandBody): Promise<{ result: CommandResult; index: LogIndex }> {
+    this.#lastAtMs = nextTimestampMs(this.#lastAtMs, this.#options.clock.wallMs())
+    const logTimeMs = this.#options.clusterTime.advance()
+    const command: Command = { v: commandVersion, id, atMs: this.#lastAtMs, logTimeMs, body }
+    const refusal = this.#options.checks.refusal(command)
+    if (refusal !== null) return Promise.reject(refusal)
+    const data = JSON.stringify(command)
+    if (Buffer.byteLength(data) > commandSizeBytesMax) {
+      return Promise.reject(new SoukError('too-large', 'the change is too large for one command'))
+    }
+    const { counters, clock } = this.#options
+    counters.add('commands_proposed_total')
+    const startMs = clock.monotonicMs()
+    const appended = this.#options.raftDriver
+      .propose(data)
+      .then(({ index }) => this.#waitForResult(command, index))
+    this.#inFlight.set(id, appended)
+    const forget = (): void => {
+      this.#inFlight.delete(id)
+    }
+    const committed = (): void => {
+      counters.observe('log_commit_duration_seconds', clock.monotonicMs() - startMs)
+      forget()
+    }
+    appended.then(committed, forget)
+    return appended
+  }
+
+  /** Waits until the entry at `index` is applied, which may already have happened. */
+  #waitForResult(command: Command, index: LogIndex): Promise<{ result: CommandResult; index: LogIndex }> {
+    const { id } = command
+    if (this.#options.raftDriver.appliedIndex >= index) {
+      const result = this.#options.checks.storedResult(command)
+      return result === null ? Promise.reject(entryOverwritten()) : Promise.resolve({ result, index })
+    }
+    // If an earlier command still waits for this index, its entry was overwritten.
+    this.#entries.reject(index, entryOverwritten)
+    return this.#entries.wait(index).then(({ command: applied, outcome }) => {
+      if (applied?.id !== id || outcome === null) throw entryOverwritten()
+      return { result: outcome.result, index }
+    })
+  }
+
+  /** Rejects all locally appended commands that are still waiting with `outcome-unknown`. */
+  abandon(): void {
+    this.#entries.rejectAll(outcomeUnknown)
+  }
+
+  /** Registers the handler with which this node, while it is a voter, serves one kind of query. */
+  handleQuery<K extends VoterQueryKind>(
+    kind: K,
+    schema: z.ZodType<VoterQueries[K]>,
+    handler: (query: VoterQueries[K]) => unknown,
+  ): void {
+    this.#reads.handleQuery(kind, schema, handler)
+  }
+
+  /** Reads data that only voters hold. The read is linearizable (ReadIndex) with `current`, and may be stale otherwise. */
+  query(query: VoterQuery, options: { current?: boolean; timeoutMs?: number } = {}): Promise<unknown> {
+    return this.#reads.query(query, options)
+  }
+
+  #waitForPrimary(timeoutMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      let cancel: CancelTimer = () => undefined
+      const wakeUp = (): void => {
+        this.#wakeUps.delete(wakeUp)
+        cancel()
+        resolve()
+      }
+      this.#wakeUps.add(wakeUp)
+      cancel = this.#options.clock.timer(timeoutMs, wakeUp)
+    })
+  }
+}
+
+/** Classifies a failed attempt. `final` is thrown to the caller; the other two are retried with the same id. */
+function classifyFailure(error: unknown): 'final' | 'not-done' | 'unknown' {
+  if (!isSoukError(error)) return 'final'
+  switch (error.code) {
+    case 'no-primary':
+    case 'disk-full':
+      return 'not-done'
+    case 'outcome-unknown':
+      return 'unknown'
+    case 'internal':
+      return error.data['notSent'] === true ? 'not-done' : 'unknown'
+    default:
+      return 'final'
+  }
+}
+
+/** Returns whether the command itself is invalid, so that no primary can have accepted it. */
+function isInvalidCommand(error: unknown): boolean {
+  return !isSoukError(error) || error.code === 'invalid-request' || error.code === 'too-large'
+}
+
+/** Creates the error for a command whose log entry was overwritten by another primary. */
+function entryOverwritten(): SoukError {
+  return noPrimary('the primary changed before the command was committed')
+}

@@ -1,0 +1,42 @@
+/** Cluster time is the replicated clock by which everything expires. A wrong wall clock can only change its rate. */
+import { dayMs } from '../../util/ids.ts'
+
+/** Caps one step, in case the monotonic clock jumps, as on a restored virtual machine. */
+const stepMaxMs = 10 * 60_000
+/** The earliest cluster time (in 2024). A machine without a clock battery boots in 1970. */
+const earliestMs = 20_000 * dayMs
+/** The rate limits for slewing toward the wall clock. They keep every expiry accurate to within 10%. */
+const rateMin = 0.9
+const rateMax = 1.1
+/** The rate limit for following announcements, which arrive in bursts. */
+const followRateMax = 2
+/** The largest backward step that counts as an ordinary clock correction. */
+const correctionMaxMs = 60_000
+/** The persisted time moves in steps of at least this size, to avoid a write for every command. */
+const rowStepMs = 1_000
+
+/** Returns the initial cluster time of a new cluster. */
+export function initialClusterTimeMs(wallMs: number): number {
+  return Math.max(wallMs, earliestMs)
+}
+
+/** Returns the primary's cluster time after `elapsedMs`, slewed toward its wall clock. */
+export function advancedLogTimeMs(timeMs: number, wallMs: number, elapsedMs: number): number {
+  const stepMs = Math.min(Math.max(elapsedMs, 0), stepMaxMs)
+  return Math.min(Math.max(wallMs, timeMs + stepMs * rateMin), timeMs + stepMs * rateMax)
+}
+
+/** Returns a member's cluster time after an announcement. It advances by at most twice the elapsed time. */
+export function followClusterTimeMs(timeMs: number, announcedMs: number, elapsedMs: number): number {
+  return Math.max(timeMs, Math.min(announcedMs, timeMs + Math.max(elapsedMs, 0) * followRateMax))
+}
+
+/** Returns the cluster time to persist after applying an entry stamped with `stampMs`. */
+export function applyClusterTimeMs(rowMs: number, stampMs: number): number {
+  return stampMs >= rowMs + rowStepMs ? stampMs : rowMs
+}
+
+/** Returns a wall clock timestamp for display. It stays monotonic across small clock corrections and follows large ones. */
+export function nextTimestampMs(lastMs: number, wallMs: number): number {
+  return wallMs < lastMs && lastMs - wallMs <= correctionMaxMs ? lastMs : wallMs
+}

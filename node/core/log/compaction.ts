@@ -1,0 +1,74 @@
+/** The log compaction policy (Raft dissertation, section 5.1.3). */
+import { productionLogLimits } from './limits.ts'
+import type { LogLimits } from './limits.ts'
+import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
+import type { MemberProgress } from '../raft/types.ts'
+import type { LogStore } from './store.ts'
+
+/** The log is also compacted above this size, beyond which a compressed snapshot is faster than replaying it. */
+export const logSizeBytesMax = 32 * 1024 * 1024
+/** Entries that a lagging member or a snapshot download needs are retained up to this count. */
+export const retainedEntriesMax = 200_000
+/** The size limit of those retained entries. A slower member gets a snapshot, so that it cannot fill other disks. */
+export const retainedSizeBytesMax = 256 * 1024 * 1024
+/** The maximum number of bytes that one compaction deletes. */
+export const stepSizeBytesMax = 4 * 1024 * 1024
+
+/** The state of the log that compaction depends on. */
+export type LogExtent = {
+  /** The index of the last compacted entry. */
+  readonly snapshotIndex: LogIndex
+  readonly lastIndex: LogIndex
+  readonly appliedIndex: LogIndex
+  readonly sizeBytes: number
+  /** The indexes from which members will resume. They still need all later entries. */
+  readonly needed: readonly LogIndex[]
+  /** Entries through this index hold personal data of an erased account, and are compacted regardless of the log's size. */
+  readonly erasedIndex: LogIndex
+}
+
+/** Returns the index through which to compact now, or null if no compaction is due. */
+export function compactionIndex(extent: LogExtent, limits = productionLogLimits): LogIndex | null {
+  const { snapshotIndex, lastIndex, appliedIndex, sizeBytes, needed, erasedIndex } = extent
+  const entries = lastIndex - snapshotIndex
+  if (entries <= 0) return null
+  const entrySizeBytes = Math.max(1, sizeBytes / entries)
+  const step = Math.max(1, Math.min(limits.logStepEntriesMax, Math.floor(stepSizeBytesMax / entrySizeBytes)))
+  const surplus = (entriesMax: number, sizeBytesMax: number): boolean =>
+    entries - step >= entriesMax || sizeBytes - step * entrySizeBytes >= sizeBytesMax
+  const isErasing = snapshotIndex < erasedIndex
+  if (!isErasing && !surplus(limits.logEntriesMax, logSizeBytesMax)) return null
+  const isHeld = !surplus(retainedEntriesMax, retainedSizeBytesMax)
+  const limit = isHeld ? Math.min(appliedIndex, ...needed) : appliedIndex
+  const wanted = isErasing ? Math.min(step, erasedIndex - snapshotIndex) : step
+  const through = Math.min(snapshotIndex + wanted, limit)
+  return through > snapshotIndex ? through : null
+}
+
+/**
+ * Returns the entry through which to compact now, or null. `oldestRead` is the index of the oldest snapshot being
+ * downloaded.
+ */
+export function planCompaction(
+  { log, shop }: { log: LogStore; shop: { accounts: { erasedIndex(): LogIndex } } },
+  appliedIndex: LogIndex,
+  progress: ReadonlyMap<MemberId, MemberProgress>,
+  oldestRead: LogIndex | null,
+  limits: LogLimits,
+): { index: LogIndex; term: Term } | null {
+  const needed = [...progress.values()]
+    .filter(({ recentActive, state }) => recentActive && state !== 'snapshot')
+    .map(({ matchIndex }) => matchIndex)
+  if (oldestRead !== null) needed.push(oldestRead)
+  const extent = {
+    snapshotIndex: log.snapshotIndex(),
+    lastIndex: log.lastIndex(),
+    appliedIndex,
+    sizeBytes: log.sizeBytes(),
+    needed,
+    erasedIndex: shop.accounts.erasedIndex(),
+  }
+  const index = compactionIndex(extent, limits)
+  const term = index === null ? undefined : log.termAt(index)
+  return index === null || term === undefined ? null : { index, term }
+}

@@ -1,0 +1,61 @@
+import type { CommandId, LogIndex } from '../../util/ids.ts'
+import type { Connection } from '../sqlite/connection.ts'
+
+/**
+ * Results are retained for this many log entries. That is two minutes at 1,600 entries per second, and nodes retry for one
+ * minute.
+ */
+const entriesMax = 200_000
+const dayMs = 86_400_000
+/** The capacity for 24-hour results: 100 changes per second all day, which takes 2 GB. A bulk import makes 6 per second. */
+const dayRowsMax = 10_000_000
+/** Expired rows deleted per insert: more than one so that the table shrinks, but few enough to keep commands fast. */
+const pruneRowsMax = 8
+
+/**
+ * Stores command results for deduplication (Raft dissertation, 6.3). Rows expire by log index (`command_results`) or
+ * cluster time (`day_results`), so all voters delete the same rows.
+ */
+export class DeduplicationTable {
+  readonly #connection: Connection
+  readonly #dayRowsMax: number
+
+  constructor(connection: Connection, rowsMax = dayRowsMax) {
+    this.#connection = connection
+    this.#dayRowsMax = rowsMax
+  }
+
+  /** Returns the stored, possibly shrunk result of a command, or null. */
+  get(id: CommandId): unknown {
+    const row =
+      this.#connection.one<{ json: string }>('SELECT json FROM command_results WHERE id = ?', id) ??
+      this.#connection.one<{ json: string }>('SELECT json FROM day_results WHERE id = ?', id)
+    return row === undefined ? null : (JSON.parse(row.json) as unknown)
+  }
+
+  put(id: CommandId, index: LogIndex, result: unknown): void {
+    const sql = 'INSERT OR REPLACE INTO command_results (id, "index", json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, id, index, JSON.stringify(result))
+    this.#connection.run('DELETE FROM command_results WHERE "index" <= ?', index - entriesMax)
+  }
+
+  /** Returns whether `day_results` has capacity. Row numbers are contiguous, so the first and last give the count. */
+  hasDayCapacity(logTimeMs: number): boolean {
+    const sql = 'SELECT number, log_time_ms AS logTimeMs FROM day_results ORDER BY number LIMIT 1'
+    const oldest = this.#connection.one<{ number: number; logTimeMs: number }>(sql)
+    if (oldest === undefined || oldest.logTimeMs <= logTimeMs - dayMs) return true
+    const newest = this.#connection.one<{ number: number }>('SELECT max(number) AS number FROM day_results')
+    return (newest?.number ?? 0) - oldest.number + 1 < this.#dayRowsMax
+  }
+
+  putForDay(id: CommandId, logTimeMs: number, result: unknown): void {
+    const sql = 'INSERT INTO day_results (id, log_time_ms, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, id, logTimeMs, JSON.stringify(result))
+    this.#connection.run(
+      `DELETE FROM day_results WHERE log_time_ms <= ? AND number IN
+         (SELECT number FROM day_results ORDER BY number LIMIT ?)`,
+      logTimeMs - dayMs,
+      pruneRowsMax,
+    )
+  }
+}

@@ -1,0 +1,402 @@
+import type { Environment } from '../../util/environment.ts'
+import { Raft } from '../raft/raft.ts'
+import type { RaftConfig, RaftEffects, RaftInput, RaftMessage } from '../raft/types.ts'
+import { SoukError } from '../../util/errors.ts'
+import { Emitter } from '../../util/emitter.ts'
+import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
+import type { Transport } from '../network/port.ts'
+import { RaftSender, partitionAppends } from './sender.ts'
+import { RaftWaiters } from './pending.ts'
+import { planCompaction } from './compaction.ts'
+import { DiskFullGuard, chooseSuccessor } from './full-disk.ts'
+import { Ticker, toRaftTiming } from './ticks.ts'
+import { CoalescedTask } from '../../util/timing.ts'
+import { isDiskFull, ignoreDiskFull } from '../sqlite/disk-full.ts'
+import type { AppliedEntry, StateMachine } from './commands.ts'
+import type { Limits } from './limits.ts'
+import type { LogRows } from './rows.ts'
+import { hasWrites } from './store.ts'
+import type { LogStore } from './store.ts'
+
+/** The inbox limit. Beyond it, messages are dropped (Raft retransmits) and proposals are rejected. */
+const inboxInputsMax = 20_000
+
+type RaftDriverOptions = Environment & {
+  bounds: Limits
+  transport: Transport
+  stores: {
+    readonly log: LogStore
+    readonly shop: LogRows & { readonly accounts: { erasedIndex(): LogIndex } }
+  }
+  applier: StateMachine
+  /** Returns the lowest index from which a member that is downloading a full snapshot will resume, or null. */
+  oldestRead: () => LogIndex | null
+  /** Called when a database cannot be written. The node must stop serving and exit with an error. */
+  fatal: (error: unknown) => void
+}
+
+/** Runs the Raft core against the disk, the network and the clock. Each cycle steps, persists, sends and applies. */
+export class RaftDriver {
+  /** Emitted for each applied batch, in log order. */
+  readonly applied = new Emitter<[batch: readonly AppliedEntry[]]>()
+  /** Emitted when the role, term, known primary or configuration changes. */
+  readonly changed = new Emitter()
+  /** Emitted after this node has transferred the primary role that it held in `term`. */
+  readonly handedOver = new Emitter<[term: Term]>()
+  /** Emitted after the process stalled for long enough that an election may have taken place. */
+  readonly stoodStill = new Emitter<[lastedMs: number]>()
+  /** Emitted on the primary when a member needs entries that were compacted. */
+  readonly snapshotWanted = new Emitter<[member: MemberId]>()
+  /** Emitted on every tick while this node needs a full snapshot. */
+  readonly stateWanted = new Emitter()
+  readonly #options: RaftDriverOptions
+  #raft: Raft
+  readonly #applier: StateMachine
+  readonly #waiters = new RaftWaiters()
+  readonly #sender: RaftSender
+  readonly #ticks: Ticker
+  #inbox: RaftInput[] = []
+  readonly #cycleTask: CoalescedTask
+  #stopped = false
+  #lastStatus = ''
+  #isFollower = true
+  #canLead = true
+  /** True while a diverged node waits for a full snapshot. */
+  #isRepairing: boolean
+  readonly #fullDisk: DiskFullGuard
+  /** The commit index of the last step whose writes are durable. */
+  #commitIndex: LogIndex
+
+  constructor(options: RaftDriverOptions) {
+    this.#options = options
+    const { stores } = options
+    this.#sender = new RaftSender(options.transport)
+    this.#cycleTask = new CoalescedTask(options.clock, () => this.#runCycle())
+    this.#ticks = new Ticker({
+      ...options,
+      wake: (isLate) => this.#wake(isLate),
+      onStall: (lastedMs) => this.stoodStill.emit(lastedMs),
+    })
+    this.#applier = options.applier
+    this.#isRepairing = this.halted !== null
+    this.#fullDisk = new DiskFullGuard({ ...options, ...stores }, options.nodeConfig.electionTimeoutMaxMs)
+    this.#commitIndex = this.#applier.applied.index
+    this.#raft = this.#coreFromDisk()
+    stores.shop.replaced.on((by) => {
+      if (by === 'full') this.#stateReplaced()
+    })
+  }
+
+  /** Creates a Raft core from the persisted state: at startup, and after a write failed on a full disk. */
+  #coreFromDisk(): Raft {
+    const { nodeConfig, stores, selfId, random } = this.#options
+    return new Raft({
+      self: selfId,
+      ...toRaftTiming(nodeConfig),
+      random: () => random.next(),
+      log: stores.log,
+      hardState: stores.log.hardState(),
+      // Not the applied index: on a full disk, an installed snapshot may be ahead of the log.
+      committedIndex: this.#commitIndex,
+    })
+  }
+
+  /** Schedules a cycle, so that entries known to be committed are applied after a restart without waiting for a message. */
+  wakeUp(): void {
+    this.#cycleTask.schedule()
+  }
+
+  start(): void {
+    this.#updateCanLead()
+    this.#scheduleTick()
+  }
+
+  /** Stops all side effects and rejects pending proposals and reads. */
+  stop(): void {
+    this.#stopped = true
+    this.#ticks.stop()
+    this.#waiters.rejectAll(new SoukError('outcome-unknown', 'this node is stopping'))
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped
+  }
+
+  get raft(): Raft {
+    return this.#raft
+  }
+
+  get appliedIndex(): LogIndex {
+    return this.#applier.applied.index
+  }
+
+  get halted(): string | null {
+    return this.#applier.halted
+  }
+
+  get config(): RaftConfig {
+    return this.#raft.config
+  }
+
+  /** Whether a full disk blocks appending or applying. */
+  get isFull(): boolean {
+    return this.diskFull !== null || this.#fullDisk.isApplyBlocked
+  }
+
+  /** The reason why this node cannot be primary, or null if it can. */
+  get unfitReason(): string | null {
+    return this.isFull ? 'the disk is full' : this.halted
+  }
+
+  /** The `disk-full` error while the log cannot be written, otherwise null. */
+  get diskFull(): SoukError | null {
+    return this.#fullDisk.error
+  }
+
+  /** Returns whether this node is primary with a valid lease. It reads the clock, because a timer could fire late. */
+  isPrimary(): boolean {
+    return this.leaseRemainingMs() > 0
+  }
+
+  leaseRemainingMs(): number {
+    if (this.#raft.role !== 'primary' || this.halted !== null) return 0
+    // Read the lease before the clock, so that a stall in between can only shorten the result.
+    const untilMs = this.#raft.leaseUntilMs
+    return Math.max(0, untilMs - this.#options.clock.monotonicMs())
+  }
+
+  receive(from: MemberId, message: RaftMessage): void {
+    if (this.#inbox.length < inboxInputsMax) this.#enqueue({ kind: 'message', from, message })
+  }
+
+  input(input: RaftInput): void {
+    this.#enqueue(input)
+  }
+
+  /** Appends a command and resolves with its position. A later primary may still overwrite the entry. */
+  propose(data: string): Promise<{ index: LogIndex; term: Term }> {
+    if (this.#inbox.length >= inboxInputsMax) {
+      return Promise.reject(
+        new SoukError('overloaded', 'too many commands are waiting', {}, { retryAfterSeconds: 1 }),
+      )
+    }
+    return this.#whileRunning(() =>
+      this.#waiters.proposal((ref) => this.#enqueue({ kind: 'propose', ref, data })),
+    )
+  }
+
+  changeConfig(config: RaftConfig): Promise<{ index: LogIndex; term: Term }> {
+    return this.#whileRunning(() =>
+      this.#waiters.proposal((ref) => this.#enqueue({ kind: 'change-config', ref, config })),
+    )
+  }
+
+  /** Returns the index that a linearizable read must wait for (ReadIndex, dissertation 6.4). @throws `no-primary` */
+  readIndex(): Promise<LogIndex> {
+    return this.#whileRunning(() => this.#waiters.read((ref) => this.#enqueue({ kind: 'read', ref })))
+  }
+
+  /** Transfers the primary role to `to`, or to the best voter if null. Resolves to whether the transfer succeeded. */
+  async transfer(to: MemberId | null): Promise<boolean> {
+    const { term } = this.#raft
+    const isDone = await this.#whileRunning(() =>
+      this.#waiters.transfer((ref) => this.#enqueue({ kind: 'transfer', ref, to })),
+    )
+    if (isDone) this.handedOver.emit(term)
+    return isDone
+  }
+
+  /** Stops applying until a full snapshot is installed, because this node's state differs from the majority's. */
+  haltDiverged(reason: string, options: { repair: boolean }): void {
+    ignoreDiskFull(this.#options.logger, 'a restart finds the divergence anew', () =>
+      this.#options.stores.shop.setDiverged(reason),
+    )
+    this.#applier.halt(reason)
+    this.#isRepairing = options.repair
+    this.#updateCanLead()
+  }
+
+  /** Reloads the applied index, so that entries which the snapshot includes are not applied again. */
+  #stateReplaced(): void {
+    this.#applier.reload()
+    this.#isRepairing = this.halted !== null
+  }
+
+  /** Tells the core that a snapshot was installed, so that the log restarts after it. */
+  snapshotInstalled(): void {
+    const { index, term, config } = this.#applier.applied
+    this.#enqueue({ kind: 'snapshot-installed', index, term, config })
+  }
+
+  #whileRunning<T>(work: () => Promise<T>): Promise<T> {
+    if (!this.#stopped) return work()
+    return Promise.reject(new SoukError('no-primary', 'this node is stopping', {}, { retryAfterSeconds: 1 }))
+  }
+
+  #enqueue(input: RaftInput): void {
+    if (this.#stopped) return
+    this.#inbox.push(...this.#ticks.takeElapsed(), input)
+    this.#cycleTask.schedule()
+  }
+
+  #wake(isLate: boolean): void {
+    if (this.#stopped) return
+    // After a stall, followers discard the missed ticks, because the primary may be healthy. A primary keeps them to send
+    // heartbeats at once.
+    if (isLate && this.#raft.role !== 'primary') this.#ticks.discardElapsed()
+    this.#updateCanLead()
+    if (this.#needsSnapshot()) this.stateWanted.emit()
+    this.#inbox.push(...this.#ticks.takeDue())
+    this.#cycleTask.schedule()
+  }
+
+  #needsSnapshot(): boolean {
+    return this.#options.stores.shop.replicationMode() === 'log' && (this.lacksState() || this.#isRepairing)
+  }
+
+  #scheduleTick(): void {
+    const needsEveryTick = this.diskFull !== null || this.#needsSnapshot()
+    this.#ticks.schedule(needsEveryTick ? 1 : this.#raft.ticksUntilDue)
+  }
+
+  /**
+   * Tells the core whether this node may campaign. A voter may not while it needs a snapshot, has halted, or is in
+   * broadcast mode, but it still votes and acknowledges. A primary first attempts a transfer, then steps down.
+   */
+  #updateCanLead(): void {
+    const can =
+      this.#options.stores.shop.replicationMode() === 'log' && !this.lacksState() && this.halted === null
+    if (can === this.#canLead) return
+    this.#canLead = can
+    const notifyCore = (): void => {
+      if (this.#canLead === can) this.#enqueue({ kind: 'can-lead', can })
+    }
+    if (can || this.#raft.role !== 'primary') notifyCore()
+    else this.transfer(null).then(notifyCore, notifyCore)
+  }
+
+  /**
+   * Runs one cycle: steps the core with all queued inputs, performs the effects, and applies one batch. Inputs that arrive
+   * during the fsync are batched for the next cycle.
+   */
+  async #runCycle(): Promise<void> {
+    if (this.#stopped) return
+    try {
+      const inputs = this.#fullDisk.admit(this.#inbox, this.#raft.term, (ref, error) =>
+        this.#waiters.rejectProposal(ref, error),
+      )
+      this.#inbox = []
+      const effects = inputs.length === 0 ? null : this.#raft.step(inputs, this.#options.clock.monotonicMs())
+      this.#sender.sendDeferred(effects?.messages ?? [])
+      if (effects !== null) await this.#perform(effects)
+      if (this.#stopped) return
+      this.#apply()
+      this.#emitIfChanged()
+      this.#scheduleTick()
+      if (this.#sender.hasDeferred) this.#cycleTask.schedule()
+    } catch (error) {
+      this.stop()
+      this.#options.fatal(error)
+    }
+  }
+
+  /** Writes and fsyncs a step. If it returns false, as on a full disk, the step's remaining messages must not be sent. */
+  async #persist(effects: RaftEffects, sentThrough: LogIndex): Promise<boolean> {
+    const { counters, clock, stores } = this.#options
+    const startMs = clock.monotonicMs()
+    try {
+      stores.log.persist(effects, { isFlushed: false })
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      this.#rollBack(effects, error, sentThrough)
+      return false
+    }
+    await stores.log.flushed()
+    // Time spent in fsync must not count toward the election timeout: heartbeats may be waiting in the inbox.
+    if (this.#raft.role !== 'primary') this.#ticks.discardElapsed()
+    counters.observe('log_flush_duration_seconds', clock.monotonicMs() - startMs)
+    this.#fullDisk.recordSuccess()
+    const last = effects.append.at(-1)
+    // A snapshot install may have reset the log during the fsync.
+    return !this.#stopped && (last === undefined || stores.log.covers(last))
+  }
+
+  /**
+   * Rebuilds the core from disk after a failed write, as after a crash. Entries up to `sentThrough` were already sent, so
+   * they may still commit on other nodes.
+   */
+  #rollBack(effects: RaftEffects, error: SoukError, sentThrough: LogIndex): void {
+    const { logger, transport, counters } = this.#options
+    const former = this.#raft
+    const successor = chooseSuccessor(former)
+    this.#raft = this.#coreFromDisk()
+    if (!this.#canLead) this.#enqueue({ kind: 'can-lead', can: false })
+    if (this.#fullDisk.recordFailure(error)) {
+      counters.add('log_disk_full_total')
+      logger.error({ role: former.role, successor }, 'the disk is full; the log waits for space')
+    }
+    // The old core's lease is already dropped, so the successor may campaign at once.
+    if (successor !== null && former.term === this.#raft.term)
+      transport.send(successor, { kind: 'timeout-now', term: former.term })
+    this.#waiters.rollBack(effects, error, sentThrough)
+  }
+
+  async #perform(effects: RaftEffects): Promise<void> {
+    // A primary whose term and vote are durable may replicate in parallel with its own write (dissertation 10.2.1).
+    const isPrimary = this.#raft.role === 'primary' && effects.hardState === null
+    const [early, late] = isPrimary ? partitionAppends(effects.messages) : [[], effects.messages]
+    const sentThrough = this.#sender.sendAppends(early)
+    if (hasWrites(effects) && !(await this.#persist(effects, sentThrough))) return
+    this.#sender.send(late, effects.commitIndex > this.#commitIndex)
+    this.#commitIndex = effects.commitIndex
+    this.#waiters.settle(effects)
+    for (const member of effects.snapshotsWanted) this.snapshotWanted.emit(member)
+    const last = effects.append.at(-1)
+    if (last === undefined) return
+    const persisted: RaftInput = { kind: 'persisted', index: last.index, term: last.term }
+    await this.#perform(this.#raft.step([persisted], this.#options.clock.monotonicMs()))
+  }
+
+  /** Returns whether the log was compacted past the applied index, so that only a full snapshot can catch up. */
+  lacksState(): boolean {
+    return this.#applier.applied.index < this.#options.stores.log.snapshotIndex()
+  }
+
+  #apply(): void {
+    // In broadcast mode, applying an old log would apply the same catalog versions twice.
+    if (this.#options.stores.shop.replicationMode() !== 'log') return
+    const { clock, counters } = this.#options
+    const startMs = clock.monotonicMs()
+    const apply = (): AppliedEntry[] => this.#applier.applyNext(this.#raft.commitIndex)
+    const batch = this.#fullDisk.tryApply(apply, () => this.#cycleTask.schedule()) ?? []
+    this.#updateCanLead()
+    if (batch.length === 0) return this.#compact()
+    counters.observe('apply_duration_seconds', clock.monotonicMs() - startMs)
+    this.applied.emit(batch)
+    this.#compact()
+    if (this.#applier.applied.index < this.#raft.commitIndex) this.#cycleTask.schedule()
+  }
+
+  /** Compacts the log if due, retaining the entries that slow members and snapshot downloads still need. */
+  #compact(): void {
+    const { stores, oldestRead, logger } = this.#options
+    const { index, config } = this.#applier.applied
+    const cut = planCompaction(stores, index, this.#raft.progress(), oldestRead(), this.#options.bounds)
+    if (cut === null) return
+    ignoreDiskFull(logger, 'the log is cut later', () => {
+      stores.shop.flush()
+      // `config` may be newer than the compaction point. That is safe: replaying the remaining entries yields it again.
+      stores.log.compact(cut.index, cut.term, config)
+    })
+  }
+
+  #emitIfChanged(): void {
+    const raft = this.#raft
+    if (this.#isFollower && raft.role !== 'follower') this.#options.counters.add('elections_started_total')
+    this.#isFollower = raft.role === 'follower'
+    const status = `${raft.role} ${raft.term} ${raft.primary} ${raft.config.voters.join()} ${raft.config.learners.join()}`
+    if (status === this.#lastStatus) return
+    this.#lastStatus = status
+    this.changed.emit()
+  }
+}

@@ -1,0 +1,143 @@
+import type { Raft } from '../raft/raft.ts'
+import type { RaftInput } from '../raft/types.ts'
+import { isDiskFull } from '../sqlite/disk-full.ts'
+import type { SoukError } from '../../util/errors.ts'
+import type { MemberId, Term } from '../../util/ids.ts'
+import type { LogStore } from './store.ts'
+import type { Clock, Logger } from '../../util/clock.ts'
+
+/** The maximum delay between disk probes. Each failure costs a reload of the log. */
+const retryDelayMaxMs = 4_000
+/** The delay before applying is retried. Each failed attempt applies and rolls back a whole batch. */
+const applyRetryDelayMs = 500
+
+/** Handles a full disk for the Raft driver: filters the inputs of the core, and retries writes with backoff. */
+export class DiskFullGuard {
+  readonly #ports: { log: LogStore; clock: Clock; logger: Logger }
+  readonly #retryDelayMinMs: number
+  #error: SoukError | null = null
+  #failures = 0
+  #retryAtMs = 0
+  #isApplyBlocked = false
+
+  /**
+   * `electionTimeoutMs` is the maximum election timeout. A rebuilt core has forgotten the last heartbeat, so it must not
+   * vote until the primary's lease has expired (dissertation 6.4.1).
+   */
+  constructor(ports: { log: LogStore; clock: Clock; logger: Logger }, electionTimeoutMs: number) {
+    this.#ports = ports
+    this.#retryDelayMinMs = electionTimeoutMs
+  }
+
+  /** The error that blocks log writes, or null while the disk accepts them. */
+  get error(): SoukError | null {
+    return this.#error
+  }
+
+  /** Whether applying is waiting for disk space for `shop.db`. */
+  get isApplyBlocked(): boolean {
+    return this.#isApplyBlocked
+  }
+
+  /** Runs `work`, which applies entries. If the disk is full, returns null and calls `retry` later. */
+  tryApply<T>(work: () => T, retry: () => void): T | null {
+    if (this.#isApplyBlocked) return null
+    try {
+      return work()
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      this.#ports.logger.error({ reason: error.message }, 'the disk is full; applying waits for space')
+      this.#isApplyBlocked = true
+      this.#ports.clock.timer(applyRetryDelayMs, () => {
+        this.#isApplyBlocked = false
+        retry()
+      })
+      return null
+    }
+  }
+
+  /** Records a log write that failed on a full disk. Returns true if the disk was considered usable until now. */
+  recordFailure(error: SoukError): boolean {
+    const isFirstFailure = this.#error === null
+    this.#error = error
+    const delayMs = this.#retryDelayMinMs * 2 ** this.#failures
+    if (delayMs < retryDelayMaxMs) this.#failures += 1
+    const boundedMs = Math.max(this.#retryDelayMinMs, Math.min(retryDelayMaxMs, delayMs))
+    this.#retryAtMs = this.#ports.clock.monotonicMs() + boundedMs
+    return isFirstFailure
+  }
+
+  /** Resets the backoff after a successful write. */
+  recordSuccess(): void {
+    this.#failures = 0
+  }
+
+  /**
+   * Returns the inputs that the core may process, after probing the disk if due. While the disk is full, inputs that need a
+   * write are removed: messages are dropped (Raft retransmits) and proposals are rejected.
+   */
+  admit(
+    inputs: RaftInput[],
+    term: Term,
+    refuse: (ref: number, error: SoukError) => void,
+  ): readonly RaftInput[] {
+    if (this.#error !== null && this.#ports.clock.monotonicMs() >= this.#retryAtMs) this.#probe()
+    const error = this.#error
+    if (error === null) return inputs
+    return inputs.filter((input) => {
+      const isAdmitted = needsNoWrite(input, term)
+      if (!isAdmitted && 'ref' in input) refuse(input.ref, error)
+      return isAdmitted
+    })
+  }
+
+  /** Probes the disk by rewriting the term and vote. Only a real write resets the backoff. */
+  #probe(): void {
+    const { log, logger } = this.#ports
+    try {
+      log.persist({ hardState: log.hardState(), truncateFrom: null, append: [] })
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      this.recordFailure(error)
+      return
+    }
+    this.#error = null
+    logger.info({}, 'the disk has space again; the log takes writes')
+  }
+}
+
+function needsNoWrite(input: RaftInput, term: Term): boolean {
+  switch (input.kind) {
+    case 'message':
+      return input.message.kind === 'heartbeat' && input.message.term === term
+    case 'read':
+    case 'transfer':
+    case 'persisted':
+    case 'snapshot-sent':
+    case 'snapshot-installed':
+    case 'can-lead':
+    case 'peer-connected':
+    case 'peer-disconnected':
+      return true
+    case 'tick':
+    case 'propose':
+    case 'change-config':
+    case 'peer-gone':
+      return false
+    default: {
+      const never: never = input
+      return never
+    }
+  }
+}
+
+/** Returns the responsive voter with the highest match index, or null if there is none or this node is not primary. */
+export function chooseSuccessor(raft: Raft): MemberId | null {
+  if (raft.role !== 'primary') return null
+  let best: { id: MemberId; matchIndex: number } | null = null
+  for (const [id, { recentActive, matchIndex }] of raft.progress()) {
+    if (!recentActive || !raft.config.voters.includes(id)) continue
+    if (best === null || matchIndex > best.matchIndex) best = { id, matchIndex }
+  }
+  return best?.id ?? null
+}

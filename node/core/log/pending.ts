@@ -1,0 +1,115 @@
+import type { ProposalResult, RaftEffects } from '../raft/types.ts'
+import { SoukError } from '../../util/errors.ts'
+import type { LogIndex, Term } from '../../util/ids.ts'
+import { outcomeUnknown } from '../../util/timing.ts'
+
+type RejectionReason = Extract<ProposalResult, { accepted: false }>['reason']
+type LogPosition = { readonly index: LogIndex; readonly term: Term }
+
+/** Pending promises by numeric key, with at most one waiter per key. A result without a waiter is dropped. */
+export class WaiterMap<Value> {
+  readonly #waiters = new Map<number, PromiseWithResolvers<Value>>()
+
+  keys(): Iterable<number> {
+    return this.#waiters.keys()
+  }
+
+  wait(key: number): Promise<Value> {
+    const waiter = Promise.withResolvers<Value>()
+    this.#waiters.set(key, waiter)
+    return waiter.promise
+  }
+
+  resolve(key: number, value: Value): void {
+    this.#waiters.get(key)?.resolve(value)
+    this.#waiters.delete(key)
+  }
+
+  /** Rejects the waiter for `key`. The error is created only if there is one. */
+  reject(key: number, createError: () => SoukError): void {
+    this.#waiters.get(key)?.reject(createError())
+    this.#waiters.delete(key)
+  }
+
+  rejectAll(createError: () => SoukError): void {
+    for (const key of this.keys()) this.reject(key, createError)
+  }
+}
+
+/** Tracks the callers that wait for the Raft core: proposals, ReadIndex requests and primary transfers. */
+export class RaftWaiters {
+  readonly #proposals = new WaiterMap<LogPosition>()
+  readonly #reads = new WaiterMap<LogIndex>()
+  readonly #transfers = new WaiterMap<boolean>()
+  #nextRef = 1
+
+  proposal(enqueue: (ref: number) => void): Promise<LogPosition> {
+    return this.#wait(this.#proposals, enqueue)
+  }
+
+  read(enqueue: (ref: number) => void): Promise<LogIndex> {
+    return this.#wait(this.#reads, enqueue)
+  }
+
+  transfer(enqueue: (ref: number) => void): Promise<boolean> {
+    return this.#wait(this.#transfers, enqueue)
+  }
+
+  #wait<Value>(pending: WaiterMap<Value>, enqueue: (ref: number) => void): Promise<Value> {
+    const ref = this.#nextRef++
+    const promise = pending.wait(ref)
+    enqueue(ref)
+    return promise
+  }
+
+  /** Settles the waiters that a step has results for. The step's writes must be durable. */
+  settle(effects: RaftEffects): void {
+    for (const result of effects.proposals) {
+      if (result.accepted) this.#proposals.resolve(result.ref, { index: result.index, term: result.term })
+      else this.rejectProposal(result.ref, toSoukError(result.reason))
+    }
+    for (const { ref, index } of effects.reads) this.#reads.resolve(ref, index)
+    for (const ref of effects.readsFailed) this.#reads.reject(ref, () => toSoukError('not-primary'))
+    for (const { ref, ok } of effects.transfers) this.#transfers.resolve(ref, ok)
+  }
+
+  /**
+   * Fails the waiters after a step hit a full disk. Proposals up to `sentThrough` were replicated and may still commit, so
+   * their outcome is unknown. All reads and transfers fail, because the core was replaced.
+   */
+  rollBack(effects: RaftEffects, error: SoukError, sentThrough: LogIndex): void {
+    for (const result of effects.proposals) {
+      const isSent = result.accepted && result.index <= sentThrough
+      const reason = result.accepted ? error : toSoukError(result.reason)
+      this.rejectProposal(result.ref, isSent ? outcomeUnknown() : reason)
+    }
+    this.#reads.rejectAll(() => toSoukError('not-primary'))
+    for (const ref of this.#transfers.keys()) this.#transfers.resolve(ref, false)
+  }
+
+  /** Rejects a proposal. */
+  rejectProposal(ref: number, error: SoukError): void {
+    this.#proposals.reject(ref, () => error)
+  }
+
+  rejectAll(error: SoukError): void {
+    for (const pending of [this.#proposals, this.#reads, this.#transfers]) pending.rejectAll(() => error)
+  }
+}
+
+function toSoukError(reason: RejectionReason): SoukError {
+  switch (reason) {
+    case 'too-many':
+      return new SoukError('overloaded', 'too many commands are in flight', {}, { retryAfterSeconds: 1 })
+    case 'change-pending':
+    case 'invalid-change':
+      return new SoukError('conflict', `the voters can't be changed now: ${reason}`)
+    case 'not-primary':
+    case 'transferring':
+      return new SoukError('no-primary', 'this node is not the primary', {}, { retryAfterSeconds: 1 })
+    default: {
+      const never: never = reason
+      return never
+    }
+  }
+}

@@ -1,0 +1,79 @@
+import { Emitter } from '../../util/emitter.ts'
+import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
+import type { RaftConfig } from '../raft/types.ts'
+import type { Connection, Durability } from '../sqlite/connection.ts'
+import { Meta } from '../sqlite/meta.ts'
+import { DeduplicationTable } from './deduplication.ts'
+
+/** The last applied log entry, and the Raft configuration as of that entry. */
+export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
+/** The applied state of an empty database. */
+export const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
+
+/** The log's own state in `shop.db`: the applied index, cluster time and stored results. */
+export class LogRows {
+  protected readonly connection: Connection
+  protected readonly meta: Meta
+  readonly results: DeduplicationTable
+  /** Emitted synchronously when a snapshot has replaced the rows. */
+  readonly replaced = new Emitter<[by: 'full' | 'catalog']>()
+
+  constructor(connection: Connection) {
+    this.connection = connection
+    this.meta = new Meta(connection)
+    this.results = new DeduplicationTable(connection)
+  }
+
+  /** Runs `work` atomically. An exception rolls back only the writes of `work`. */
+  transaction<T>(work: (rows: this) => T, durability?: Durability): T {
+    return this.connection.transaction(() => work(this), durability)
+  }
+
+  /** Makes the applied rows durable. Call it before compacting the log, or a power failure could lose both copies. */
+  flush(): void {
+    this.connection.flush()
+  }
+
+  clusterId(): ClusterId | null {
+    return this.meta.clusterId()
+  }
+
+  setClusterId(clusterId: ClusterId): void {
+    this.meta.setClusterId(clusterId)
+  }
+
+  applied(): AppliedState {
+    return this.meta.get('applied', nothingApplied)
+  }
+
+  setApplied({ index, term, config }: AppliedState): void {
+    this.meta.set('applied', { index, term, config })
+  }
+
+  /** Returns how this node receives changes: from the log (voters and learners) or by broadcast (all other members). */
+  replicationMode(): 'log' | 'broadcast' {
+    return this.meta.get<'log' | 'broadcast'>('feed', 'broadcast')
+  }
+
+  setFeed(mode: 'log' | 'broadcast'): void {
+    this.meta.set('feed', mode)
+  }
+
+  /** Returns why these rows are marked as diverged, or null. A full snapshot clears the mark. */
+  diverged(): string | null {
+    return this.meta.get<string | null>('diverged', null)
+  }
+
+  setDiverged(reason: string): void {
+    this.meta.set('diverged', reason)
+  }
+
+  /** Returns the persisted cluster time, or 0 if there is none. Rows expire by this time, never by `atMs`. */
+  logTimeMs(): number {
+    return this.meta.get('log_time_ms', 0)
+  }
+
+  setLogTimeMs(timeMs: number): void {
+    this.meta.set('log_time_ms', timeMs)
+  }
+}

@@ -1,0 +1,75 @@
+import type { RaftEffects, RaftMessage } from '../raft/types.ts'
+import type { LogIndex, MemberId } from '../../util/ids.ts'
+import type { Transport } from '../network/port.ts'
+
+type Outgoing = RaftEffects['messages'][number]
+
+/** Returns whether the first message is an append that makes `heartbeat` redundant. */
+function supersedesHeartbeat({ to, message }: Outgoing, heartbeat: Outgoing): boolean {
+  return (
+    to === heartbeat.to &&
+    message.kind === 'append' &&
+    heartbeat.message.kind === 'heartbeat' &&
+    message.term === heartbeat.message.term &&
+    message.round >= heartbeat.message.round &&
+    message.commitIndex >= heartbeat.message.commitIndex
+  )
+}
+
+/** Splits messages into appends and all others. */
+export function partitionAppends(messages: RaftEffects['messages']): [Outgoing[], Outgoing[]] {
+  const isAppend = ({ message }: Outgoing): boolean => message.kind === 'append'
+  return [messages.filter(isAppend), messages.filter((outgoing) => !isAppend(outgoing))]
+}
+
+function lastAppendedIndex({ previousIndex, entries }: Extract<RaftMessage, { kind: 'append' }>): LogIndex {
+  return previousIndex + entries.length
+}
+
+/** Sends Raft messages. A heartbeat that only announces a commit is deferred by one cycle, in case an append carries it. */
+export class RaftSender {
+  readonly #transport: Transport
+  #deferred: Outgoing[] = []
+
+  constructor(transport: Transport) {
+    this.#transport = transport
+  }
+
+  /** Whether deferred heartbeats need another cycle soon. */
+  get hasDeferred(): boolean {
+    return this.#deferred.length > 0
+  }
+
+  /** Sends the deferred heartbeats, except those that an append in `messages` makes redundant. */
+  sendDeferred(messages: RaftEffects['messages']): void {
+    const waiting = this.#deferred
+    this.#deferred = []
+    for (const heartbeat of waiting) {
+      if (!messages.some((outgoing) => supersedesHeartbeat(outgoing, heartbeat)))
+        this.#transport.send(heartbeat.to, heartbeat.message)
+    }
+  }
+
+  /**
+   * Sends the primary's appends before its own write, so that all disks write in parallel (dissertation 10.2.1). Returns
+   * the highest index sent, or 0.
+   */
+  sendAppends(appends: RaftEffects['messages']): LogIndex {
+    this.send(appends, false)
+    const through = appends.map(({ message }) => (message.kind === 'append' ? lastAppendedIndex(message) : 0))
+    return Math.max(0, ...through)
+  }
+
+  /** Sends messages and flushes their streams. If the step advanced the commit index, its heartbeats are deferred. */
+  send(messages: RaftEffects['messages'], hasCommitted: boolean): void {
+    const receivers = new Set<MemberId>()
+    for (const outgoing of messages) {
+      if (hasCommitted && outgoing.message.kind === 'heartbeat') this.#deferred.push(outgoing)
+      else {
+        this.#transport.send(outgoing.to, outgoing.message)
+        receivers.add(outgoing.to)
+      }
+    }
+    for (const receiver of receivers) this.#transport.flush(receiver)
+  }
+}

@@ -1,0 +1,391 @@
+import { InvariantError, assert } from '../../util/errors.ts'
+import type { ClusterId, IncarnationId, LogIndex, MemberId, Term } from '../../util/ids.ts'
+import type { HardState, LogEntry, LogReader, RaftConfig } from '../raft/types.ts'
+import type { Connection, Durability } from '../sqlite/connection.ts'
+import { zeroFreePages } from '../sqlite/free-pages.ts'
+import type { Schema } from '../sqlite/open.ts'
+import { LogTail, entrySizeBytes } from './tail.ts'
+import type { KnownIncarnation, Incarnation, RecoveryRecord } from './incarnations.ts'
+
+/** The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations. */
+export const logSchema: Schema = {
+  title: 'log.db',
+  applicationId: 0x536f756b, // "Souk"
+  migrations: [
+    `
+    CREATE TABLE node (
+      id INTEGER PRIMARY KEY CHECK (id = 1),
+      member_id TEXT NOT NULL,
+      private_key BLOB NOT NULL,
+      cluster_id TEXT,
+      starts INTEGER NOT NULL,
+      term INTEGER NOT NULL,
+      vote TEXT,
+      snapshot_index INTEGER NOT NULL,
+      snapshot_term INTEGER NOT NULL,
+      snapshot_config TEXT NOT NULL
+    );
+    CREATE TABLE entries (
+      "index" INTEGER PRIMARY KEY,
+      term INTEGER NOT NULL,
+      kind TEXT NOT NULL,
+      data TEXT NOT NULL
+    );
+    CREATE TABLE peer_starts (
+      peer TEXT PRIMARY KEY,
+      starts INTEGER NOT NULL,
+      last_term INTEGER NOT NULL,
+      last_index INTEGER NOT NULL
+    ) WITHOUT ROWID;
+    `,
+    `
+    CREATE TABLE lives (
+      starts INTEGER PRIMARY KEY,
+      id TEXT NOT NULL UNIQUE,
+      age INTEGER NOT NULL
+    );
+    INSERT INTO lives SELECT starts, lower(hex(randomblob(16))), 0 FROM node WHERE starts > 0;
+    DROP TABLE peer_starts;
+    CREATE TABLE peer_lives (
+      peer TEXT PRIMARY KEY,
+      starts INTEGER NOT NULL,
+      id TEXT NOT NULL,
+      age INTEGER NOT NULL,
+      last_term INTEGER NOT NULL,
+      last_index INTEGER NOT NULL
+    ) WITHOUT ROWID;
+    ALTER TABLE node DROP COLUMN starts;
+    ALTER TABLE node ADD COLUMN superseded TEXT;
+    ALTER TABLE node ADD COLUMN successions TEXT NOT NULL DEFAULT '[]';
+    `,
+    zeroFreePages,
+  ],
+}
+
+type NodeRow = {
+  member_id: string
+  private_key: Uint8Array
+  cluster_id: string | null
+  term: number
+  vote: string | null
+  snapshot_index: number
+  snapshot_term: number
+  snapshot_config: string
+  successions: string
+}
+type Write = {
+  hardState: HardState | null
+  truncateFrom: LogIndex | null
+  append: readonly LogEntry[]
+}
+
+/** A node's permanent identity. `clusterId` is null until it has joined or bootstrapped a cluster. */
+export type Identity = {
+  readonly memberId: MemberId
+  /** Protobuf-encoded libp2p Ed25519 private key. */
+  readonly privateKey: Uint8Array
+  readonly clusterId: ClusterId | null
+}
+
+/** The size is needed after every applied batch, but querying SQLite is expensive, so it is estimated in between. */
+const measureAfterBytes = 256 * 1024
+/**
+ * Retained incarnations, at about 60 bytes each: enough for one restart per minute for a week. A peer that knows only an
+ * older one suspects a rollback, and the node must rejoin.
+ */
+const incarnationsMax = 10_000
+const noConfig: RaftConfig = { voters: [], learners: [] }
+const selectEntry = 'SELECT "index", term, kind, data FROM entries WHERE "index" = ?'
+
+/** Writes the identity of a new `log.db`. */
+export function createNode(connection: Connection, memberId: MemberId, privateKey: Uint8Array): void {
+  connection.run(
+    `INSERT INTO node (id, member_id, private_key, term, snapshot_index, snapshot_term, snapshot_config)
+     VALUES (1, ?, ?, 0, 0, 0, ?)`,
+    memberId,
+    Buffer.from(privateKey),
+    JSON.stringify(noConfig),
+  )
+}
+
+/** The last compacted entry. The log holds the entries after `index`. */
+type SnapshotPoint = { readonly index: LogIndex; readonly term: Term; readonly config: RaftConfig }
+
+/** Returns whether a Raft step has anything to persist. */
+export function hasWrites({ hardState, truncateFrom, append }: Write): boolean {
+  return hardState !== null || truncateFrom !== null || append.length > 0
+}
+
+/** The storage for the Raft log in `log.db`. Writes are durable on return, except with `persist`'s `isFlushed: false`. */
+export class LogStore implements LogReader {
+  readonly #connection: Connection
+  readonly #tail = new LogTail()
+  #identity: Identity
+  #hardState: HardState
+  #snapshot: SnapshotPoint
+  #lastIndex: LogIndex
+  #incarnation: Incarnation
+  #recoveryRecords: readonly RecoveryRecord[]
+  /** The last measured database size, or null after a deletion. */
+  #measuredBytes: number | null = null
+  #addedBytes = 0
+
+  /** Durably records the start of incarnation `incarnationId`. With null, it loads the last incarnation instead. */
+  constructor(connection: Connection, incarnationId: IncarnationId | null) {
+    this.#connection = connection
+    if (incarnationId !== null) this.#beginIncarnation(incarnationId)
+    this.#incarnation = connection.one<Incarnation>(
+      'SELECT starts, id, age FROM lives ORDER BY starts DESC LIMIT 1',
+    ) ?? {
+      starts: 0,
+      id: '' as IncarnationId,
+      age: 0,
+    }
+    const row = connection.one<NodeRow>('SELECT * FROM node')
+    assert(row !== undefined, 'log.db has its identity from the moment it exists')
+    this.#identity = {
+      memberId: row.member_id as MemberId,
+      privateKey: new Uint8Array(row.private_key),
+      clusterId: row.cluster_id as ClusterId | null,
+    }
+    this.#recoveryRecords = JSON.parse(row.successions) as RecoveryRecord[]
+    this.#hardState = { term: row.term, vote: row.vote as MemberId | null }
+    const config = JSON.parse(row.snapshot_config) as RaftConfig
+    this.#snapshot = { index: row.snapshot_index, term: row.snapshot_term, config }
+    const last = connection.one<{ last: number | null }>('SELECT max("index") AS last FROM entries')
+    this.#lastIndex = last?.last ?? this.#snapshot.index
+  }
+
+  identity(): Identity {
+    return this.#identity
+  }
+
+  /** Binds this node to a cluster permanently. */
+  setClusterId(clusterId: ClusterId): void {
+    const own = this.#identity.clusterId
+    assert(own === null || own === clusterId, 'a node belongs to one cluster for life')
+    if (own !== null) return
+    this.#connection.run('UPDATE node SET cluster_id = ?', clusterId)
+    this.#identity = { ...this.#identity, clusterId }
+  }
+
+  /** Bootstraps a cluster with this node as its only voter. The cluster id and configuration are written atomically. */
+  bootstrap(clusterId: ClusterId): void {
+    assert(this.#identity.clusterId === null && this.#lastIndex === 0, 'only a node without data begins')
+    const config: RaftConfig = { voters: [this.#identity.memberId], learners: [] }
+    this.#connection.transaction(() => {
+      this.#connection.run('UPDATE node SET cluster_id = ?', clusterId)
+      this.#writeSnapshotPoint({ index: 0, term: 0, config }, 1)
+    })
+    this.#setSnapshotPoint({ index: 0, term: 0, config })
+    this.#identity = { ...this.#identity, clusterId }
+  }
+
+  hardState(): HardState {
+    return this.#hardState
+  }
+
+  snapshotIndex(): LogIndex {
+    return this.#snapshot.index
+  }
+
+  snapshotTerm(): Term {
+    return this.#snapshot.term
+  }
+
+  snapshotConfig(): RaftConfig {
+    return this.#snapshot.config
+  }
+
+  lastIndex(): LogIndex {
+    return this.#lastIndex
+  }
+
+  termAt(index: LogIndex): Term | undefined {
+    if (index === this.#snapshot.index) return this.#snapshot.term
+    if (index < this.#snapshot.index || index > this.#lastIndex) return undefined
+    return this.#tail.get(index)?.term ?? this.#connection.one<LogEntry>(selectEntry, index)?.term
+  }
+
+  /** Returns whether the log contains the entry or was compacted past it. */
+  covers({ index, term }: Pick<LogEntry, 'index' | 'term'>): boolean {
+    return index <= this.#snapshot.index || this.termAt(index) === term
+  }
+
+  entries(from: LogIndex, through: LogIndex, sizeBytesMax: number): readonly LogEntry[] {
+    const entries: LogEntry[] = []
+    let sizeBytes = 0
+    for (
+      let index = Math.max(from, this.#snapshot.index + 1);
+      index <= Math.min(through, this.#lastIndex);
+      index += 1
+    ) {
+      const entry = this.#tail.get(index) ?? this.#connection.one<LogEntry>(selectEntry, index)
+      if (entry === undefined)
+        throw new InvariantError(`the log has no entry ${index} between its first and last`)
+      sizeBytes += entry.data.length
+      if (entries.length > 0 && sizeBytes > sizeBytesMax) break
+      entries.push(entry)
+    }
+    return entries
+  }
+
+  /** Writes a Raft step atomically. With `isFlushed: false`, it is durable only once `flushed` resolves. */
+  persist(write: Write, durability?: Durability): void {
+    const { hardState, truncateFrom, append } = write
+    const lastKept = truncateFrom === null ? this.#lastIndex : Math.min(this.#lastIndex, truncateFrom - 1)
+    assert(lastKept >= this.#snapshot.index, 'what a snapshot covers is committed and never truncated')
+    append.forEach((entry, position) =>
+      assert(entry.index === lastKept + 1 + position, 'the log has no gaps and no entry twice'),
+    )
+    if (hardState !== null) assert(hardState.term >= this.#hardState.term, 'the term must not go back')
+    this.#connection.transaction(() => this.#write(write), durability)
+    if (hardState !== null) this.#hardState = hardState
+    if (truncateFrom !== null) {
+      this.#tail.truncateFrom(truncateFrom)
+      this.#measuredBytes = null
+    }
+    this.#tail.append(append)
+    for (const entry of append) this.#addedBytes += entrySizeBytes(entry)
+    this.#lastIndex = lastKept + append.length
+  }
+
+  #write({ hardState, truncateFrom, append }: Write): void {
+    if (hardState !== null)
+      this.#connection.run('UPDATE node SET term = ?, vote = ?', hardState.term, hardState.vote)
+    if (truncateFrom !== null) this.#connection.run('DELETE FROM entries WHERE "index" >= ?', truncateFrom)
+    for (const { index, term, kind, data } of append)
+      this.#connection.run('INSERT INTO entries VALUES (?, ?, ?, ?)', index, term, kind, data)
+  }
+
+  async flushed(): Promise<void> {
+    await this.#connection.flushed()
+  }
+
+  compact(index: LogIndex, term: Term, config: RaftConfig): void {
+    if (index <= this.#snapshot.index) return
+    assert(index <= this.#lastIndex, 'only entries that exist are dropped')
+    assert(this.termAt(index) === term, 'the state that covers the dropped entries was applied from them')
+    this.#writeSnapshotPoint({ index, term, config }, index + 1)
+    this.#setSnapshotPoint({ index, term, config })
+    this.#tail.dropThrough(index)
+  }
+
+  resetTo(index: LogIndex, term: Term, config: RaftConfig): void {
+    assert(index >= this.#snapshot.index, 'an installed snapshot is never older than the one before')
+    this.#connection.transaction(() => {
+      this.#writeSnapshotPoint({ index, term, config }, Number.MAX_SAFE_INTEGER)
+      // The snapshot may be from a newer term. The log's last term must never exceed the node's, and the node has not voted
+      // in the new term (Raft, section 5.1).
+      if (term > this.#hardState.term) this.#connection.run('UPDATE node SET term = ?, vote = NULL', term)
+    })
+    this.#setSnapshotPoint({ index, term, config })
+    if (term > this.#hardState.term) this.#hardState = { term, vote: null }
+    this.#tail.clear()
+    this.#lastIndex = index
+  }
+
+  #writeSnapshotPoint({ index, term, config }: SnapshotPoint, keepFrom: LogIndex): void {
+    this.#connection.transaction(() => {
+      this.#connection.run('DELETE FROM entries WHERE "index" < ?', keepFrom)
+      this.#connection.run(
+        'UPDATE node SET snapshot_index = ?, snapshot_term = ?, snapshot_config = ?',
+        index,
+        term,
+        JSON.stringify(config),
+      )
+    })
+  }
+
+  /** Updates the cached state. Call it only after the commit, because a full disk rolls the transaction back. */
+  #setSnapshotPoint(start: SnapshotPoint): void {
+    this.#snapshot = start
+    this.#measuredBytes = null
+  }
+
+  #beginIncarnation(id: IncarnationId): void {
+    this.#connection.transaction(() => {
+      this.#connection.run('INSERT INTO lives SELECT coalesce(max(starts), 0) + 1, ?, 0 FROM lives', id)
+      this.#connection.run(
+        'DELETE FROM lives WHERE starts <= (SELECT max(starts) FROM lives) - ?',
+        incarnationsMax,
+      )
+    })
+  }
+
+  incarnation(): Incarnation {
+    return this.#incarnation
+  }
+
+  /** Returns whether this directory has run the given incarnation up to at least `age`. */
+  hasIncarnation({ id, age }: { id: IncarnationId; age: number }): boolean {
+    return this.#connection.one('SELECT 1 FROM lives WHERE id = ? AND age >= ?', id, age) !== undefined
+  }
+
+  peerIncarnation(peer: MemberId): KnownIncarnation | null {
+    const sql =
+      'SELECT starts, id, age, last_term AS lastTerm, last_index AS lastIndex FROM peer_lives WHERE peer = ?'
+    return this.#connection.one<KnownIncarnation>(sql, peer) ?? null
+  }
+
+  /** Stores the peers' incarnations (null deletes one), and increments this node's age if `incrementAge` is set. */
+  saveIncarnations(incrementAge: boolean, known: ReadonlyMap<MemberId, KnownIncarnation | null>): void {
+    const { starts } = this.#incarnation
+    const age = this.#incarnation.age + (incrementAge ? 1 : 0)
+    this.#connection.transaction(() => {
+      if (incrementAge) this.#connection.run('UPDATE lives SET age = ? WHERE starts = ?', age, starts)
+      for (const [peer, incarnation] of known) {
+        if (incarnation === null) {
+          this.#connection.run('DELETE FROM peer_lives WHERE peer = ?', peer)
+          continue
+        }
+        this.#connection.run(
+          `INSERT OR REPLACE INTO peer_lives (peer, starts, id, age, last_term, last_index)
+           VALUES (?, ?, ?, ?, ?, ?)`,
+          peer,
+          incarnation.starts,
+          incarnation.id,
+          incarnation.age,
+          incarnation.lastTerm,
+          incarnation.lastIndex,
+        )
+      }
+    })
+    this.#incarnation = { ...this.#incarnation, age }
+  }
+
+  successions(): readonly RecoveryRecord[] {
+    return this.#recoveryRecords
+  }
+
+  setRecoveryRecords(records: readonly RecoveryRecord[]): void {
+    this.#connection.run('UPDATE node SET successions = ?', JSON.stringify(records))
+    this.#recoveryRecords = records
+  }
+
+  /** Marks the data directory as stale, so that the node refuses to start from it. */
+  markStale(reason: string): void {
+    this.#connection.run('UPDATE node SET superseded = ?', reason)
+  }
+
+  writtenRows(): number {
+    return this.#connection.writtenRows()
+  }
+
+  sizeBytes(): number {
+    if (this.#measuredBytes === null || this.#addedBytes >= measureAfterBytes) {
+      this.#measuredBytes = this.#connection.sizeBytes()
+      this.#addedBytes = 0
+    }
+    return this.#measuredBytes + this.#addedBytes
+  }
+
+  /** Erases the remnants of deleted rows from the database files. See `Connection.wipe`. */
+  async wipe(pause: () => Promise<void>): Promise<void> {
+    await this.#connection.wipe(pause)
+  }
+
+  close(): void {
+    this.#connection.close()
+  }
+}

@@ -1,0 +1,123 @@
+import type { Environment } from '../../util/environment.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import type { NodeConfig } from '../../util/node-config.ts'
+import type { RaftInput, RaftOptions } from '../raft/types.ts'
+
+/** Ticks per heartbeat: fine enough for a fast election. Idle ticks cost nothing. */
+const heartbeatTicks = 4
+/**
+ * A longer sleep would hide stalls. It is a multiple of the heartbeat, because Node.js wakes up even for a canceled timer,
+ * and a follower is awake at those times anyway.
+ */
+const sleepTicksMax = 2 * heartbeatTicks
+/** The lease as a fraction of the minimum election timeout. It tolerates 10% clock drift. */
+const leaseFraction = 0.8
+/** A timer that is later than this indicates a stall. */
+const lateTicksMax = 3
+/** The system clock's timers may fire slightly early. */
+const earlyTicksMax = 0.1
+
+type RaftTiming = Pick<RaftOptions, 'heartbeatTicks' | 'electionTicksMin' | 'electionTicksMax' | 'leaseMs'>
+
+function tickDurationMs({ heartbeatMs }: NodeConfig): number {
+  return heartbeatMs / heartbeatTicks
+}
+
+/** Converts the configured timeouts to the ticks and lease duration of the Raft core. */
+export function toRaftTiming(nodeConfig: NodeConfig): RaftTiming {
+  const { electionTimeoutMinMs, electionTimeoutMaxMs } = nodeConfig
+  return {
+    heartbeatTicks,
+    electionTicksMin: Math.ceil(electionTimeoutMinMs / tickDurationMs(nodeConfig)),
+    electionTicksMax: Math.ceil(electionTimeoutMaxMs / tickDurationMs(nodeConfig)),
+    leaseMs: electionTimeoutMinMs * leaseFraction,
+  }
+}
+
+type TickerOptions = Environment & {
+  /** Called when the scheduled tick is due, after pending messages were read. `isLate` indicates a stall. */
+  readonly wake: (isLate: boolean) => void
+  /** Called after a stall that was long enough for an election. */
+  readonly onStall: (lastedMs: number) => void
+}
+
+/**
+ * Generates ticks for the Raft core from the monotonic clock. It sleeps until a tick matters and counts the others lazily.
+ */
+export class Ticker {
+  readonly #options: TickerOptions
+  readonly #tickMs: number
+  /** The monotonic time through which ticks have been delivered. */
+  #countedMs: number
+  #expectedMs = Number.POSITIVE_INFINITY
+  #timerMs = Number.POSITIVE_INFINITY
+  #cancel: CancelTimer = () => undefined
+
+  constructor(options: TickerOptions) {
+    this.#options = options
+    this.#tickMs = tickDurationMs(options.nodeConfig)
+    // Align heartbeats with the other periodic timers (see `alignedDelayMs`).
+    this.#countedMs = options.clock.monotonicMs() - (options.clock.wallMs() % options.nodeConfig.heartbeatMs)
+  }
+
+  stop(): void {
+    this.#cancel()
+  }
+
+  /** Schedules a wake-up in at most `ticks` ticks. */
+  schedule(ticks: number): void {
+    const { clock } = this.#options
+    this.#expectedMs = this.#countedMs + Math.min(ticks, sleepTicksMax) * this.#tickMs
+    // Every message moves the deadline, and resetting the timer each time would dominate the CPU time of a busy node.
+    const earlyTicks = (this.#expectedMs - this.#timerMs) / this.#tickMs
+    if (earlyTicks >= 0 && earlyTicks < 2) return
+    this.#cancel()
+    const nowMs = clock.monotonicMs()
+    this.#timerMs = Math.max(nowMs, this.#expectedMs)
+    this.#cancel = clock.timer(this.#timerMs - nowMs, () => this.#wakeUp())
+  }
+
+  /** Returns the elapsed ticks, but holds back the scheduled one so that pending messages are processed first. */
+  takeElapsed(): readonly RaftInput[] {
+    return this.#countThrough(this.#expectedMs - this.#tickMs)
+  }
+
+  /** Returns the elapsed ticks, including the scheduled one. */
+  takeDue(): readonly RaftInput[] {
+    return this.#countThrough(this.#expectedMs)
+  }
+
+  /** Discards the undelivered ticks, in whole heartbeats. */
+  discardElapsed(): void {
+    const { clock, nodeConfig } = this.#options
+    // Truncate toward zero: the last tick may have been delivered early, and must not be delivered twice.
+    const uncounted = Math.trunc((clock.monotonicMs() - this.#countedMs) / nodeConfig.heartbeatMs)
+    this.#countedMs += uncounted * nodeConfig.heartbeatMs
+  }
+
+  #countThrough(lastMs: number): readonly RaftInput[] {
+    const throughMs = Math.min(this.#options.clock.monotonicMs(), lastMs)
+    const ticks = Math.floor((throughMs - this.#countedMs) / this.#tickMs + earlyTicksMax)
+    if (ticks < 1) return []
+    this.#countedMs += ticks * this.#tickMs
+    return Array.from({ length: ticks }, () => ({ kind: 'tick' }))
+  }
+
+  #wakeUp(): void {
+    const { clock, wake } = this.#options
+    const lateMs = clock.monotonicMs() - this.#timerMs
+    this.#timerMs = Number.POSITIVE_INFINITY
+    const isLate = lateMs > lateTicksMax * this.#tickMs
+    if (isLate) this.#reportStall(lateMs)
+    clock.defer(() => wake(isLate))
+  }
+
+  /** Logs a stall. Short ones are normal on a busy machine, so it warns only if an election was possible. */
+  #reportStall(lateMs: number): void {
+    const { logger, nodeConfig, onStall: stoodStill } = this.#options
+    const message = 'this process stood still'
+    if (lateMs < nodeConfig.electionTimeoutMaxMs) return logger.debug({ lateMs: Math.round(lateMs) }, message)
+    logger.warn({ lateMs: Math.round(lateMs) }, message)
+    stoodStill(lateMs)
+  }
+}

@@ -1,0 +1,138 @@
+/** Parsing, formatting and DNS resolution of `host:port` addresses. */
+import { lookup } from 'node:dns/promises'
+import { isIP, isIPv4, isIPv6 } from 'node:net'
+import { multiaddr } from '@multiformats/multiaddr'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { SoukError } from '../../util/errors.ts'
+import type { Clock } from '../../util/clock.ts'
+import type { MemberId } from '../../util/ids.ts'
+
+export type Address = { readonly host: string; readonly port: number }
+
+const hostNamePattern = /^(?!-)[A-Za-z0-9._-]{1,253}$/
+
+/** Parses `1.2.3.4:9080`, `[::1]:9080` or `name:9080`. @throws `invalid-request` */
+export function parseAddress(text: string): Address {
+  const colon = text.lastIndexOf(':')
+  const bracketed = text.slice(0, Math.max(0, colon))
+  const host = /^\[.*\]$/.test(bracketed) ? bracketed.slice(1, -1) : bracketed
+  const digits = text.slice(colon + 1)
+  const port = /^\d{1,5}$/.test(digits) ? Number(digits) : Number.NaN
+  const isValidHost =
+    isIPv4(host) || isIPv6(host) || (!bracketed.startsWith('[') && hostNamePattern.test(host))
+  if (!isValidHost || !(port <= 65_535))
+    throw new SoukError('invalid-request', `not an address host:port: ${text.slice(0, 300)}`)
+  return { host, port }
+}
+
+/** Converts `host:port` to a TCP multiaddr. With `peer`, a dial succeeds only if the remote has that peer id. */
+export function toMultiaddr(p2p: string, peer: MemberId | null = null): Multiaddr {
+  const { host, port } = parseAddress(p2p)
+  const family = isIPv4(host) ? 'ip4' : isIPv6(host) ? 'ip6' : 'dns'
+  return multiaddr(`/${family}/${host}/tcp/${port}${peer === null ? '' : `/p2p/${peer}`}`)
+}
+
+/** Extracts the remote socket address (unique per connection) and the remote host from a multiaddr. */
+export function parseRemoteAddress(address: Multiaddr): { readonly address: string; readonly host: string } {
+  const [, family = '', host = '', protocol = '', port = ''] = address.toString().split('/')
+  return { address: `${family}/${host}/${protocol}/${port}`, host }
+}
+
+/** Extracts the OS error (such as EADDRINUSE) from libp2p's listen error, which includes every attempt's stack. */
+export function describeListenError(error: unknown): string {
+  const text = String(error)
+  return /\bE[A-Z]{3,}: [^\n]+/.exec(text)?.[0] ?? (text.split('\n', 1)[0] as string)
+}
+
+/** DNS lookups share libuv's four threads with password hashing and file I/O, and can block one for seconds. */
+const concurrentLookupsMax = 2
+/** Long enough for a caller to dial the address it has just resolved without a second lookup. */
+const dnsCacheTtlMs = 10_000
+
+/** The signature of `dns.lookup` with `all: true`. */
+export type Lookup = (
+  host: string,
+  options: { readonly all: true },
+) => Promise<readonly { readonly address: string; readonly family: number }[]>
+
+/** Resolves host names, with a short-lived cache and a limit on concurrent lookups. */
+export class DnsResolver {
+  readonly #clock: Pick<Clock, 'timer'>
+  readonly #lookUp: Lookup
+  /** Pending and recent lookups, by host name. */
+  readonly #cache = new Map<string, Promise<readonly string[]>>()
+  readonly #waiting: (() => void)[] = []
+  #running = 0
+
+  constructor(clock: Pick<Clock, 'timer'>, lookUp: Lookup = lookup) {
+    this.#clock = clock
+    this.#lookUp = lookUp
+  }
+
+  /** Returns the IP addresses of a host, IPv4 first, or an empty list if the name does not resolve. */
+  resolve(host: string): Promise<readonly string[]> {
+    if (isIP(host) !== 0) return Promise.resolve([host])
+    const cached = this.#cache.get(host)
+    if (cached !== undefined) return cached
+    const result = this.#query(host)
+    this.#cache.set(host, result)
+    void result.then((found) =>
+      this.#clock.timer(found.length === 0 ? 0 : dnsCacheTtlMs, () => this.#cache.delete(host)),
+    )
+    return result
+  }
+
+  async #query(host: string): Promise<readonly string[]> {
+    if (this.#running === concurrentLookupsMax)
+      await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    else this.#running += 1
+    try {
+      const found = await this.#lookUp(host, { all: true })
+      const addresses = found
+        .toSorted((one, other) => one.family - other.family)
+        .map(({ address }) => address)
+      // Link-local addresses are unusable without a zone id. macOS returns one for `localhost`.
+      return [...new Set(addresses)].filter((address) => !address.startsWith('fe80:'))
+    } catch {
+      return []
+    } finally {
+      // Pass the slot to the next queued lookup.
+      const next = this.#waiting.shift()
+      if (next === undefined) this.#running -= 1
+      else next()
+    }
+  }
+}
+
+/** Returns `host:port`, with an IPv6 address in brackets. */
+export function formatAddress(host: string, port: number): string {
+  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+/** Expands `host:port` to one address per node behind the name. Implements `Transport.resolve`. */
+export async function resolveAll(p2p: string, resolver: DnsResolver): Promise<readonly string[]> {
+  const { host, port } = parseAddress(p2p)
+  const found = await resolver.resolve(host)
+  // Use one address family only, so that a dual-stack machine counts as one node.
+  const hosts = found.filter((one) => isIP(one) === isIP(found[0] ?? ''))
+  // For a single node keep the name, because its IP address may change.
+  return hosts.length === 1 ? [p2p] : hosts.map((one) => formatAddress(one, port))
+}
+
+/** Resolves `p2p` to the multiaddrs to dial. @throws If the name does not resolve or `signal` aborts first. */
+export async function resolveDialTargets(
+  p2p: string,
+  peer: MemberId | null,
+  resolver: DnsResolver,
+  signal: AbortSignal,
+): Promise<Multiaddr[]> {
+  const { host, port } = parseAddress(p2p)
+  const aborted = new Promise<never>((_, reject) => {
+    signal.addEventListener('abort', () => reject(new Error('its name server does not answer')), {
+      once: true,
+    })
+  })
+  const hosts = await Promise.race([resolver.resolve(host), aborted])
+  if (hosts.length === 0) throw new Error(`nobody knows a host ${host}`)
+  return hosts.map((one) => toMultiaddr(formatAddress(one, port), peer))
+}

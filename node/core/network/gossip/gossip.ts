@@ -1,0 +1,198 @@
+/** Gossipsub configuration, publishing and message validation. */
+import { gossipsub, TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
+import type { GossipSub, GossipSubComponents, Message, TopicValidatorFn } from '@chainsafe/libp2p-gossipsub'
+import type { PeerId } from '@libp2p/interface'
+import type { ClusterId } from '../../../util/ids.ts'
+import type { GossipMessage, GossipTopic, GossipVerdict } from '../messages.ts'
+import type { GossipPeerFilter } from './peers.ts'
+import type { GossipTrafficCounter } from './traffic.ts'
+import { toMemberId } from '../identity.ts'
+import { parseGossipJson, gossipSizeBytesMax, validateGossip, topicName } from './topics.ts'
+import type { GossipContext } from './topics.ts'
+import type { Clock, Logger } from '../../../util/clock.ts'
+
+/** A response to IWANT carries many messages in one RPC. The largest occur during a catalog import. */
+const gossipBufferBytesMax = 32 * 1024 * 1024
+/** Score penalty per rejected message. Gossipsub graylists a peer at -80. */
+const rejectionWeight = 10
+/** A peer's rejection count resets this long after its last rejected message. */
+const rejectionTtlMs = 60_000
+
+/**
+ * Scores peers by their rejected messages. Gossipsub's topic scores can't be used: they need the topic names at startup,
+ * when the cluster id may be unknown.
+ */
+export class RejectionScorer {
+  readonly #clock: Clock
+  readonly #counts = new Map<string, { count: number; lastMs: number }>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  add(peer: PeerId): void {
+    const id = peer.toString()
+    this.#counts.set(id, { count: this.#recent(id) + 1, lastMs: this.#clock.monotonicMs() })
+  }
+
+  /** Returns the application-specific part of the peer's gossipsub score (parameter P5 of the specification). */
+  score(id: string): number {
+    return -rejectionWeight * this.#recent(id)
+  }
+
+  #recent(id: string): number {
+    const entry = this.#counts.get(id)
+    if (entry === undefined) return 0
+    if (this.#clock.monotonicMs() - entry.lastMs <= rejectionTtlMs) return entry.count
+    this.#counts.delete(id)
+    return 0
+  }
+}
+
+const pruneBackoffMs = 5_000
+
+/** Returns the libp2p service factory for gossipsub. `topics` are full topic names, or null before the node joins. */
+export function gossipService(
+  rejections: RejectionScorer,
+  traffic: GossipTrafficCounter,
+  topics: readonly string[] | null,
+  peers: GossipPeerFilter,
+): (components: GossipSubComponents) => GossipSub {
+  const create = ungatedService(rejections, traffic, topics)
+  return (components) => peers.attach(create, components)
+}
+
+function ungatedService(
+  rejections: RejectionScorer,
+  traffic: GossipTrafficCounter,
+  topics: readonly string[] | null,
+): ReturnType<typeof gossipsub> {
+  return gossipsub({
+    globalSignaturePolicy: 'StrictSign',
+    allowPublishToZeroTopicPeers: true,
+    emitSelf: false,
+    // Detect duplicates by signature, so that each copy is not verified again. Only verified messages are cached.
+    fastMsgIdFn: ({ signature }) => Buffer.from(signature ?? []).toString('latin1'),
+    fallbackToFloodsub: false,
+    // The cluster is fully connected, so a small mesh suffices: 2 duplicates instead of 7 at 25 nodes.
+    D: 3,
+    Dlo: 2,
+    Dhi: 5,
+    Dout: 1,
+    Dscore: 2,
+    floodPublish: false,
+    // Regraft a member soon after it was pruned during a pause (the default is one minute).
+    pruneBackoff: pruneBackoffMs,
+    scoreParams: {
+      // With the colocation penalty, 15 nodes on one host would receive no messages.
+      IPColocationFactorWeight: 0,
+      appSpecificScore: (id) => rejections.score(id),
+      appSpecificWeight: 1,
+      // A paused or overloaded member misses IWANT deadlines, and the penalty would mute it for 30 s after it recovers. The
+      // handshake already excludes untrusted peers.
+      behaviourPenaltyWeight: 0,
+      // No score component in use decays, so avoid the default timer that fires every second.
+      decayInterval: rejectionTtlMs,
+    },
+    ...(topics === null ? {} : { allowedTopics: [...topics] }),
+    maxTopicBytesPerPeer: 64 * 1024,
+    decodeRpcLimits: {
+      maxSubscriptions: 64,
+      maxMessages: 2_000,
+      maxIhaveMessageIDs: 5_000,
+      maxIwantMessageIDs: 5_000,
+      maxIdontwantMessageIDs: 512,
+      maxControlMessages: 2_000,
+      maxPeerInfos: 16,
+    },
+    maxInboundDataLength: gossipBufferBytesMax,
+    maxOutboundBufferSize: gossipBufferBytesMax,
+    metricsRegister: traffic.register(),
+    // Required together with `metricsRegister`, but unused.
+    metricsTopicStrToLabel: new Map(),
+  })
+}
+
+/** Gossipsub's `publish` with the per-message options that its exported type omits. */
+type Publisher = {
+  publish(topic: string, data: Uint8Array, options: { floodPublish: boolean }): Promise<unknown>
+}
+
+const results: { readonly [V in GossipVerdict]: TopicValidatorResult } = {
+  accept: TopicValidatorResult.Accept,
+  ignore: TopicValidatorResult.Ignore,
+  reject: TopicValidatorResult.Reject,
+}
+
+type GossipOptions = GossipContext & { pubsub: GossipSub; rejections: RejectionScorer; logger: Logger }
+
+/** Publishes and validates the messages of the cluster's gossipsub topics. */
+export class Gossip {
+  readonly #options: GossipOptions
+  #cluster: ClusterId | null = null
+  #publishing = 0
+  #flushWaiters: (() => void)[] = []
+
+  constructor(options: GossipOptions) {
+    this.#options = options
+  }
+
+  /** Subscribes to the cluster's topics. Later calls do nothing. */
+  join(cluster: ClusterId, topics: readonly GossipTopic[]): void {
+    if (this.#cluster !== null) return
+    this.#cluster = cluster
+    const { pubsub } = this.#options
+    for (const topic of topics) {
+      const name = topicName(cluster, topic)
+      pubsub.topicValidators.set(name, this.#validator(topic))
+      pubsub.subscribe(name)
+    }
+  }
+
+  publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>): void {
+    const { pubsub, logger } = this.#options
+    if (this.#cluster === null) return
+    const data = Buffer.from(JSON.stringify(message))
+    if (data.length > gossipSizeBytesMax) {
+      logger.error(
+        { topic, sizeBytes: data.length, sizeBytesMax: gossipSizeBytesMax },
+        'a gossip message is too large and was not published; members will have to pull',
+      )
+      return
+    }
+    this.#publishing += 1
+    const publisher = pubsub as unknown as Publisher
+    publisher
+      // Heartbeats repeat, so they can use the mesh. Other topics are flooded so that they need not wait for one.
+      .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'presence' })
+      .catch((error: unknown) =>
+        logger.warn({ topic, reason: String(error) }, 'gossip could not be published'),
+      )
+      .finally(() => {
+        this.#publishing -= 1
+        if (this.#publishing === 0) for (const done of this.#flushWaiters.splice(0)) done()
+      })
+  }
+
+  /** Resolves when all pending publishes have been handed to libp2p. */
+  async flushed(): Promise<void> {
+    if (this.#publishing > 0) await new Promise<void>((resolve) => this.#flushWaiters.push(resolve))
+  }
+
+  #validator(topic: GossipTopic): TopicValidatorFn {
+    return (forwarder: PeerId, message: Message) => {
+      // The author is the peer that signed the message, not the one that forwards it.
+      const verdict: GossipVerdict =
+        message.type === 'signed'
+          ? validateGossip(
+              topic,
+              parseGossipJson(Buffer.from(message.data).toString('utf8')),
+              toMemberId(message.from),
+              this.#options,
+            )
+          : 'reject'
+      if (verdict === 'reject') this.#options.rejections.add(forwarder)
+      return results[verdict]
+    }
+  }
+}

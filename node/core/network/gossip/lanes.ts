@@ -1,0 +1,33 @@
+import type { MemberId } from '../../../util/ids.ts'
+import { encodeFrame } from '../frames.ts'
+import { laneGossipProtocol } from '../handshake.ts'
+import type { GossipMessage, GossipTopic } from '../messages.ts'
+import type { PeerTable } from '../peer-table.ts'
+
+/** Fits a heartbeat. Larger messages use gossipsub, so that the author need not upload a copy per member. */
+const laneGossipSizeBytesMax = 4 * 1024
+
+/**
+ * Sends a small gossip message directly on the open main lanes, to `to` or to all peers. This avoids gossipsub's signing,
+ * verification and duplicates.
+ * Returns false and sends nothing if gossipsub is needed: for catalog versions, large messages, recipients without an open
+ * lane (`unconnected`), or peers on an older protocol.
+ */
+export function publishOnLanes<T extends GossipTopic>(
+  table: PeerTable,
+  unconnected: readonly MemberId[],
+  topic: T,
+  message: GossipMessage<T>,
+  to?: MemberId,
+): boolean {
+  if (topic === 'catalog') return false
+  const peers = to === undefined ? [...unconnected, ...table.connected().map(({ id }) => id)] : [to]
+  if (!peers.every((peer) => table.isMemberOfCluster(peer))) return false
+  const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))
+  if (links.some((link) => link === null || link.protocol < laneGossipProtocol)) return false
+  const frame = { kind: 'gossip', topic, message } as const
+  const sizeBytes = encodeFrame(frame)?.length ?? Number.POSITIVE_INFINITY
+  if (sizeBytes > laneGossipSizeBytesMax) return false
+  for (const link of links) link?.send(frame)
+  return true
+}

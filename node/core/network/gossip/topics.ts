@@ -1,0 +1,54 @@
+import { z } from 'zod'
+import { compiled } from '../../../util/id-schemas.ts'
+import type { ClusterId, MemberId } from '../../../util/ids.ts'
+import type { GossipMessage, GossipTopic, GossipVerdict } from '../messages.ts'
+import type { TransportHandlers } from '../port.ts'
+import { formatIssues } from '../frames.ts'
+import type { LogThrottle } from '../throttled-log.ts'
+import type { Logger } from '../../../util/clock.ts'
+
+/** Maximum gossip message size. Fits the largest catalog version; gossipsub silently drops 4 MiB or more. */
+export const gossipSizeBytesMax = 3 * 1024 * 1024
+
+/** Returns the full gossipsub topic name, `souk/CLUSTER/TOPIC`. */
+export function topicName(cluster: ClusterId, topic: GossipTopic): string {
+  return `souk/${cluster}/${topic}`
+}
+
+/** The dependencies of `validateGossip`. */
+export type GossipContext = {
+  logger: Logger
+  limiter: LogThrottle
+  /** Returns null while the transport is not running, in which case messages are ignored. */
+  handlers: () => TransportHandlers | null
+  isRemoved: (peer: MemberId) => boolean
+}
+
+/** Validates a JSON-decoded message against its topic's schema, runs the topic's handler and returns the verdict. */
+export function validateGossip<T extends GossipTopic>(
+  topic: T,
+  message: unknown,
+  from: MemberId,
+  { isRemoved, handlers, limiter, logger }: GossipContext,
+): GossipVerdict {
+  if (isRemoved(from)) return 'reject'
+  const handler = handlers()
+  if (handler === null) return 'ignore'
+  const schema = Object.hasOwn(handler.topics, topic)
+    ? compiled(handler.topics[topic] as z.ZodType<GossipMessage<T>>)
+    : z.never()
+  const parsed = schema.safeParse(message)
+  if (parsed.success) return handler.gossip(topic, parsed.data, from)
+  if (limiter.allows(`gossip ${topic} ${from}`))
+    logger.warn({ peer: from, topic, reason: formatIssues(parsed.error) }, 'malformed gossip; it is rejected')
+  return 'reject'
+}
+
+/** Parses JSON. Returns `undefined`, which every topic schema rejects, if the text is invalid. */
+export function parseGossipJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

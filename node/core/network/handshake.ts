@@ -1,0 +1,122 @@
+/**
+ * The handshake: each side sends a proof of the cluster secret, then a hello that describes the node. The proof signs both
+ * peer ids, which Noise has authenticated, so no other peer can replay it and it needs no nonce.
+ */
+import { z } from 'zod'
+import { SoukError } from '../../util/errors.ts'
+import type { Emitter } from '../../util/emitter.ts'
+import { clusterIdSchema, incarnationIdSchema, memberIdSchema, text } from '../../util/id-schemas.ts'
+import type { ClusterId, MemberId } from '../../util/ids.ts'
+
+/**
+ * The supported range of peer protocol versions. Two nodes need one version in common, so each release also supports the
+ * previous release's newest.
+ */
+export const peerProtocol = { oldest: 3, newest: 5 } as const
+/** The first protocol version that accepts `gossip` frames on a lane. */
+export const laneGossipProtocol = 4
+/** The first protocol version that supports `ping` and `relay` frames. */
+export const relayProtocol = 5
+/** Maximum number of recovery records in a hello. Members of clusters older than these are not fenced. */
+export const recoveryRecordsMax = 4
+
+const term = z.int().min(0)
+const index = z.int().min(0)
+
+const recoveryRecordSchema = z.object({
+  from: clusterIdSchema,
+  to: clusterIdSchema,
+  by: memberIdSchema,
+  signature: text().max(128),
+  addresses: z.array(text().max(300)).max(1_000).readonly(),
+})
+
+type Versions = { readonly oldest: number; readonly newest: number }
+
+function formatVersions({ oldest, newest }: Versions): string {
+  return oldest === newest ? `version ${newest}` : `versions ${oldest} to ${newest}`
+}
+
+/** The first frame in each direction. Proves knowledge of the cluster secret and reveals nothing about the node. */
+export const proofSchema = z.object({
+  /** The sender's newest supported protocol version. */
+  protocol: z.int(),
+  oldestProtocol: z.int().optional(),
+  /** One signature per key in the sender's keyring. */
+  signatures: z.array(text().max(64)).max(16),
+})
+export type Proof = z.infer<typeof proofSchema>
+
+/** The sender's description of itself. Sent only to authenticated peers, and again after joining a cluster. */
+export const helloSchema = z.object({
+  /** Null if the node has not joined a cluster yet. Such a node may only send join and bootstrap requests. */
+  clusterId: clusterIdSchema.nullable(),
+  /** The id of the shop's first cluster, before any restore or recovery. Release 0.5 omits this field and `url`. */
+  origin: clusterIdSchema.optional(),
+  node: text().max(63),
+  url: text().max(300).optional(),
+  /** The node's start count and (`life`) its current incarnation id. Both are durable before the first hello. */
+  starts: z.int().min(1),
+  life: incarnationIdSchema,
+  /** The receiver's newest incarnation that the sender has seen, for rollback detection. */
+  knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
+  /** Recovery records of the clusters that this one replaces. They fence the old members. */
+  successions: z.array(recoveryRecordSchema).max(recoveryRecordsMax).readonly(),
+  /** The sender's last log entry, for detecting a member whose log was rolled back. */
+  lastTerm: term,
+  lastIndex: index,
+})
+export type Hello = z.infer<typeof helloSchema>
+
+/** The part of the keyring that the handshake needs. */
+export type ProofSigner = {
+  /** Returns one signature per key. */
+  sign(label: 'hello', payload: string): readonly string[]
+  /** Returns whether any signature matches any key. */
+  verify(label: 'hello', payload: string, signatures: readonly string[]): boolean
+  /** Emits when the keys change. */
+  readonly changed: Emitter
+}
+
+/** Returns the text to sign. It includes the version range to prevent downgrade attacks. */
+function payload(from: MemberId, to: MemberId, { oldest, newest }: Versions): string {
+  return JSON.stringify([newest, oldest, from, to])
+}
+
+/** Creates the proof of the cluster secret that `from` sends to `to`. */
+export function makeProof(
+  signer: ProofSigner,
+  from: MemberId,
+  to: MemberId,
+  versions: Versions = peerProtocol,
+): Proof {
+  const signatures = [...signer.sign('hello', payload(from, to, versions))]
+  return { protocol: versions.newest, oldestProtocol: versions.oldest, signatures }
+}
+
+/**
+ * Verifies the proof that `from` sent to `to`.
+ * @throws `conflict` if no protocol version is shared, `forbidden` if no signature is valid.
+ */
+export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to: MemberId): void {
+  const { protocol: newest, oldestProtocol: oldest = newest } = proof
+  if (newest < peerProtocol.oldest || oldest > peerProtocol.newest)
+    throw new SoukError(
+      'conflict',
+      `the peer speaks ${formatVersions({ oldest, newest })} of the peer protocol and this node ${formatVersions(peerProtocol)}; see docs/upgrading.md`,
+    )
+  if (!signer.verify('hello', payload(from, to, { oldest, newest }), proof.signatures))
+    throw new SoukError(
+      'forbidden',
+      "the peer does not hold this cluster's secret; the secret files of two nodes must have a key in common",
+    )
+}
+
+/** Checks that the peer does not belong to another cluster. A node without a cluster matches any. @throws `forbidden` */
+export function checkCluster(hello: Hello, ownCluster: ClusterId | null): void {
+  if (ownCluster === null || hello.clusterId === null || hello.clusterId === ownCluster) return
+  throw new SoukError(
+    'forbidden',
+    `the peer belongs to cluster ${hello.clusterId} and this node to cluster ${ownCluster}; a node can't be moved between clusters, empty its data directory to let it join another`,
+  )
+}

@@ -1,0 +1,57 @@
+/** A node's identity is an Ed25519 key pair. The member id is its libp2p peer id, which embeds the public key. */
+import { generateKeyPairSync } from 'node:crypto'
+import { privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from '@libp2p/crypto/keys'
+import type { Ed25519PrivateKey, PeerId, PrivateKey } from '@libp2p/interface'
+import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
+import { assert } from '../../util/errors.ts'
+import { parseMemberId } from '../../util/ids.ts'
+import type { MemberId } from '../../util/ids.ts'
+
+/** Generates an identity. `privateKey` is in libp2p's protobuf encoding. */
+export function createIdentity(): { memberId: MemberId; privateKey: Uint8Array } {
+  const jwk = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' })
+  // libp2p's raw key format: the seed followed by the public key (RFC 8032, section 5.1.5).
+  const raw = Buffer.concat([
+    Buffer.from(jwk.d as string, 'base64url'),
+    Buffer.from(jwk.x as string, 'base64url'),
+  ])
+  const key = privateKeyFromRaw(raw) as Ed25519PrivateKey
+  return { memberId: toMemberId(peerIdFromPrivateKey(key)), privateKey: privateKeyToProtobuf(key) }
+}
+
+/** Converts a libp2p peer id to a member id. */
+export function toMemberId(peer: PeerId): MemberId {
+  return parseMemberId(peer.toString())
+}
+
+/** Converts a member id to a libp2p peer id. */
+export function toPeerId(member: MemberId): PeerId {
+  return peerIdFromString(member)
+}
+
+/** Signs `text` with the node's private key and returns the signature in base64. */
+export function signAs(identity: { memberId: MemberId; privateKey: Uint8Array }, text: string): string {
+  const signature = decodePrivateKey(identity).sign(Buffer.from(text))
+  assert(signature instanceof Uint8Array, 'Ed25519 signs at once')
+  return Buffer.from(signature).toString('base64')
+}
+
+/** Verifies a `signAs` signature against the public key embedded in the member id. */
+export function isSignedBy(member: MemberId, text: string, signature: string): boolean {
+  try {
+    return toPeerId(member).publicKey?.verify(Buffer.from(text), Buffer.from(signature, 'base64')) === true
+  } catch {
+    // Malformed peer id or signature.
+    return false
+  }
+}
+
+/** Decodes the identity's private key and asserts that it matches the member id. */
+export function decodePrivateKey(identity: { memberId: MemberId; privateKey: Uint8Array }): PrivateKey {
+  const key = privateKeyFromProtobuf(identity.privateKey)
+  assert(
+    peerIdFromPrivateKey(key).toString() === identity.memberId,
+    'the stored private key must belong to the stored member id',
+  )
+  return key
+}

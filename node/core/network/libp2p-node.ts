@@ -1,0 +1,97 @@
+import type { GossipSub } from '@chainsafe/libp2p-gossipsub'
+import type { Libp2p, PrivateKey } from '@libp2p/interface'
+import { tcp } from '@libp2p/tcp'
+import type { TCPSocketOptions } from '@libp2p/tcp'
+import { createLibp2p } from 'libp2p'
+import type { MemberId } from '../../util/ids.ts'
+import type { GossipPeerFilter } from './gossip/peers.ts'
+import type { PendingConnections } from './pending-connections.ts'
+import { parseRemoteAddress, toMultiaddr } from './address.ts'
+import { gossipService } from './gossip/gossip.ts'
+import type { RejectionScorer } from './gossip/gossip.ts'
+import type { GossipTrafficCounter } from './gossip/traffic.ts'
+import { toMemberId } from './identity.ts'
+import { patchedNoise } from './patches/noise.ts'
+import { patchedYamux } from './patches/yamux.ts'
+
+/** Maximum number of unauthenticated connections: twice what 25 nodes on one host open when restarting together. */
+export const unauthenticatedConnectionsMax = 100
+/** Covers 25 nodes dialing both ways, pending connections, joining nodes and removed members. */
+const connectionsMax = 500
+/** A whole cluster on one host may restart at once. With libp2p's default of 5, 242 of 600 links failed. */
+const inboundConnectionsPerSecondMax = 1_000
+/** Above the limit of `PendingConnections`, so that libp2p accepts new connections while evicted ones close. */
+const pendingConnectionsMax = 10 * unauthenticatedConnectionsMax
+/** Covers the lanes, gossip and an older release's ping, each with a replacement stream while it closes. */
+const inboundStreamsMax = 16
+/** Keeps a stalled Noise or yamux negotiation from holding a pending-connection slot. */
+const upgradeTimeoutMs = 4_000
+/** Timeout of one dial. Short, so that dead hosts don't hold dial slots. */
+export const dialTimeoutMs = 3_000
+
+/** Makes `[::]` accept IPv4 too. The transport passes its options on to `server.listen`, although their type lacks this one. */
+const dualStack: TCPSocketOptions & { ipv6Only: boolean } = { ipv6Only: false }
+
+type Services = { pubsub: GossipSub }
+/** A libp2p node with the gossipsub service. */
+export type Libp2pNode = Libp2p<Services>
+
+type Libp2pNodeOptions = {
+  privateKey: PrivateKey
+  /** `IP:port` addresses. Given a host name, libp2p would bind only one of its addresses. */
+  listen: readonly string[]
+  announce: string | undefined
+  /** Full topic names, or null until the node joins a cluster. */
+  topics: readonly string[] | null
+  rejections: RejectionScorer
+  traffic: GossipTrafficCounter
+  isRemoved: (peer: MemberId) => boolean
+  gossipPeers: GossipPeerFilter
+  strangers: PendingConnections
+}
+
+/** Creates the libp2p node without starting it, so that handlers and listeners can be registered first. */
+export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode> {
+  const { privateKey, listen, announce, rejections, traffic, topics, isRemoved, strangers } = options
+  return createLibp2p<Services>({
+    start: false,
+    privateKey,
+    addresses: {
+      listen: listen.map((address) => toMultiaddr(address).toString()),
+      ...(announce === undefined ? {} : { announce: [toMultiaddr(announce).toString()] }),
+    },
+    transports: [tcp({ listenOpts: dualStack })],
+    connectionEncrypters: [patchedNoise()],
+    streamMuxers: [patchedYamux(inboundStreamsMax)],
+    connectionManager: {
+      maxConnections: connectionsMax,
+      inboundConnectionThreshold: inboundConnectionsPerSecondMax,
+      maxIncomingPendingConnections: pendingConnectionsMax,
+      inboundUpgradeTimeout: upgradeTimeoutMs,
+      dialTimeout: dialTimeoutMs,
+      addressDialTimeout: dialTimeoutMs,
+      // Keep IPv4 first. libp2p prefers public IPv6 to private IPv4, but firewalls often allow only the latter.
+      addressSorter: () => 0,
+      // `Reconnector` retries forever. libp2p's own retries would give up, and would interfere with it.
+      reconnectRetries: 0,
+    },
+    // `ConnectionTracker` pings idle connections instead.
+    connectionMonitor: { enabled: false },
+    connectionGater: {
+      denyInboundConnection: (connection) => {
+        const { address, host } = parseRemoteAddress(connection.remoteAddr)
+        const abort = (): void => connection.abort(new Error('too many strangers'))
+        strangers.add(address, { host, abort })
+        connection.addEventListener('close', () => strangers.remove(address), { once: true })
+        return false
+      },
+      // Only outbound connections to removed members are denied: a removed member may dial in to learn its status.
+      denyDialPeer: (peer) => isRemoved(toMemberId(peer)),
+      denyOutboundEncryptedConnection: (peer) => isRemoved(toMemberId(peer)),
+      // Allow private IP addresses.
+      denyDialMultiaddr: () => false,
+    },
+    // No identify or ping service: they would leak information to unauthenticated peers.
+    services: { pubsub: gossipService(rejections, traffic, topics, options.gossipPeers) },
+  })
+}

@@ -1,0 +1,306 @@
+import { SoukError, assert, isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import type { z } from 'zod'
+import type { RaftMessage } from '../raft/types.ts'
+import { errorFromWire, errorToWire } from './frames.ts'
+import type { Frame, ParsedFrame, WireError, RawRequest, RelayFrame } from './frames.ts'
+import type { Hello, Proof } from './handshake.ts'
+import type { LogThrottle } from './throttled-log.ts'
+import type { Lane } from './port.ts'
+import { PendingRequests, notSentError } from './requests.ts'
+import type { Clock, Logger } from '../../util/clock.ts'
+
+/** The result of sending a frame. `full` signals backpressure: the frame was not queued. */
+export type PipeResult = 'queued' | 'full' | 'too-large'
+
+/** The frame channel underneath a `Link`: a libp2p stream, a relay circuit or a simulation. */
+export interface Pipe {
+  send(frame: Frame): PipeResult
+  /** Writes queued frames now instead of at the end of the current tick. */
+  flush(): void
+  /** Lifts the handshake's frame size limit. */
+  trusted(): void
+  /** Flushes the queue and closes the lane's entire connection. */
+  close(reason: string): void
+}
+
+/** The callbacks through which a `Link` reaches the local node. */
+export interface LinkHost {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly limiter: LogThrottle
+  proof(to: MemberId): Proof
+  hello(to: MemberId): Hello
+  /** Throws a `SoukError` to reject the peer, as does `accept`. */
+  acceptProof(from: MemberId, proof: Proof): void
+  accept(from: MemberId, hello: Hello): void
+  /** Called when the peer has proved the cluster secret. */
+  linkProved(link: Link): void
+  sameCluster(hello: Hello): boolean
+  /** Called each time both sides have accepted the other's latest hello. */
+  linkReady(link: Link): void
+  /** Called when either side rejects the handshake. */
+  linkRefused(link: Link, fault: SoukError): void
+  raft(link: Link, message: RaftMessage): void
+  /** Delivers a gossip message authored by the peer itself. */
+  gossip(link: Link, topic: string, message: unknown): void
+  relay(link: Link, frame: RelayFrame): void
+  /** Handles a request. `isSameCluster` reflects the latest hellos. */
+  request(from: MemberId, request: RawRequest, isSameCluster: boolean): Promise<unknown>
+}
+
+/** Time for a rejected peer to read the reason and disconnect before this node closes the connection. */
+const rejectionGraceMs = 300
+/** Maximum concurrent inbound requests per link. Further requests fail with `overloaded`. */
+const requestsInProgressMax = 1_024
+
+/** The protocol state of one lane to one peer: runs the handshake (proofs, then hellos), then dispatches frames. */
+export class Link {
+  readonly peer: MemberId
+  readonly lane: Lane
+  readonly #pipe: Pipe
+  readonly #host: LinkHost
+  readonly #pending: PendingRequests
+  /** The peer's latest accepted proof. */
+  #proof: Proof | null = null
+  #peerHello: Hello | null = null
+  /** Hellos sent that the peer has not yet acknowledged with `welcome`. */
+  #unackedHellos = 0
+  #inProgress = 0
+  #closed = false
+  #refused = false
+
+  constructor(options: { peer: MemberId; lane: Lane; pipe: Pipe; host: LinkHost }) {
+    this.peer = options.peer
+    this.lane = options.lane
+    this.#pipe = options.pipe
+    this.#host = options.host
+    this.#pending = new PendingRequests(options.host)
+  }
+
+  /** Whether the peer has proved the cluster secret and the link is still usable. */
+  get isAuthenticated(): boolean {
+    return this.#proof !== null && !this.#refused && !this.#closed
+  }
+
+  /** Whether both sides have accepted the other's latest hello. */
+  get ready(): boolean {
+    return !this.#closed && this.#peerHello !== null && this.#unackedHellos === 0
+  }
+
+  /** Whether the latest hellos of both sides name the same cluster. */
+  get isSameCluster(): boolean {
+    return this.#peerHello !== null && this.#host.sameCluster(this.#peerHello)
+  }
+
+  get hello(): Hello | null {
+    return this.#peerHello
+  }
+
+  /** The peer's newest supported protocol version, or 0 before its proof arrives. */
+  get protocol(): number {
+    return this.#proof?.protocol ?? 0
+  }
+
+  /** Sends this node's proof: as the first frame, and again after key rotation. */
+  sendProof(): void {
+    this.#pipe.send({ kind: 'proof', proof: this.#host.proof(this.peer) })
+  }
+
+  /**
+   * Handles key rotation. Sends a new proof so that the peer can drop the old keys, or rejects the peer if its proof used
+   * only keys that were removed.
+   */
+  onSecretChanged(): void {
+    const proof = this.#proof
+    if (this.#refused || this.#closed) return
+    try {
+      if (proof !== null) this.#host.acceptProof(this.peer, proof)
+      this.sendProof()
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      // Use a transient error code: the peer's new proof may be in flight, so the next connection may succeed.
+      this.#reject(new SoukError('unauthorized', error.message))
+    }
+  }
+
+  /** Sends this node's hello if the peer is authenticated. */
+  sendHello(): void {
+    if (!this.isAuthenticated) return
+    this.#unackedHellos += 1
+    this.#pipe.send({ kind: 'hello', hello: this.#host.hello(this.peer) })
+  }
+
+  /** Marks the link closed and fails its pending requests. */
+  onClosed(): void {
+    if (this.#closed) return
+    this.#closed = true
+    this.#pending.closeAll()
+  }
+
+  /** Sends a frame on a best-effort basis. Callers retry or time out. */
+  send(frame: Extract<Frame, { kind: 'raft' | 'gossip' | 'ping' | 'relay' }>): PipeResult {
+    return this.#pipe.send(frame)
+  }
+
+  /** Writes queued frames now instead of at the end of the current tick. */
+  flush(): void {
+    if (!this.#closed) this.#pipe.flush()
+  }
+
+  request<Answer>(
+    request: RawRequest,
+    responseSchema: z.ZodType<Answer>,
+    timeoutMs: number,
+  ): Promise<Answer> {
+    return this.#pending.request(request, responseSchema, timeoutMs, (id, sent) => {
+      const result = this.#pipe.send({ kind: 'request', id, request: sent })
+      if (result === 'full') throw notSentError('overloaded', 'the peer does not take what was sent before')
+      if (result === 'too-large') throw notSentError('too-large', `${sent.kind} does not fit into a frame`)
+    })
+  }
+
+  receive(parsed: ParsedFrame): void {
+    if (this.#closed) return
+    if (parsed.ok) this.#handle(parsed.frame)
+    else this.#onMalformed(parsed)
+  }
+
+  #onMalformed({ reason, requestId }: Extract<ParsedFrame, { ok: false }>): void {
+    if (this.#peerHello === null)
+      return this.#reject(new SoukError('invalid-request', `neither a proof nor a hello: ${reason}`))
+    const { limiter, logger } = this.#host
+    if (limiter.allows(`malformed ${this.peer}`))
+      logger.warn(
+        { peer: this.peer, lane: this.lane, reason },
+        'a peer sent a malformed frame; it is dropped',
+      )
+    if (requestId !== null) this.#respondWithError(requestId, new SoukError('invalid-request', reason))
+  }
+
+  #handle(frame: Frame): void {
+    if (frame.kind === 'refused') return this.#onRejected(frame.fault)
+    if (this.#refused) return
+    if (frame.kind === 'proof') return this.#onProof(frame.proof)
+    if (this.#proof === null)
+      return this.#reject(new SoukError('unauthorized', `a ${frame.kind} before the proof`))
+    if (frame.kind === 'hello') return this.#onHello(frame.hello)
+    // A peer sends its hello before it reads ours, so no other frame can legitimately come first.
+    if (this.#peerHello === null)
+      return this.#reject(new SoukError('unauthorized', `a ${frame.kind} before the hello`))
+    switch (frame.kind) {
+      case 'welcome':
+        if (this.#unackedHellos === 0) return
+        this.#unackedHellos -= 1
+        return this.#maybeReady()
+      case 'raft':
+        return this.#host.raft(this, frame.message)
+      case 'gossip':
+        return this.#host.gossip(this, frame.topic, frame.message)
+      case 'relay':
+        return this.#host.relay(this, frame)
+      case 'ping':
+        return void this.#pipe.send({ kind: 'pong' })
+      case 'pong':
+        return
+      case 'request':
+        return this.#serve(frame.id, frame.request)
+      case 'answer':
+        return this.#pending.onResponse(frame.id, frame.value)
+      case 'fault':
+        return this.#pending.onError(frame.id, frame.fault)
+      default: {
+        const never: never = frame
+        assert(false, `an unknown frame ${JSON.stringify(never)} must not pass the parser`)
+      }
+    }
+  }
+
+  /** Runs `check`. If it throws a `SoukError`, rejects the peer with that error and returns false. */
+  #isAccepted(check: () => void): boolean {
+    try {
+      check()
+      return true
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#reject(error)
+      return false
+    }
+  }
+
+  #onProof(proof: Proof): void {
+    const isFirst = this.#proof === null
+    if (!this.#isAccepted(() => this.#host.acceptProof(this.peer, proof))) return
+    this.#proof = proof
+    if (!isFirst) return
+    this.#host.linkProved(this)
+    this.sendHello()
+  }
+
+  #onHello(hello: Hello): void {
+    if (!this.#isAccepted(() => this.#host.accept(this.peer, hello))) return
+    this.#peerHello = hello
+    this.#pipe.trusted()
+    this.#pipe.send({ kind: 'welcome' })
+    this.#maybeReady()
+  }
+
+  #maybeReady(): void {
+    if (!this.ready) return
+    this.#host.linkReady(this)
+  }
+
+  #reject(fault: SoukError): void {
+    if (this.#refused) return
+    this.#refused = true
+    this.#peerHello = null
+    this.#pipe.send({ kind: 'refused', fault: errorToWire(fault) })
+    this.#host.linkRefused(this, fault)
+    this.#host.clock.timer(rejectionGraceMs, () => this.#pipe.close(fault.message))
+  }
+
+  #onRejected(wire: WireError): void {
+    const fault = errorFromWire(wire)
+    this.#host.linkRefused(this, new SoukError(fault.code, `the peer refused this node: ${fault.message}`))
+    this.#pipe.close('refused by the peer')
+  }
+
+  #serve(id: number, request: RawRequest): void {
+    if (this.#inProgress >= requestsInProgressMax)
+      return this.#respondWithError(
+        id,
+        notSentError('overloaded', 'too many requests of this peer are in progress'),
+      )
+    this.#inProgress += 1
+    this.#host.request(this.peer, request, this.isSameCluster).then(
+      (value) => {
+        this.#inProgress -= 1
+        this.#respond(id, request.kind, value)
+      },
+      (error: unknown) => {
+        this.#inProgress -= 1
+        if (!isSoukError(error))
+          this.#host.logger.error(
+            { peer: this.peer, request: request.kind, err: error },
+            'a request of a peer failed here',
+          )
+        this.#respondWithError(id, error)
+      },
+    )
+  }
+
+  #respond(id: number, kind: string, value: unknown): void {
+    if (this.#closed) return
+    const result = this.#pipe.send({ kind: 'answer', id, value })
+    if (result === 'queued') return
+    // The request has run, so `overloaded` would wrongly imply no effect. The peer sees an unknown outcome instead.
+    if (this.#host.limiter.allows(`answer ${result} ${this.peer}`))
+      this.#host.logger.warn({ peer: this.peer, request: kind, result }, 'an answer to a peer was dropped')
+    if (result === 'too-large')
+      this.#respondWithError(id, new SoukError('outcome-unknown', 'the answer does not fit into a frame'))
+  }
+
+  #respondWithError(id: number, error: unknown): void {
+    if (!this.#closed) this.#pipe.send({ kind: 'fault', id, fault: errorToWire(error) })
+  }
+}

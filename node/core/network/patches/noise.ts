@@ -1,0 +1,57 @@
+/**
+ * Monkey patches for two inefficiencies of @libp2p/noise 17 that dominate the cost of small messages:
+ * - It throws an exception per chunk to detect an incomplete message (`LengthPrefixedDecoder.decode`).
+ * - It writes the length prefix and the payload separately, which wakes the peer twice.
+ */
+import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
+import { noise } from '@libp2p/noise'
+
+/** Noise's length prefix: two bytes, big-endian. */
+const lengthSizeBytes = 2
+/** Returned while the length prefix is incomplete, which makes the decoder wait for more data. */
+const lengthMax = 2 ** 16 - 1
+
+/** A Uint8Array or Uint8ArrayList. `subarray()` returns all bytes contiguously. */
+type Bytes = { readonly byteLength: number; subarray(begin?: number, end?: number): Uint8Array }
+/** Private fields of Noise's encrypted stream. */
+type NoiseInternals = {
+  readonly decoder?: { lengthDecoder?: (data: Bytes) => number }
+  encrypt?: (message: Bytes) => Bytes
+}
+
+function decodeLength(data: Bytes): number {
+  if (data.byteLength < lengthSizeBytes) return lengthMax
+  const bytes = data.subarray(0, lengthSizeBytes)
+  return (bytes[0] as number) * 256 + (bytes[1] as number)
+}
+
+/** Patches an encrypted stream. Does nothing if the library's internals have changed. */
+function patchStream(stream: MessageStream): void {
+  const internals = stream as unknown as NoiseInternals
+  if (typeof internals.decoder?.lengthDecoder === 'function') internals.decoder.lengthDecoder = decodeLength
+  const encrypt = internals.encrypt?.bind(stream)
+  if (encrypt !== undefined) internals.encrypt = (message) => encrypt(message).subarray()
+}
+
+type NoiseComponents = Parameters<ReturnType<typeof noise>>[0]
+
+/** Returns the Noise connection encrypter with both patches applied. */
+export function patchedNoise(): (components: NoiseComponents) => ConnectionEncrypter {
+  const create = noise()
+  return (components) => {
+    const inner = create(components)
+    return {
+      protocol: inner.protocol,
+      secureInbound: async (connection, options) => {
+        const secured = await inner.secureInbound(connection, options)
+        patchStream(secured.connection)
+        return secured
+      },
+      secureOutbound: async (connection, options) => {
+        const secured = await inner.secureOutbound(connection, options)
+        patchStream(secured.connection)
+        return secured
+      },
+    }
+  }
+}

@@ -1,0 +1,53 @@
+import type { CancelTimer } from '../../util/clock.ts'
+import type { SoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import type { Hello } from './handshake.ts'
+import type { Link } from './link.ts'
+import type { Lane, PeerInfo } from './port.ts'
+
+/** One inbound or outbound connection to a peer, direct or relayed. A peer may have several. */
+export class PeerConnection {
+  readonly peer: MemberId
+  /** The member that relays this connection; null for a direct one. */
+  readonly relay: MemberId | null
+  /** Number of relay router ticks since data last arrived. */
+  idleTicks = 0
+  readonly links = new Map<Lane, Link>()
+  /** Whether the peer has proved the cluster secret. */
+  isAuthenticated = false
+  /** Set if either side rejected the handshake. */
+  rejection: SoukError | null = null
+  /** Resolves when the handshake completes. Rejects if the connection closes first. */
+  readonly handshake = Promise.withResolvers<PeerInfo>()
+  /** Resolves when `open` becomes true. Rejects if the connection closes first. */
+  readonly opened = Promise.withResolvers<void>()
+  cancelTimer: CancelTimer = () => undefined
+  /** Whether the peer counts as connected: same cluster, not removed, and handshake complete on both lanes. */
+  open = false
+  /** Deferred deliveries of messages that arrived before the other lane finished its handshake. */
+  readonly earlyDeliveries: (() => void)[] = []
+  /** The address that this node dialed, or null for an inbound connection. */
+  address: string | null = null
+  readonly close: (reason: string) => void
+
+  constructor(peer: MemberId, close: (reason: string) => void, relay: MemberId | null) {
+    this.peer = peer
+    this.relay = relay
+    this.close = close
+    // Avoid unhandled rejections: nothing awaits these promises on an inbound connection.
+    for (const { promise } of [this.handshake, this.opened]) promise.catch(() => undefined)
+  }
+
+  /** Records that bytes arrived, even if they do not complete a frame. */
+  markActive(): void {
+    this.idleTicks = 0
+  }
+
+  get ready(): boolean {
+    return (this.links.get('main')?.ready ?? false) && (this.links.get('bulk')?.ready ?? false)
+  }
+
+  get hello(): Hello | null {
+    return this.links.get('main')?.hello ?? null
+  }
+}

@@ -1,0 +1,381 @@
+import { SoukError, assert } from '../../util/errors.ts'
+import { compiled } from '../../util/id-schemas.ts'
+import type { ErrorCode } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import type { z } from 'zod'
+import type { RaftMessage } from '../raft/types.ts'
+import { formatIssues } from './frames.ts'
+import type { RawRequest, RelayFrame } from './frames.ts'
+import { checkCluster, checkProof, makeProof, relayProtocol } from './handshake.ts'
+import type { Hello, Proof, ProofSigner } from './handshake.ts'
+import { validateGossip } from './gossip/topics.ts'
+import type { GossipContext } from './gossip/topics.ts'
+import type { GossipTopic, PeerRequestKind, PeerRequestOf, PeerResponseOf } from './messages.ts'
+import type { Lane, PeerInfo, TransportHandlers } from './port.ts'
+import { LogThrottle } from './throttled-log.ts'
+import { Link } from './link.ts'
+import type { LinkHost, Pipe } from './link.ts'
+import { PeerConnection } from './peer-connection.ts'
+import { notSentError } from './requests.ts'
+import type { Clock, Logger } from '../../util/clock.ts'
+
+/** Time allowed for the handshake, and for the acknowledgment of a repeated hello. */
+const handshakeTimeoutMs = 5_000
+/** Rejections that need an operator: wrong secret, incompatible release, other cluster or stale data directory. */
+const permanentRejectionCodes: ReadonlySet<ErrorCode> = new Set(['forbidden', 'conflict'])
+
+/** Rejected peers are redialed every few seconds, so a rejection that has not recurred by now is resolved. */
+const rejectionTtlMs = 10_000
+/** A peer sends about four messages on connecting. Raft and gossip resend any that are dropped. */
+const earlyMessagesMax = 16
+
+type PeerTableOptions = {
+  selfId: MemberId
+  signer: ProofSigner
+  clock: Clock
+  logger: Logger
+  /** Called when the peer has proved the cluster secret. */
+  onAuthenticated?: (connection: PeerConnection) => void
+  /** Called when a direct connection's handshake completes, even if the peer has no cluster yet. */
+  onReady?: (connection: PeerConnection) => void
+  /** Called when a connection to a member of this cluster becomes usable. */
+  onOpen?: (connection: PeerConnection) => void
+  /** Called when the last direct connection to the peer closes. */
+  onGone: (peer: MemberId, refused: boolean) => void
+  /** Called when a relay frame arrives on an open, direct connection. */
+  onRelay: (link: Link, frame: RelayFrame) => void
+}
+
+/**
+ * Tracks all peers with their connections and lanes, and routes messages between them and the transport's handlers. Shared
+ * by the libp2p and the simulated transport.
+ */
+export class PeerTable implements LinkHost {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly limiter: LogThrottle
+  readonly gossipContext: GossipContext
+  readonly #options: PeerTableOptions
+  readonly #connections = new Map<MemberId, PeerConnection[]>()
+  readonly #connected = new Map<MemberId, PeerInfo>()
+  /** Records outbound connections only, so that unauthenticated peers can't grow the map. */
+  readonly #rejections = new Map<MemberId, { fault: SoukError; atMs: number }>()
+  #removed = new Set<MemberId>()
+  #handlers: TransportHandlers | null = null
+  #localHello: Omit<Hello, 'knows'> | null = null
+
+  constructor(options: PeerTableOptions) {
+    this.#options = options
+    this.clock = options.clock
+    this.logger = options.logger
+    this.limiter = new LogThrottle(options.clock)
+    const { logger, limiter } = this
+    this.gossipContext = {
+      logger,
+      limiter,
+      handlers: () => this.#handlers,
+      isRemoved: (peer) => this.isRemoved(peer),
+    }
+    options.signer.changed.on(() => {
+      for (const { links } of this.#all()) for (const link of links.values()) link.onSecretChanged()
+    })
+  }
+
+  /** Starts delivering messages to `handlers`. */
+  start(handlers: TransportHandlers): void {
+    assert(this.#localHello !== null, 'setHello must come before start: the first stream needs a hello')
+    this.#handlers = handlers
+  }
+
+  /** Closes all connections. No handler is called afterward. */
+  stop(): void {
+    this.#handlers = null
+    for (const connection of this.#all()) connection.close('this node is stopping')
+  }
+
+  get localHello(): Omit<Hello, 'knows'> | null {
+    return this.#localHello
+  }
+
+  setHello(own: Omit<Hello, 'knows'>): void {
+    const hasClusterChanged =
+      this.#localHello !== null &&
+      (this.#localHello.clusterId !== own.clusterId ||
+        this.#localHello.successions.length !== own.successions.length)
+    this.#localHello = own
+    if (!hasClusterChanged) return
+    for (const connection of this.#all()) {
+      // Repeat the hello, so that members of the new cluster connect and members of other clusters disconnect.
+      for (const link of connection.links.values()) link.sendHello()
+      this.#startHandshakeTimer(connection)
+    }
+  }
+
+  /**
+   * Sets the removed members and closes their connections. Only their RPCs are still served: a member that was removed
+   * while offline must be able to fetch the member list and hand off its carts.
+   */
+  setRemoved(removed: readonly MemberId[]): void {
+    this.#removed = new Set(removed)
+    for (const { open, peer, close } of this.#all())
+      if (open && this.#removed.has(peer)) close('the peer was removed from the cluster')
+  }
+
+  isRemoved(peer: MemberId): boolean {
+    return this.#removed.has(peer)
+  }
+
+  connected(): readonly PeerInfo[] {
+    return [...this.#connected.values()]
+  }
+
+  /** Returns the peers with which a handshake recently failed for a reason that needs an operator. */
+  refusals(): ReadonlyMap<MemberId, SoukError> {
+    const sinceMs = this.clock.monotonicMs() - rejectionTtlMs
+    const recent = [...this.#rejections].filter(([, { atMs }]) => atMs > sinceMs)
+    return new Map(recent.map(([peer, { fault }]) => [peer, fault]))
+  }
+
+  directConnections(peer: MemberId): readonly PeerConnection[] {
+    return this.connections(peer).filter(({ relay }) => relay === null)
+  }
+
+  /** Returns whether the peer is connected and authenticated as a node of this cluster. */
+  isMemberOfCluster(peer: MemberId): boolean {
+    return this.#connected.has(peer)
+  }
+
+  connections(peer: MemberId): readonly PeerConnection[] {
+    return this.#connections.get(peer) ?? []
+  }
+
+  /** Returns the peer of a live, fully handshaken connection dialed at `p2p`, or null. */
+  findReadyPeer(p2p: string): PeerInfo | null {
+    const connection = this.#all().find((other) => other.address === p2p && other.ready)
+    const hello = connection?.hello ?? null
+    return connection === undefined || hello === null ? null : { id: connection.peer, hello }
+  }
+
+  #all(): PeerConnection[] {
+    return [...this.#connections.values()].flat()
+  }
+
+  addConnection(
+    peer: MemberId,
+    close: (reason: string) => void,
+    relay: MemberId | null = null,
+  ): PeerConnection {
+    const connection = new PeerConnection(peer, close, relay)
+    this.#connections.set(peer, [...this.connections(peer), connection])
+    this.#startHandshakeTimer(connection)
+    return connection
+  }
+
+  /**
+   * Closes the connection if its handshake times out. No new dial happens while it exists, so a single lost frame would
+   * otherwise separate the two nodes forever.
+   */
+  #startHandshakeTimer(connection: PeerConnection): void {
+    connection.cancelTimer()
+    connection.cancelTimer = this.clock.timer(handshakeTimeoutMs, () => {
+      if (!connection.ready) connection.close('no hello in time')
+    })
+  }
+
+  addLink(connection: PeerConnection, lane: Lane, pipe: Pipe): Link | null {
+    if (connection.links.has(lane)) return null
+    const link = new Link({ peer: connection.peer, lane, pipe, host: this })
+    connection.links.set(lane, link)
+    link.sendProof()
+    return link
+  }
+
+  removeConnection(connection: PeerConnection): void {
+    const { peer } = connection
+    const left = this.connections(peer).filter((other) => other !== connection)
+    if (left.length === this.connections(peer).length) return
+    if (left.length === 0) this.#connections.delete(peer)
+    else this.#connections.set(peer, left)
+    connection.open = false
+    connection.cancelTimer()
+    for (const link of connection.links.values()) link.onClosed()
+    const reason =
+      connection.rejection ?? notSentError('internal', 'the connection closed before the hellos went through')
+    connection.handshake.reject(reason)
+    connection.opened.reject(reason)
+    if (!left.some((other) => other.open) && this.#connected.delete(peer))
+      this.#handlers?.peerDisconnected(peer)
+    if (connection.relay === null && this.directConnections(peer).length === 0)
+      this.#options.onGone(peer, connection.rejection !== null)
+  }
+
+  proof(to: MemberId): Proof {
+    return makeProof(this.#options.signer, this.#options.selfId, to)
+  }
+
+  hello(to: MemberId): Hello {
+    assert(this.#localHello !== null, 'setHello must come before the first stream')
+    return { ...this.#localHello, knows: this.#handlers?.knows(to) ?? null }
+  }
+
+  acceptProof(from: MemberId, proof: Proof): void {
+    this.#requireHandlers()
+    checkProof(this.#options.signer, proof, from, this.#options.selfId)
+  }
+
+  accept(from: MemberId, hello: Hello): void {
+    // Must precede the cluster check: the hello of a recovered cluster carries the record that fences this one.
+    this.#requireHandlers().admit({ id: from, hello })
+    checkCluster(hello, this.#localHello?.clusterId ?? null)
+  }
+
+  #requireHandlers(): TransportHandlers {
+    if (this.#handlers !== null) return this.#handlers
+    throw new SoukError('no-primary', 'this node is stopping', {}, { retryAfterSeconds: 1 })
+  }
+
+  sameCluster(hello: Hello): boolean {
+    return hello.clusterId !== null && hello.clusterId === this.#localHello?.clusterId
+  }
+
+  #findConnection(link: Link): PeerConnection | undefined {
+    return this.connections(link.peer).find((other) => other.links.get(link.lane) === link)
+  }
+
+  linkProved(link: Link): void {
+    const connection = this.#findConnection(link)
+    if (connection === undefined || connection.isAuthenticated) return
+    connection.isAuthenticated = true
+    this.#options.onAuthenticated?.(connection)
+  }
+
+  linkReady(link: Link): void {
+    const connection = this.#findConnection(link)
+    if (connection === undefined || !connection.ready) return
+    const hello = connection.hello as Hello
+    this.#rejections.delete(link.peer)
+    if (connection.relay === null) this.#options.onReady?.(connection)
+    connection.handshake.resolve({ id: link.peer, hello })
+    if (connection.open || this.#removed.has(link.peer) || !this.sameCluster(hello)) return
+    connection.open = true
+    connection.opened.resolve()
+    this.#options.onOpen?.(connection)
+    const known = this.#connected.get(link.peer)
+    // Report a peer once per incarnation, not once per connection.
+    if (known?.hello.life !== hello.life) {
+      const info = { id: link.peer, hello }
+      this.#connected.set(link.peer, info)
+      this.#handlers?.peerConnected(info)
+    }
+    for (const deliver of connection.earlyDeliveries.splice(0)) deliver()
+  }
+
+  linkRefused(link: Link, fault: SoukError): void {
+    const connection = this.#findConnection(link)
+    if (connection !== undefined) {
+      connection.rejection ??= fault
+      // An open connection can be rejected after key rotation. Stop sending on it.
+      connection.open = false
+    }
+    const isDialled = (connection?.address ?? null) !== null
+    // Transient rejections, such as from a peer that is shutting down, are not recorded.
+    if (isDialled && permanentRejectionCodes.has(fault.code))
+      this.#rejections.set(link.peer, { fault, atMs: this.clock.monotonicMs() })
+    // Mutual rejections share a throttle key, as do all unauthenticated peers, which can invent any number of ids.
+    const isKnown = isDialled || connection?.isAuthenticated === true
+    if (this.limiter.allows(`refused ${isKnown ? link.peer : 'strangers'} ${fault.code}`))
+      this.logger.warn({ peer: link.peer, reason: fault.message }, 'a connection to a peer was refused')
+  }
+
+  raft(link: Link, message: RaftMessage): void {
+    this.#whenOpen(link, () => this.#handlers?.raft(link.peer, message))
+  }
+
+  gossip(link: Link, topic: string, message: unknown): void {
+    this.#whenOpen(link, () => validateGossip(topic as GossipTopic, message, link.peer, this.gossipContext))
+  }
+
+  relay(link: Link, frame: RelayFrame): void {
+    if (this.#findConnection(link)?.relay === null)
+      this.#whenOpen(link, () => this.#options.onRelay(link, frame))
+  }
+
+  /** Delivers only after the peer has accepted our hello, which may reveal to it that its data directory is stale. */
+  #whenOpen(link: Link, deliver: () => void): void {
+    const connection = this.#findConnection(link)
+    if (connection === undefined || this.#removed.has(link.peer) || !link.isSameCluster) return
+    if (connection.open) deliver()
+    else if (link.ready && connection.earlyDeliveries.length < earlyMessagesMax)
+      connection.earlyDeliveries.push(deliver)
+  }
+
+  async request(from: MemberId, request: RawRequest, isOfCluster: boolean): Promise<unknown> {
+    const handlers = this.#handlers
+    if (handlers === null) throw notSentError('internal', 'this node is stopping')
+    const { kind } = request
+    const schemas = Object.hasOwn(handlers.requests, kind) ? handlers.requests[kind] : undefined
+    if (schemas === undefined)
+      throw this.#invalidRequest(from, 'a request of a kind that this node does not know')
+    if (!isOfCluster && schemas.isForOutsiders !== true)
+      throw new SoukError('forbidden', 'a node that is in no cluster may only ask to join or to begin one')
+    const body = compiled(schemas.request).safeParse(request)
+    if (!body.success) throw this.#invalidRequest(from, `${kind}: ${formatIssues(body.error)}`)
+    return await handlers.request(from, { kind, ...body.data } as never)
+  }
+
+  #invalidRequest(peer: MemberId, reason: string): SoukError {
+    if (this.limiter.allows(`malformed ${peer}`))
+      this.logger.warn({ peer, reason }, 'a peer sent a malformed request; it is refused')
+    return new SoukError('invalid-request', reason)
+  }
+
+  /** Returns the lane of the newest open connection, or null. Older connections may belong to a past incarnation. */
+  openLink(to: MemberId, lane: Lane): Link | null {
+    return (
+      this.connections(to)
+        .findLast((connection) => connection.open)
+        ?.links.get(lane) ?? null
+    )
+  }
+
+  /** Returns the lane on which relay frames can be sent to a neighbor, or null if there is none. */
+  relayLink(to: MemberId, lane: Lane): Link | null {
+    const link = this.directConnections(to)
+      .findLast(({ open }) => open)
+      ?.links.get(lane)
+    return link !== undefined && link.protocol >= relayProtocol ? link : null
+  }
+
+  send(to: MemberId, message: RaftMessage): void {
+    const result = this.openLink(to, 'main')?.send({ kind: 'raft', message })
+    if (result === 'too-large')
+      this.logger.error({ peer: to, kind: message.kind }, 'a consensus message does not fit into a frame')
+    if (result === 'full' && this.limiter.allows(`slow ${to}`))
+      this.logger.info(
+        { peer: to },
+        'a peer does not take consensus messages as fast as they come; some are dropped',
+      )
+  }
+
+  /** Writes the peer's queued main-lane frames now instead of at the end of the current tick. */
+  flush(to: MemberId): void {
+    this.openLink(to, 'main')?.flush()
+  }
+
+  ask<K extends PeerRequestKind>(
+    to: MemberId,
+    request: PeerRequestOf<K>,
+    options: { timeoutMs: number; lane?: Lane },
+  ): Promise<PeerResponseOf<K>> {
+    const schemas = this.#handlers?.requests[request.kind]
+    let link = this.openLink(to, options.lane ?? 'main')
+    if (link === null && schemas?.isForOutsiders === true)
+      link =
+        this.connections(to)
+          .findLast((connection) => connection.ready)
+          ?.links.get('main') ?? null
+    if (link === null || schemas === undefined)
+      return Promise.reject(notSentError('internal', 'the peer is not connected'))
+    return link.request(request, schemas.response as z.ZodType<PeerResponseOf<K>>, options.timeoutMs)
+  }
+}

@@ -1,0 +1,81 @@
+/** A TCP probe for fast crash detection. Only a refused connection proves that no process listens. */
+import { connect } from 'node:net'
+import type { ProbeResult } from './port.ts'
+import { parseAddress } from './address.ts'
+import type { Address, DnsResolver } from './address.ts'
+
+/** A timeout is inconclusive, so failover is then left to the election timeout. */
+const probeTimeoutMs = 500
+/** The multistream-select 1.0 header that every dialer sends first. A live node echoes it. */
+const greeting = '\x13/multistream/1.0.0\n'
+/** A process that is being killed closes its connections slightly before its listening socket. */
+const retryDelayMs = 5
+
+/** This machine has no route for the address, typically because it lacks that IP version. */
+const noRouteCodes: ReadonlySet<unknown> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'])
+
+type Attempt = 'refused' | 'no-route' | 'unreachable' | 'greeted' | 'broken' | 'silent'
+
+/**
+ * Probes all IP addresses of the host, since the node may listen on only one. Returns `refused` only if every routable
+ * address refuses.
+ */
+export async function probe(p2p: string, resolver: DnsResolver): Promise<ProbeResult> {
+  const deadlineMs = performance.now() + probeTimeoutMs
+  const { host: name, port } = parseAddress(p2p)
+  const timedOut = new Promise<[]>((resolve) => setTimeout(resolve, probeTimeoutMs, []))
+  const hosts = await Promise.race([resolver.resolve(name), timedOut])
+  const results = await Promise.all(hosts.map((host) => probeAddress({ host, port }, deadlineMs)))
+  return (['open', 'unknown', 'refused'] as const).find((result) => results.includes(result)) ?? 'unknown'
+}
+
+/** Probes one IP address. Retries a connection that is accepted and then reset, which indicates a dying process. */
+async function probeAddress(address: Address, untilMs: number): Promise<ProbeResult | 'no-route'> {
+  for (;;) {
+    const leftMs = untilMs - performance.now()
+    if (leftMs <= 0) return 'open'
+    const result = await attempt(address, leftMs)
+    switch (result) {
+      case 'refused':
+      case 'no-route':
+        return result
+      case 'unreachable':
+        return 'unknown'
+      case 'greeted':
+      case 'silent':
+        return 'open'
+      case 'broken':
+        await new Promise((resolve) => setTimeout(resolve, retryDelayMs))
+        break
+      default: {
+        const never: never = result
+        return never
+      }
+    }
+  }
+}
+
+function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port })
+    let accepted = false
+    const done = (result: Attempt): void => {
+      clearTimeout(timeout)
+      socket.destroy()
+      resolve(result)
+    }
+    const timeout = setTimeout(() => done(accepted ? 'silent' : 'unreachable'), timeoutMs)
+    socket.on('connect', () => {
+      accepted = true
+      socket.write(greeting)
+    })
+    socket.on('data', () => done('greeted'))
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      // ECONNRESET implies that the port accepted the connection, even if it arrives before 'connect'.
+      if (accepted || error.code === 'ECONNRESET') done('broken')
+      else if (noRouteCodes.has(error.code)) done('no-route')
+      else done(error.code === 'ECONNREFUSED' ? 'refused' : 'unreachable')
+    })
+    socket.on('close', () => done(accepted ? 'broken' : 'unreachable'))
+  })
+}

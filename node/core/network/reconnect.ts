@@ -1,0 +1,154 @@
+import type { MemberId } from '../../util/ids.ts'
+import type { CancelTimer, Clock, Logger, Random } from '../../util/clock.ts'
+
+/** Jitter for the first dials, so that nodes that start together don't all dial at once. */
+const initialJitterMs = 100
+/** Delay before dialing a newly joined member. It dials first, which avoids duplicate connections. */
+const newcomerWaitMs = 1_000
+/** Initial reconnect backoff. Doubles up to `backoffMaxMs`. */
+const backoffMinMs = 100
+/** Low, because dials within a data center are cheap and a healed link should be used quickly. */
+const backoffMaxMs = 2_000
+/** After a disconnect, the node with the higher peer id waits this long for the other node to dial. */
+const higherIdDelayMs = 3_000
+/** Delay after a rejected handshake, which usually needs an operator. */
+const rejectedDelayMs = 3_000
+
+type ReconnectorOptions = {
+  selfId: MemberId
+  clock: Clock
+  random: Random
+  logger: Logger
+  /** Resolves once connected, possibly before the handshake completes. Rejects if the dial fails. */
+  dial: (peer: Peer) => Promise<void>
+  /** Returns whether a direct connection to the peer exists, even if it is still in the handshake. */
+  hasConnection: (peer: MemberId) => boolean
+}
+
+/** A member and its p2p address. */
+export type Peer = { readonly id: MemberId; readonly p2p: string }
+type Target = {
+  peer: Peer
+  attempts: number
+  cancel: CancelTimer | null
+  isDialing: boolean
+  isDisconnected: boolean
+}
+
+/** Keeps this node connected to all members, redialing forever with jittered exponential backoff. */
+export class Reconnector {
+  readonly #options: ReconnectorOptions
+  readonly #targets = new Map<MemberId, Target>()
+  #running = false
+
+  constructor(options: ReconnectorOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    this.#running = true
+    for (const target of this.#targets.values()) this.#schedule(target, this.#firstDelayMs())
+  }
+
+  stop(): void {
+    this.#running = false
+    for (const target of this.#targets.values()) target.cancel?.()
+    this.#targets.clear()
+  }
+
+  setPeers(peers: readonly Peer[]): void {
+    const isFirstList = this.#targets.size === 0
+    const wanted = new Map(peers.map((peer) => [peer.id, peer]))
+    for (const [id, target] of this.#targets) {
+      if (wanted.has(id)) continue
+      target.cancel?.()
+      this.#targets.delete(id)
+    }
+    for (const peer of peers) {
+      if (peer.id === this.#options.selfId) continue
+      const known = this.#targets.get(peer.id)
+      if (known !== undefined) {
+        if (known.peer.p2p !== peer.p2p) this.#onAddressChanged(known, peer)
+        continue
+      }
+      const target: Target = { peer, attempts: 0, cancel: null, isDialing: false, isDisconnected: false }
+      this.#targets.set(peer.id, target)
+      if (this.#running) this.#schedule(target, this.#firstDelayMs() + (isFirstList ? 0 : newcomerWaitMs))
+    }
+  }
+
+  /** Peers whose last dial failed or whose connection closed. Excludes new peers until their first dial ends. */
+  get disconnected(): MemberId[] {
+    return [...this.#targets.values()]
+      .filter(({ isDisconnected: isMissed }) => isMissed)
+      .map(({ peer }) => peer.id)
+  }
+
+  /** Resets the peer's backoff after a successful handshake. */
+  onConnected(id: MemberId): void {
+    const target = this.#targets.get(id)
+    if (target === undefined) return
+    target.attempts = 0
+    target.isDisconnected = false
+  }
+
+  /** Schedules a redial after the peer's last connection closed. `wasRejected`: the handshake was rejected. */
+  onDisconnected(id: MemberId, wasRejected: boolean): void {
+    const target = this.#targets.get(id)
+    if (target === undefined || !this.#running) return
+    target.isDisconnected = true
+    this.#schedule(target, wasRejected ? this.#jittered(rejectedDelayMs) : this.#nextDelayMs(target))
+  }
+
+  /** Dials the peer's new address without backoff. */
+  #onAddressChanged(target: Target, peer: Peer): void {
+    target.peer = peer
+    target.attempts = 0
+    if (this.#running) this.#schedule(target, this.#firstDelayMs())
+  }
+
+  #jittered(delayMs: number): number {
+    return delayMs * (0.5 + this.#options.random.next())
+  }
+
+  #firstDelayMs(): number {
+    return this.#options.random.next() * initialJitterMs
+  }
+
+  #nextDelayMs(target: Target): number {
+    const waitsForOther = this.#options.selfId > target.peer.id && target.attempts === 0
+    if (waitsForOther) return this.#jittered(higherIdDelayMs)
+    return this.#jittered(Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(target.attempts, 16)))
+  }
+
+  #schedule(target: Target, delayMs: number): void {
+    target.cancel?.()
+    target.cancel = this.#options.clock.timer(delayMs, () => {
+      target.cancel = null
+      this.#dial(target)
+    })
+  }
+
+  #dial(target: Target): void {
+    const { hasConnection, dial, logger } = this.#options
+    // If connected, `onDisconnected` schedules the next dial when needed.
+    if (target.isDialing || hasConnection(target.peer.id)) return
+    target.isDialing = true
+    target.attempts += 1
+    const { id, p2p } = target.peer
+    dial(target.peer).then(
+      () => {
+        target.isDialing = false
+        // The connection may already have closed again.
+        if (!hasConnection(id)) this.onDisconnected(id, false)
+      },
+      (error: unknown) => {
+        target.isDialing = false
+        target.isDisconnected = true
+        logger.debug({ peer: id, p2p, attempts: target.attempts, reason: String(error) }, 'a dial failed')
+        if (this.#running && this.#targets.get(id) === target && !hasConnection(id))
+          this.#schedule(target, this.#nextDelayMs(target))
+      },
+    )
+  }
+}

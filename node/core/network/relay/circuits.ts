@@ -1,0 +1,148 @@
+/**
+ * Circuits: connections between two members that a third member relays. Both ends run the ordinary handshake over a circuit, so
+ * it is one more connection in the peer table. The relay keeps no state.
+ */
+import type { MemberId } from '../../../util/ids.ts'
+import { parseFrameValue } from '../frames.ts'
+import type { Frame, RelayFrame } from '../frames.ts'
+import type { Link, Pipe, PipeResult } from '../link.ts'
+import type { PeerConnection } from '../peer-connection.ts'
+import type { PeerTable } from '../peer-table.ts'
+import { lanes } from '../port.ts'
+import type { Lane } from '../port.ts'
+
+/** One end of a circuit. */
+export type Circuit = {
+  /** Unique in the cluster. It begins with the id of the member that opened the circuit. */
+  readonly id: string
+  readonly relay: MemberId
+  /** Whether this node opened the circuit. */
+  readonly isOutbound: boolean
+  readonly connection: PeerConnection
+}
+
+type CircuitsOptions = {
+  readonly selfId: MemberId
+  readonly table: PeerTable
+  /** Whether the peer is another member. Knowing the cluster secret is not enough to relay or be relayed. */
+  readonly isMember: (peer: MemberId) => boolean
+  /** Whether the direct link to the peer works at this moment. */
+  readonly isLinkUp: (peer: MemberId) => boolean
+}
+
+/** Opens and accepts this node's circuits, and forwards the frames of other members' circuits. */
+export class Circuits {
+  readonly #options: CircuitsOptions
+  readonly #circuits = new Map<string, Circuit>()
+  #openedCount = 0
+
+  constructor(options: CircuitsOptions) {
+    this.#options = options
+  }
+
+  /** Returns the circuits that end at this node, including those that are still in the handshake. */
+  list(): Circuit[] {
+    return [...this.#circuits.values()]
+  }
+
+  /** Starts the handshake with `peer` through `relay`. The circuit closes if the relay does not reach the peer. */
+  open(peer: MemberId, relay: MemberId): void {
+    const { selfId, table } = this.#options
+    this.#openedCount += 1
+    this.#add(peer, {
+      id: `${selfId} ${table.localHello?.life} ${this.#openedCount}`,
+      relay,
+      isOutbound: true,
+    })
+  }
+
+  /** Handles a relay frame that arrived on a direct connection. */
+  receive(link: Link, frame: RelayFrame): void {
+    const { selfId, isMember } = this.#options
+    const isAllowed = isMember(link.peer) && isMember(frame.from)
+    if (frame.to === selfId) {
+      if (!isAllowed || !this.#deliver(link, frame)) this.#reset(link, frame)
+    } else if (frame.from === link.peer) {
+      // Forward only frames that the neighbor authored. This authenticates the sender and limits routes to one hop.
+      if (!isAllowed || !isMember(frame.to) || !this.#forward(link.lane, frame)) this.#reset(link, frame)
+    }
+  }
+
+  /** Forwards a frame. Returns false if there is no direct link to the destination. */
+  #forward(lane: Lane, frame: RelayFrame): boolean {
+    const { table } = this.#options
+    const result = table.relayLink(frame.to, lane)?.send(frame)
+    if (result !== undefined && result !== 'queued' && table.limiter.allows(`relay ${frame.to}`))
+      table.logger.warn({ from: frame.from, to: frame.to, result }, 'a relayed frame was dropped')
+    return result !== undefined
+  }
+
+  /** Delivers a frame to its circuit. Returns false if there is no such circuit. */
+  #deliver(link: Link, { from, circuit: id, payload }: RelayFrame): boolean {
+    const parsed = payload === null ? null : parseFrameValue(payload)
+    const isProof = parsed?.ok === true && parsed.frame.kind === 'proof'
+    const isOpening = isProof && id.startsWith(`${from} `)
+    const circuit = this.#circuits.get(id) ?? (isOpening ? this.#accept(from, id, link.peer) : undefined)
+    if (circuit?.connection.peer !== from || circuit.relay !== link.peer) return false
+    if (parsed === null) this.#remove(id)
+    // The direct link has recovered. Opening the circuit would divert its traffic and fail requests on closing.
+    else if (circuit.isOutbound && isProof && this.#options.isLinkUp(from)) this.#close(id)
+    else {
+      circuit.connection.markActive()
+      circuit.connection.links.get(link.lane)?.receive(parsed)
+    }
+    return true
+  }
+
+  /** Notifies the sender that its circuit is closed. */
+  #reset(link: Link, { from, to, circuit, payload }: RelayFrame): void {
+    if (payload !== null) link.send({ kind: 'relay', from: to, to: from, circuit, payload: null })
+  }
+
+  /** Accepts an inbound circuit, replacing any earlier one from that peer. */
+  #accept(peer: MemberId, id: string, relay: MemberId): Circuit {
+    for (const { connection, isOutbound } of this.list())
+      if (connection.peer === peer && !isOutbound) connection.close('the peer opened another circuit')
+    return this.#add(peer, { id, relay, isOutbound: false })
+  }
+
+  #add(peer: MemberId, route: Omit<Circuit, 'connection'>): Circuit {
+    const { table } = this.#options
+    const connection = table.addConnection(peer, () => this.#close(route.id), route.relay)
+    const circuit = { ...route, connection }
+    this.#circuits.set(route.id, circuit)
+    for (const lane of lanes) table.addLink(connection, lane, this.#createPipe(circuit, lane))
+    return circuit
+  }
+
+  #createPipe(circuit: Circuit, lane: Lane): Pipe {
+    return {
+      send: (frame) => this.#send(circuit, lane, frame),
+      flush: () => this.#options.table.relayLink(circuit.relay, lane)?.flush(),
+      // The connection to the relay limits the size of frames.
+      trusted: () => undefined,
+      close: () => this.#close(circuit.id),
+    }
+  }
+
+  #send({ id, relay, connection }: Circuit, lane: Lane, payload: Frame | null): PipeResult {
+    const { selfId, table } = this.#options
+    const link = this.#circuits.has(id) ? table.relayLink(relay, lane) : null
+    return link?.send({ kind: 'relay', from: selfId, to: connection.peer, circuit: id, payload }) ?? 'full'
+  }
+
+  #close(id: string): void {
+    const circuit = this.#circuits.get(id)
+    if (circuit !== undefined) this.#send(circuit, 'main', null)
+    this.#remove(id)
+  }
+
+  #remove(id: string): void {
+    const { table } = this.#options
+    const circuit = this.#circuits.get(id)
+    if (circuit === undefined) return
+    this.#circuits.delete(id)
+    // Deferred, because the caller may be iterating over the table's connections.
+    table.clock.defer(() => table.removeConnection(circuit.connection))
+  }
+}

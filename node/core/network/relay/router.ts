@@ -1,0 +1,147 @@
+/**
+ * Masks partial network partitions: detects that the direct link to a member has failed, and keeps a circuit through a third member
+ * open until the link is back (Alfatafta et al., "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning", 2020).
+ */
+import type { CancelTimer } from '../../../util/clock.ts'
+import type { MemberId } from '../../../util/ids.ts'
+import { alignedDelayMs } from '../../../util/timing.ts'
+import type { RelayFrame } from '../frames.ts'
+import { relayProtocol } from '../handshake.ts'
+import type { Link } from '../link.ts'
+import type { PeerConnection } from '../peer-connection.ts'
+import type { PeerTable } from '../peer-table.ts'
+import { Circuits } from './circuits.ts'
+import type { Circuit } from './circuits.ts'
+
+/** Idle time is counted in ticks, not wall time, so that a stall of this process is not blamed on its peers. */
+const tickMs = 500
+/** Above this cluster size ticks slow down with the heartbeats, so that idle links are not pinged needlessly. */
+const membersAtFullRate = 10
+/** Longer than the time between two heartbeats. */
+const pingAfterTicks = 3
+/** Short enough that an order is rerouted within the default `--order-wait`. */
+const failAfterTicks = 5
+/** How long a circuit stays open after the direct link recovers, so that in-flight requests can finish. */
+const lingerTicks = 4
+
+/** The state of the direct link to one member. */
+type Route = {
+  /** Consecutive ticks for which the link was down. It counts as failed from `failAfterTicks` on. */
+  downTicks: number
+  upTicks: number
+  /** The members that this member reports as not directly reachable. */
+  unreachable: readonly MemberId[]
+  /** Circuits opened so far, used to rotate through the relays. */
+  attempts: number
+}
+
+/** Chooses between the direct link and a relay for each member. */
+export class Router {
+  readonly #table: PeerTable
+  readonly #circuits: Circuits
+  #routes = new Map<MemberId, Route>()
+  #cancelTick: CancelTimer = () => undefined
+
+  constructor(selfId: MemberId, table: PeerTable) {
+    this.#table = table
+    this.#circuits = new Circuits({
+      selfId,
+      table,
+      isMember: (peer) => this.#routes.has(peer),
+      isLinkUp: (peer) =>
+        table
+          .directConnections(peer)
+          .some(({ open, idleTicks: silentTicks }) => open && silentTicks < failAfterTicks),
+    })
+  }
+
+  start(): void {
+    const { clock } = this.#table
+    const intervalMs = tickMs * Math.max(1, (this.#routes.size + 1) / membersAtFullRate)
+    this.#cancelTick = clock.timer(alignedDelayMs(clock, intervalMs), () => {
+      this.start()
+      this.#tick()
+    })
+  }
+
+  stop(): void {
+    this.#cancelTick()
+  }
+
+  /** Replaces the list of the other members. */
+  setMembers(members: readonly MemberId[]): void {
+    const create = (): Route => ({ downTicks: 0, upTicks: 0, unreachable: [], attempts: 0 })
+    this.#routes = new Map(members.map((id) => [id, this.#routes.get(id) ?? create()]))
+  }
+
+  /** Returns the members to which the direct link has failed, whether they are dead, relayed or cut off. */
+  unreachable(): MemberId[] {
+    return [...this.#routes].filter(([, { downTicks }]) => downTicks >= failAfterTicks).map(([id]) => id)
+  }
+
+  /** Records which members `member` can't reach directly, so that it is not chosen as a relay to them. */
+  setUnreachableFrom(member: MemberId, unreachable: readonly MemberId[]): void {
+    const route = this.#routes.get(member)
+    if (route !== undefined) route.unreachable = unreachable
+  }
+
+  /** Handles a relay frame that arrived on a direct connection. */
+  receive(link: Link, frame: RelayFrame): void {
+    this.#circuits.receive(link, frame)
+  }
+
+  #tick(): void {
+    for (const [peer, route] of this.#routes) this.#checkLink(peer, route)
+    const circuits = this.#circuits.list()
+    for (const circuit of circuits) this.#checkCircuit(circuit)
+    for (const [peer, route] of this.#routes) {
+      if (route.downTicks < failAfterTicks) continue
+      if (!circuits.some(({ connection }) => connection.peer === peer)) this.#openCircuit(peer, route)
+    }
+  }
+
+  #checkLink(peer: MemberId, route: Route): void {
+    const direct = this.#table.directConnections(peer).filter(({ open }) => open)
+    const isUp = direct.map((connection) => pollLiveness(connection)).includes(true)
+    // An established link fails immediately. A new member gets `failAfterTicks` to connect.
+    route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
+    route.upTicks = isUp ? route.upTicks + 1 : 0
+  }
+
+  #checkCircuit({ connection, relay, isOutbound }: Circuit): void {
+    const { peer } = connection
+    if (!pollLiveness(connection) || !this.#canRelay(relay)) return connection.close('the route has failed')
+    const upTicks = this.#routes.get(peer)?.upTicks ?? 0
+    // Only the circuit's opener closes it, because the link may have failed in one direction only.
+    if (isOutbound && upTicks >= lingerTicks) return connection.close('the direct link is back')
+    if (!connection.open || upTicks > 0) return
+    // The peer responds via the relay, so the direct connections are dead. Closing them triggers a reconnect.
+    for (const direct of this.#table.directConnections(peer))
+      if (direct.open) direct.close('the peer responds only through a relay')
+  }
+
+  #canRelay(member: MemberId): boolean {
+    return (this.#routes.get(member)?.upTicks ?? 0) > 0 && this.#table.relayLink(member, 'main') !== null
+  }
+
+  #openCircuit(peer: MemberId, route: Route): void {
+    const relays = [...this.#routes].filter(
+      ([id, { unreachable }]) => this.#canRelay(id) && !unreachable.includes(peer),
+    )
+    const [relay] = relays[route.attempts % Math.max(1, relays.length)] ?? []
+    // A rejected handshake would be rejected through a relay too.
+    if (relay === undefined || this.#table.refusals().has(peer)) return
+    route.attempts += 1
+    this.#circuits.open(peer, relay)
+  }
+}
+
+/** Counts one idle tick, pings the peer if due, and returns whether the connection still counts as alive. */
+function pollLiveness(connection: PeerConnection): boolean {
+  const link = connection.links.get('main')
+  // Older protocol versions do not respond to pings.
+  if (connection.relay === null && (link?.protocol ?? 0) < relayProtocol) return true
+  connection.idleTicks += 1
+  if (connection.open && connection.idleTicks >= pingAfterTicks) link?.send({ kind: 'ping' })
+  return connection.idleTicks < failAfterTicks
+}

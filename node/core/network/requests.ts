@@ -1,0 +1,109 @@
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { compiled } from '../../util/id-schemas.ts'
+import type { z } from 'zod'
+import { errorFromWire, formatIssues } from './frames.ts'
+import type { WireError, RawRequest } from './frames.ts'
+import type { CancelTimer, Clock, Logger } from '../../util/clock.ts'
+
+/** Maximum outstanding requests per link, about one second of peak load. Further requests fail with `overloaded`. */
+const pendingRequestsMax = 4_096
+
+type PendingRequest = {
+  kind: string
+  responseSchema: z.ZodType
+  resolve: (value: never) => void
+  reject: (fault: SoukError) => void
+  cancelTimer: CancelTimer
+}
+
+/** Creates an error for a request that was never sent, so that the caller can safely retry elsewhere. */
+export function notSentError(code: 'internal' | 'overloaded' | 'too-large', message: string): SoukError {
+  return new SoukError(
+    code,
+    message,
+    { notSent: true },
+    code === 'overloaded' ? { retryAfterSeconds: 1 } : {},
+  )
+}
+
+/** Matches responses to the outstanding requests of one link and enforces their timeouts. */
+export class PendingRequests {
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #pending = new Map<number, PendingRequest>()
+  #nextId = 1
+
+  constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  get count(): number {
+    return this.#pending.size
+  }
+
+  /**
+   * Registers a request and passes it to `send`, which must throw if nothing was sent.
+   * @throws The peer's error, `overloaded`, or `outcome-unknown` on a timeout.
+   */
+  request<Answer>(
+    request: RawRequest,
+    responseSchema: z.ZodType<Answer>,
+    timeoutMs: number,
+    send: (id: number, request: RawRequest) => void,
+  ): Promise<Answer> {
+    if (this.#pending.size >= pendingRequestsMax)
+      return Promise.reject(notSentError('overloaded', 'too many requests to this peer have no answer yet'))
+    const id = this.#nextId++
+    const { kind } = request
+    try {
+      send(id, request)
+    } catch (error) {
+      if (isSoukError(error)) return Promise.reject(error)
+      throw error
+    }
+    return new Promise((resolve, reject) => {
+      const cancelTimer = this.#clock.timer(timeoutMs, () => {
+        this.#pending.delete(id)
+        reject(new SoukError('outcome-unknown', `no answer to ${kind} within ${timeoutMs} ms`))
+      })
+      this.#pending.set(id, { kind, responseSchema, resolve, reject, cancelTimer })
+    })
+  }
+
+  /** Validates a response and settles its request. Responses that arrive after the timeout are ignored. */
+  onResponse(id: number, value: unknown): void {
+    const pending = this.#take(id)
+    if (pending === null) return
+    const parsed = compiled(pending.responseSchema).safeParse(value)
+    if (parsed.success) {
+      pending.resolve(parsed.data as never)
+      return
+    }
+    const reason = formatIssues(parsed.error)
+    // Logged because every member may respond the same way, in which case the caller's retries never succeed.
+    this.#logger.warn({ request: pending.kind, reason }, 'the answer of a peer is malformed')
+    pending.reject(new SoukError('outcome-unknown', `the answer to ${pending.kind} is malformed: ${reason}`))
+  }
+
+  onError(id: number, fault: WireError): void {
+    this.#take(id)?.reject(errorFromWire(fault))
+  }
+
+  /** Fails all outstanding requests with `outcome-unknown` after the link broke. */
+  closeAll(): void {
+    for (const { kind, reject, cancelTimer } of this.#pending.values()) {
+      cancelTimer()
+      reject(new SoukError('outcome-unknown', `the connection broke before ${kind} was answered`))
+    }
+    this.#pending.clear()
+  }
+
+  #take(id: number): PendingRequest | null {
+    const pending = this.#pending.get(id)
+    if (pending === undefined) return null
+    this.#pending.delete(id)
+    pending.cancelTimer()
+    return pending
+  }
+}

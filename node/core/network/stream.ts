@@ -1,0 +1,174 @@
+import type { Stream, StreamMessageEvent } from '@libp2p/interface'
+import type { MemberId } from '../../util/ids.ts'
+import { frameSizeBytesMax, FrameReader, encodeFrame, lengthSizeBytes, parseFrame } from './frames.ts'
+import type { Lane } from './port.ts'
+import type { Frame } from './frames.ts'
+import type { LogThrottle } from './throttled-log.ts'
+import type { Link, Pipe, PipeResult } from './link.ts'
+import type { GossipTrafficCounter } from './gossip/traffic.ts'
+import type { Clock, Logger } from '../../util/clock.ts'
+
+/** Raft and gossip resend, so their frames are dropped first. Allows one full batch in flight and the next. */
+const raftQueueBytesMax = 2 * frameSizeBytesMax
+/** Requests are dropped next. Responses are dropped last, because their work has already been done. */
+const requestQueueBytesMax = 3 * frameSizeBytesMax
+const responseQueueBytesMax = 4 * frameSizeBytesMax
+/** Target size of one write: large enough for a busy tick, small enough for frequent `drain` events. */
+const batchSizeBytes = 256 * 1024
+
+function queueBytesMax(kind: Frame['kind']): number {
+  switch (kind) {
+    case 'raft':
+    case 'gossip':
+      return raftQueueBytesMax
+    case 'request':
+    case 'relay':
+      return requestQueueBytesMax
+    case 'answer':
+    case 'fault':
+    case 'ping':
+    case 'pong':
+      return responseQueueBytesMax
+    case 'proof':
+    case 'hello':
+    case 'welcome':
+    case 'refused':
+      // Handshake frames are few and essential.
+      return Number.POSITIVE_INFINITY
+    default: {
+      const never: never = kind
+      return never
+    }
+  }
+}
+
+type StreamPipeOptions = {
+  stream: Stream
+  peer: MemberId
+  lane: Lane
+  clock: Clock
+  logger: Logger
+  limiter: LogThrottle
+  traffic: GossipTrafficCounter
+  /** Closes the connection after flushing. `abort` closes it immediately. */
+  close: (reason: string) => void
+  abort: (reason: string) => void
+}
+
+/** Carries a link's frames over one libp2p stream, with bounded queues and one batched write per tick. */
+export class StreamPipe implements Pipe {
+  readonly #options: StreamPipeOptions
+  readonly #stream: Stream
+  readonly #reader = new FrameReader()
+  #queue: Buffer[] = []
+  #queuedBytes = 0
+  #flushScheduled = false
+  #closing = false
+
+  constructor(options: StreamPipeOptions) {
+    this.#options = options
+    this.#stream = options.stream
+    // libp2p's own listener runs first and flushes its buffer in a microtask. This flush follows it.
+    this.#stream.addEventListener('drain', () => this.#scheduleFlush())
+    this.#stream.addEventListener('close', () => this.#end('the stream closed'))
+    this.#stream.addEventListener('remoteCloseWrite', () => this.#end('the peer closed the stream'))
+  }
+
+  /** Bytes buffered here and in libp2p. */
+  get queuedBytes(): number {
+    return this.#queuedBytes + this.#stream.writeBufferLength
+  }
+
+  /** Starts delivering incoming frames to the link. */
+  readInto(link: Link): void {
+    this.#stream.addEventListener('message', (event: StreamMessageEvent) => {
+      this.#reader.push(event.data.subarray())
+      this.#deliver(link)
+    })
+  }
+
+  trusted(): void {
+    this.#reader.sizeBytesMax = frameSizeBytesMax
+  }
+
+  send(frame: Frame): PipeResult {
+    if (this.#closing || this.queuedBytes > queueBytesMax(frame.kind)) return 'full'
+    const bytes = encodeFrame(frame)
+    if (bytes === null) return 'too-large'
+    if (frame.kind === 'gossip') this.#options.traffic.sent(bytes.length - lengthSizeBytes)
+    this.#queue.push(bytes)
+    this.#queuedBytes += bytes.length
+    this.#scheduleFlush()
+    return 'queued'
+  }
+
+  flush(): void {
+    if (this.#closing) return
+    try {
+      while (this.#queue.length > 0 && !this.#stream.writableNeedsDrain) this.#stream.send(this.#nextBatch())
+    } catch (error) {
+      this.#options.logger.debug(
+        { peer: this.#options.peer, reason: String(error) },
+        'a write to a peer failed',
+      )
+      this.#end('a write failed')
+    }
+  }
+
+  close(reason: string): void {
+    if (this.#closing) return
+    this.flush()
+    this.#closing = true
+    this.#options.close(reason)
+  }
+
+  #deliver(link: Link): void {
+    try {
+      for (let text = this.#reader.next(); text !== null; text = this.#reader.next()) {
+        const parsed = parseFrame(text)
+        if (parsed.ok && parsed.frame.kind === 'gossip')
+          this.#options.traffic.received(Buffer.byteLength(text))
+        link.receive(parsed)
+      }
+    } catch (error) {
+      const { peer, lane, logger, limiter } = this.#options
+      // Unauthenticated peers share one throttle key, because they can invent any number of ids.
+      if (limiter.allows(`stream ${link.isAuthenticated ? peer : 'of a stranger'}`))
+        logger.warn(
+          { peer, lane, reason: String(error) },
+          'the stream of a peer can’t be read on; it is closed',
+        )
+      this.#end('unreadable')
+    }
+  }
+
+  #scheduleFlush(): void {
+    if (this.#flushScheduled || this.#closing) return
+    this.#flushScheduled = true
+    this.#options.clock.defer(() => {
+      this.#flushScheduled = false
+      this.flush()
+    })
+  }
+
+  #nextBatch(): Buffer {
+    let count = 0
+    let sizeBytes = 0
+    while (count < this.#queue.length && (count === 0 || sizeBytes < batchSizeBytes)) {
+      sizeBytes += this.#queue[count]?.length ?? 0
+      count += 1
+    }
+    const batch = count === 1 ? (this.#queue.shift() as Buffer) : Buffer.concat(this.#queue.splice(0, count))
+    this.#queuedBytes -= sizeBytes
+    return batch
+  }
+
+  /** Aborts the whole connection, which is unusable without this lane. `Reconnector` opens a new one. */
+  #end(reason: string): void {
+    if (this.#closing) return
+    this.#closing = true
+    this.#queue = []
+    this.#queuedBytes = 0
+    this.#options.abort(reason)
+  }
+}

@@ -1,0 +1,325 @@
+import type { Connection } from '@libp2p/interface'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import type { RaftMessage } from '../raft/types.ts'
+import type { Hello, ProofSigner } from './handshake.ts'
+import type {
+  GossipMessage,
+  GossipTopic,
+  PeerRequestKind,
+  PeerRequestOf,
+  PeerResponseOf,
+} from './messages.ts'
+import type { GossipTraffic, Lane, PeerInfo, ProbeResult, Transport, TransportHandlers } from './port.ts'
+import { GossipPeerFilter } from './gossip/peers.ts'
+import { PendingConnections } from './pending-connections.ts'
+import {
+  DnsResolver,
+  resolveDialTargets,
+  formatAddress,
+  describeListenError,
+  parseRemoteAddress,
+  parseAddress,
+  resolveAll,
+} from './address.ts'
+import { Gossip, RejectionScorer } from './gossip/gossip.ts'
+import { GossipTrafficCounter } from './gossip/traffic.ts'
+import { ConnectionTracker } from './connections.ts'
+import { decodePrivateKey } from './identity.ts'
+import { createLibp2pNode, dialTimeoutMs, unauthenticatedConnectionsMax } from './libp2p-node.ts'
+import type { Libp2pNode } from './libp2p-node.ts'
+import { findListenHosts } from './listen.ts'
+import type { Lookup } from './address.ts'
+import { PeerTable } from './peer-table.ts'
+import type { PeerConnection } from './peer-connection.ts'
+import { probe } from './probe.ts'
+import { Reconnector } from './reconnect.ts'
+import type { Peer } from './reconnect.ts'
+import { Router } from './relay/router.ts'
+import { notSentError } from './requests.ts'
+import { publishOnLanes } from './gossip/lanes.ts'
+import { topicName } from './gossip/topics.ts'
+import type { CancelTimer, Clock, Logger, Random } from '../../util/clock.ts'
+
+export { createIdentity } from './identity.ts'
+
+/** Interval for pinging idle connections and reopening lost gossip streams. */
+const maintenanceIntervalMs = 5_000
+
+type TransportOptions = {
+  identity: { readonly memberId: MemberId; readonly privateKey: Uint8Array }
+  /** The `host:port` to listen on. */
+  listen: string
+  /** The `host:port` at which peers reach this node, if different from `listen`. */
+  announce?: string
+  /** The cluster secret. */
+  keyring: ProofSigner
+  logger: Logger
+  clock: Clock
+  random: Random
+  /** Resolves host names. Defaults to the system resolver. */
+  lookUp?: Lookup
+}
+
+/** Creates the libp2p transport. Call `setHello` before `start`. */
+export function createTransport(options: TransportOptions): Transport {
+  return new Libp2pTransport(options)
+}
+
+/** Returns whether a dial failed because it reached this node itself. */
+function isSelfDial(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.some(isSelfDial)
+  return error instanceof Error && error.name === 'InvalidPeerIdError'
+}
+
+class Libp2pTransport implements Transport {
+  readonly routing: Router
+  readonly #options: TransportOptions
+  readonly #selfId: MemberId
+  readonly #table: PeerTable
+  readonly #reconnector: Reconnector
+  readonly #rejections: RejectionScorer
+  readonly #traffic = new GossipTrafficCounter()
+  readonly #resolver: DnsResolver
+  readonly #connections: ConnectionTracker
+  readonly #pendingConnections = new PendingConnections(unauthenticatedConnectionsMax)
+  readonly #gossipPeers = new GossipPeerFilter((connection) => this.#awaitHandshake(connection))
+  /** In-flight dials to addresses whose peer id is unknown. */
+  readonly #dials = new Map<string, Promise<PeerConnection>>()
+  #node: Libp2pNode | null = null
+  #gossip: Gossip | null = null
+  #handlers: TransportHandlers | null = null
+  #cancelMaintenance: CancelTimer = () => undefined
+  #stopped = false
+
+  constructor(options: TransportOptions) {
+    this.#options = options
+    this.#selfId = options.identity.memberId
+    const { clock, logger, random, keyring } = options
+    this.#resolver = new DnsResolver(clock, options.lookUp)
+    this.#rejections = new RejectionScorer(clock)
+    this.#table = new PeerTable({
+      selfId: this.#selfId,
+      signer: keyring,
+      clock,
+      logger,
+      onAuthenticated: (entry) => {
+        const connection = this.#connections.findConnection(entry)
+        if (connection !== undefined)
+          this.#pendingConnections.remove(parseRemoteAddress(connection.remoteAddr).address)
+      },
+      onReady: (connection) => this.#reconnector.onConnected(connection.peer),
+      onOpen: (entry) => this.#gossipPeers.onConnect(this.#connections.findConnection(entry)),
+      onGone: (peer, refused) => this.#reconnector.onDisconnected(peer, refused),
+      onRelay: (link, frame) => this.routing.receive(link, frame),
+    })
+    this.routing = new Router(this.#selfId, this.#table)
+    this.#connections = new ConnectionTracker({
+      table: this.#table,
+      gossipPeers: this.#gossipPeers,
+      traffic: this.#traffic,
+      clock,
+      logger,
+    })
+    this.#reconnector = new Reconnector({
+      selfId: this.#selfId,
+      clock,
+      random,
+      logger,
+      dial: async (peer) => {
+        await this.#connect(peer.p2p, peer.id, dialTimeoutMs)
+      },
+      hasConnection: (peer) => this.#table.directConnections(peer).length > 0,
+    })
+  }
+
+  async start(handlers: TransportHandlers): Promise<void> {
+    const { identity, listen, announce, logger } = this.#options
+    const fail = (error: unknown): never => {
+      throw new SoukError(
+        'internal',
+        `can't listen for peers at ${listen}: ${describeListenError(error)}`,
+        {},
+        { cause: error },
+      )
+    }
+    const { host, port } = parseAddress(listen)
+    const bound = (await findListenHosts(host, this.#resolver).catch(fail)).map((one) =>
+      formatAddress(one, port),
+    )
+    this.#table.start(handlers)
+    this.#handlers = handlers
+    const cluster = this.#table.localHello?.clusterId ?? null
+    const node = await createLibp2pNode({
+      privateKey: decodePrivateKey(identity),
+      listen: bound,
+      announce,
+      topics:
+        cluster === null
+          ? null
+          : Object.keys(handlers.topics).map((topic) => topicName(cluster, topic as GossipTopic)),
+      rejections: this.#rejections,
+      traffic: this.#traffic,
+      isRemoved: (peer) => this.#table.isRemoved(peer),
+      gossipPeers: this.#gossipPeers,
+      strangers: this.#pendingConnections,
+    })
+    this.#node = node
+    await this.#connections.start(node)
+    try {
+      await node.start()
+    } catch (error) {
+      fail(error)
+    }
+    logger.info({ bound }, 'accepting peers')
+    this.#joinGossip()
+    this.#reconnector.start()
+    this.routing.start()
+    this.#scheduleMaintenance()
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.#connections.stop()
+    this.#handlers = null
+    this.#reconnector.stop()
+    this.routing.stop()
+    this.#cancelMaintenance()
+    await this.#gossip?.flushed()
+    this.#table.stop()
+    await this.#node?.stop()
+  }
+
+  setPeers(peers: readonly Peer[]): void {
+    this.#reconnector.setPeers(peers)
+    this.routing.setMembers(peers.map(({ id }) => id).filter((id) => id !== this.#selfId))
+  }
+
+  setRemoved(removed: readonly MemberId[]): void {
+    this.#table.setRemoved(removed)
+  }
+
+  connected(): readonly PeerInfo[] {
+    return this.#table.connected()
+  }
+
+  refusals(): ReadonlyMap<MemberId, SoukError> {
+    return this.#table.refusals()
+  }
+
+  setHello(hello: Hello): void {
+    this.#table.setHello(hello)
+    this.#joinGossip()
+  }
+
+  send(to: MemberId, message: RaftMessage): void {
+    this.#table.send(to, message)
+  }
+
+  flush(to: MemberId): void {
+    this.#table.flush(to)
+  }
+
+  request<K extends PeerRequestKind>(
+    to: MemberId,
+    request: PeerRequestOf<K>,
+    options: { timeoutMs: number; lane?: Lane },
+  ): Promise<PeerResponseOf<K>> {
+    return this.#table.ask(to, request, options)
+  }
+
+  publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>, to?: MemberId): void {
+    if (this.#stopped || publishOnLanes(this.#table, this.#reconnector.disconnected, topic, message, to))
+      return
+    this.#gossip?.publish(topic, message)
+  }
+
+  gossipTraffic(): GossipTraffic {
+    return this.#traffic.read()
+  }
+
+  probe(p2p: string): Promise<ProbeResult> {
+    return probe(p2p, this.#resolver)
+  }
+
+  resolve(p2p: string): Promise<readonly string[]> {
+    return resolveAll(p2p, this.#resolver)
+  }
+
+  async dial(p2p: string, timeoutMs: number): Promise<PeerInfo> {
+    const known = this.#table.findReadyPeer(p2p)
+    if (known !== null) return known
+    const connection = await this.#connect(p2p, null, timeoutMs)
+    const late = Promise.withResolvers<never>()
+    const cancel = this.#options.clock.timer(timeoutMs, () =>
+      late.reject(notSentError('internal', `no hello from ${p2p} in time`)),
+    )
+    return Promise.race([connection.handshake.promise, late.promise]).finally(cancel)
+  }
+
+  /** Dials, reusing an in-flight dial: a joining node dials an address from `--join` and then again as a member's. */
+  #connect(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
+    if (peer !== null) return this.#dials.get(p2p) ?? this.#open(p2p, peer, timeoutMs)
+    return this.#dials.getOrInsertComputed(p2p, () =>
+      this.#open(p2p, peer, timeoutMs).finally(() => this.#dials.delete(p2p)),
+    )
+  }
+
+  async #open(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
+    if (this.#node === null || this.#stopped) throw notSentError('internal', 'this node is not started')
+    let connection: Connection
+    try {
+      const addresses = await resolveDialTargets(p2p, peer, this.#resolver, AbortSignal.timeout(timeoutMs))
+      // libp2p dials addresses sequentially, so extend the deadline in case the first ones drop packets.
+      const signal = AbortSignal.timeout(timeoutMs + (addresses.length - 1) * dialTimeoutMs)
+      connection = await this.#node.dial(addresses, { signal })
+    } catch (error) {
+      if (isSoukError(error)) throw error
+      throw new SoukError(
+        'internal',
+        `can't connect to ${p2p}: ${String(error)}`,
+        { notSent: true, self: isSelfDial(error) },
+        { cause: error },
+      )
+    }
+    const entry = this.#connections.findEntry(connection)
+    if (entry === undefined) throw notSentError('internal', `${p2p} closed the connection at once`)
+    entry.address = p2p
+    return entry
+  }
+
+  #joinGossip(): void {
+    const cluster = this.#table.localHello?.clusterId ?? null
+    const handlers = this.#handlers
+    if (cluster === null || handlers === null || this.#node?.status !== 'started' || this.#gossip !== null)
+      return
+    this.#gossip = new Gossip({
+      pubsub: this.#node.services.pubsub,
+      rejections: this.#rejections,
+      logger: this.#options.logger,
+      limiter: this.#table.limiter,
+      handlers: () => this.#handlers,
+      isRemoved: (peer) => this.#table.isRemoved(peer),
+    })
+    this.#gossip.join(cluster, Object.keys(handlers.topics) as GossipTopic[])
+  }
+
+  /** Gates gossip streams. Members open theirs only after authenticating, so any other peer is rejected immediately. */
+  async #awaitHandshake(connection: Connection): Promise<void> {
+    const entry = this.#connections.findEntry(connection)
+    if (entry?.isAuthenticated !== true) throw new Error('nothing is served before the proof')
+    await entry.opened.promise
+  }
+
+  /** Periodically pings idle connections and reopens broken gossip streams, which gossipsub does not do itself. */
+  #scheduleMaintenance(): void {
+    this.#cancelMaintenance = this.#options.clock.timer(maintenanceIntervalMs, () => {
+      this.#connections.pingIdle()
+      const protocols = this.#node?.services.pubsub.protocols ?? []
+      for (const { id } of this.#table.connected())
+        if (!this.#connections.hasStream(id, protocols))
+          this.#gossipPeers.onConnect(this.#connections.findOpenConnection(id))
+      this.#scheduleMaintenance()
+    })
+  }
+}

@@ -1,0 +1,51 @@
+/** Above this many unconfirmed rounds, every second one is dropped. That can only shorten the lease. */
+const roundsKeptMax = 1024
+
+/** The primary's lease (dissertation 6.4.1). It runs from the send time of the latest round that a quorum acknowledged. */
+export class Lease {
+  readonly #leaseMs: number
+  #latestRound = 0
+  /** Oldest first. */
+  #rounds: { round: number; sentAtMs: number }[] = []
+  #untilMs = -Infinity
+  /** Earlier rounds do not extend the lease, because they were sent before it was dropped for a transfer. */
+  #firstValidRound = 1
+
+  constructor(leaseMs: number) {
+    this.#leaseMs = leaseMs
+  }
+
+  get latestRound(): number {
+    return this.#latestRound
+  }
+
+  /** Returns the lease's expiry time, or -Infinity if it has expired at `nowMs`. */
+  untilMs(nowMs: number): number {
+    return this.#untilMs > nowMs ? this.#untilMs : -Infinity
+  }
+
+  beginRound(nowMs: number): number {
+    this.#latestRound += 1
+    this.#rounds.push({ round: this.#latestRound, sentAtMs: nowMs })
+    if (this.#rounds.length > roundsKeptMax)
+      this.#rounds = this.#rounds.filter((_, position) => position % 2 === 0)
+    return this.#latestRound
+  }
+
+  /** Extends the lease after a quorum acknowledged `round`, using the latest recorded round at or before it. */
+  confirm(round: number): void {
+    let position = this.#rounds.length - 1
+    while (position >= 0 && (this.#rounds[position]?.round ?? 0) > round) position -= 1
+    const confirmed = this.#rounds[position]
+    if (confirmed === undefined) return
+    this.#rounds.splice(0, position)
+    if (confirmed.round < this.#firstValidRound) return
+    this.#untilMs = Math.max(this.#untilMs, confirmed.sentAtMs + this.#leaseMs)
+  }
+
+  /** Gives up the lease. Only rounds sent afterward can renew it. */
+  drop(): void {
+    this.#untilMs = -Infinity
+    this.#firstValidRound = this.#latestRound + 1
+  }
+}

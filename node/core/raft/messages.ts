@@ -1,0 +1,133 @@
+/** Applies the term rules to a message (Raft 5.1), then dispatches it to its handler. */
+import { assert } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { ignoresVote, onPreVote, onPreVoteReply, onTimeoutNow, onVote, onVoteReply } from './election.ts'
+import { isWellFormedAppend, onAppend, onAppendReply, onHeartbeat, onHeartbeatReply } from './replication.ts'
+import { becomeFollower } from './roles.ts'
+import type { RaftState } from './state.ts'
+import { driveTransfer } from './transfer.ts'
+import { isFarAhead } from './types.ts'
+import type { RaftMessage } from './types.ts'
+
+export function onMessage(core: RaftState, from: MemberId, message: RaftMessage): void {
+  if (from === core.self || isFarAhead(message.term, core.term)) return
+  if (message.kind === 'append' && !isWellFormedAppend(message)) return
+  if (message.term < core.term) {
+    rejectStale(core, from, message)
+    return
+  }
+  if (message.term > core.term && !handleHigherTerm(core, from, message)) return
+  dispatch(core, from, message)
+}
+
+/** Rejects a request from an older term, which tells its sender the current term. Stale replies are dropped. */
+function rejectStale(core: RaftState, from: MemberId, message: RaftMessage): void {
+  const { term, log } = core
+  switch (message.kind) {
+    case 'pre-vote':
+      core.send(from, { kind: 'pre-vote-reply', term, granted: false })
+      return
+    case 'vote':
+      core.send(from, { kind: 'vote-reply', term, granted: false })
+      return
+    case 'append': {
+      const { previousIndex: matchIndex, round } = message
+      const refusal = { ok: false, matchIndex, conflictIndex: 0, conflictTerm: 0 }
+      core.send(from, { kind: 'append-reply', term, ...refusal, round })
+      return
+    }
+    case 'heartbeat':
+      core.send(from, { kind: 'heartbeat-reply', term, round: message.round, lastIndex: log.lastIndex })
+      return
+    case 'pre-vote-reply':
+    case 'vote-reply':
+    case 'append-reply':
+    case 'heartbeat-reply':
+    case 'timeout-now':
+      return
+    default: {
+      const never: never = message
+      return never
+    }
+  }
+}
+
+/** Handles a message with a higher term, usually by adopting that term. Returns false if the message must be ignored. */
+function handleHigherTerm(core: RaftState, from: MemberId, message: RaftMessage): boolean {
+  switch (message.kind) {
+    case 'pre-vote':
+      return true
+    case 'vote':
+      if (ignoresVote(core, from, message)) return false
+      break
+    case 'pre-vote-reply':
+      // A granted pre-vote carries the proposed term, which no member has entered yet.
+      if (message.granted) return true
+      if (isNonMemberReply(core, from)) return false
+      break
+    case 'vote-reply':
+    case 'append-reply':
+    case 'heartbeat-reply':
+      if (isNonMemberReply(core, from)) return false
+      break
+    case 'append':
+    case 'heartbeat':
+    case 'timeout-now':
+      break
+    default: {
+      const never: never = message
+      return never
+    }
+  }
+  becomeFollower(core, message.term, null)
+  return true
+}
+
+/** Late replies from a removed member must not depose the primary (dissertation 4.2.3). */
+function isNonMemberReply(core: RaftState, from: MemberId): boolean {
+  return core.role === 'primary' && !core.progress.has(from)
+}
+
+function dispatch(core: RaftState, from: MemberId, message: RaftMessage): void {
+  switch (message.kind) {
+    case 'pre-vote':
+      onPreVote(core, from, message)
+      return
+    case 'pre-vote-reply':
+      onPreVoteReply(core, from, message)
+      return
+    case 'vote':
+      onVote(core, from, message)
+      return
+    case 'vote-reply':
+      onVoteReply(core, from, message)
+      return
+    case 'append':
+      followPrimary(core, from)
+      onAppend(core, from, message)
+      return
+    case 'heartbeat':
+      followPrimary(core, from)
+      onHeartbeat(core, from, message)
+      return
+    case 'append-reply':
+      onAppendReply(core, from, message)
+      return
+    case 'heartbeat-reply':
+      onHeartbeatReply(core, from, message)
+      if (core.transfer?.target === from) driveTransfer(core, true)
+      return
+    case 'timeout-now':
+      onTimeoutNow(core, from)
+      return
+    default: {
+      const never: never = message
+      return never
+    }
+  }
+}
+
+function followPrimary(core: RaftState, from: MemberId): void {
+  assert(core.role !== 'primary', 'there is one primary in a term (Raft, Election Safety)')
+  becomeFollower(core, core.term, from)
+}

@@ -1,0 +1,84 @@
+/** Primary transfer (leadership transfer; dissertation 3.10). */
+import type { MemberId } from '../../util/ids.ts'
+import { campaign } from './election.ts'
+import { becomeFollower, failTransfer } from './roles.ts'
+import type { RaftState } from './state.ts'
+
+/** Returns the active voter with the highest match index, or null. */
+function bestSuccessor(core: RaftState): MemberId | null {
+  let best: MemberId | null = null
+  for (const voter of [...core.config.voters].sort()) {
+    const progress = core.progress.get(voter)
+    if (progress === undefined || !progress.isRecent(core.tick, core.options.electionTicksMin)) continue
+    if (best === null || progress.matchIndex > (core.progress.get(best)?.matchIndex ?? 0)) best = voter
+  }
+  return best
+}
+
+/** Starts a transfer to `to`, or to the most up-to-date voter if null, and drops the lease. */
+export function beginTransfer(core: RaftState, ref: number, to: MemberId | null): void {
+  const target = to ?? bestSuccessor(core)
+  const isPossible =
+    core.role === 'primary' &&
+    core.transfer === null &&
+    target !== null &&
+    target !== core.self &&
+    core.isVoter(target)
+  if (!isPossible) {
+    core.effects.transfers.push({ ref, ok: false })
+    return
+  }
+  core.transfer = { ref, target, term: core.term, elapsedTicks: 0, timeoutNowSent: false }
+  core.lease.drop()
+}
+
+/** Sends `timeout-now` once the target has caught up. With `resend`, it sends it again in case it was lost. */
+export function driveTransfer(core: RaftState, resend: boolean): void {
+  const transfer = core.transfer
+  if (core.role !== 'primary' || transfer === null || (transfer.timeoutNowSent && !resend)) return
+  const progress = core.progress.get(transfer.target)
+  if (progress === undefined || !core.isVoter(transfer.target)) {
+    abortTransfer(core)
+    return
+  }
+  if (progress.matchIndex < core.log.lastIndex) return
+  transfer.timeoutNowSent = true
+  core.send(transfer.target, { kind: 'timeout-now', term: core.term })
+}
+
+/**
+ * Aborts a transfer after an election timeout. A target that was sent `timeout-now` could still campaign at any time,
+ * bypassing stickiness, so the primary must then win a new term before it holds a lease again.
+ */
+export function tickTransfer(core: RaftState): void {
+  const transfer = core.transfer
+  if (transfer === null) return
+  transfer.elapsedTicks += 1
+  const { electionTicksMin, electionTicksMax } = core.options
+  if (core.role === 'primary') {
+    if (transfer.elapsedTicks < electionTicksMin) return
+    if (!transfer.timeoutNowSent) return abortTransfer(core)
+    core.transfer = null
+    becomeFollower(core, core.term, null)
+    campaign(core, true)
+    // The transfer ends with this election, which the target may still win.
+    core.transfer = transfer
+  } else if (transfer.elapsedTicks >= electionTicksMin + electionTicksMax) {
+    failTransfer(core)
+  }
+}
+
+function abortTransfer(core: RaftState): void {
+  failTransfer(core)
+  core.lease.drop()
+}
+
+/**
+ * Asks the most up-to-date voter to campaign when the primary's own removal has committed, which saves an election timeout
+ * (dissertation 4.2.2).
+ */
+export function promptSuccessor(core: RaftState): void {
+  const successor = bestSuccessor(core)
+  if (successor === null) return
+  core.send(successor, { kind: 'timeout-now', term: core.term })
+}

@@ -1,0 +1,44 @@
+/**
+ * The worker thread that runs WAL checkpoints. It opens a connection per job, because SQLite removes the WAL only when the
+ * last connection closes.
+ */
+import { constants, setPriority } from 'node:os'
+import { parentPort } from 'node:worker_threads'
+import Database from 'better-sqlite3'
+import { StorageError, assert } from '../../util/errors.ts'
+import { checkpointStates } from './checkpoints.ts'
+import type { CheckpointJob } from './checkpoints.ts'
+import { translateError } from './connection.ts'
+
+/** Each round checkpoints what was written during the previous one. The WAL restarts only when fully checkpointed. */
+const roundsMax = 4
+
+function checkpoint(file: string): void {
+  const database = new Database(file, { fileMustExist: true })
+  try {
+    for (let round = 0; round < roundsMax; round += 1) {
+      const [done] = database.pragma('wal_checkpoint(PASSIVE)') as { log: number; checkpointed: number }[]
+      if (done === undefined || done.checkpointed >= done.log) return
+    }
+  } finally {
+    database.close()
+  }
+}
+
+function runJob({ file }: CheckpointJob): number {
+  try {
+    checkpoint(file)
+  } catch (error) {
+    // A full disk is not fatal: the pages stay in the WAL until the next checkpoint.
+    if (translateError(file, error) instanceof StorageError) return checkpointStates.failed
+  }
+  return checkpointStates.idle
+}
+
+// Yield the CPU to requests and Raft. Only Linux has per-thread priorities; elsewhere this would affect the process.
+if (process.platform === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL)
+assert(parentPort !== null, 'this file is started as a thread')
+parentPort.on('message', (job: CheckpointJob) => {
+  Atomics.store(job.state, 0, runJob(job))
+  Atomics.notify(job.state, 0)
+})

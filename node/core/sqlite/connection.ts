@@ -1,0 +1,325 @@
+import { close, fdatasync, openSync } from 'node:fs'
+import { promisify } from 'node:util'
+import Database from 'better-sqlite3'
+import { CorruptDatabaseError, SoukError, InvariantError, StorageError, assert } from '../../util/errors.ts'
+import { Checkpointer } from './checkpoints.ts'
+import { DatabaseFiles } from './files.ts'
+import { Wiper } from './wiper.ts'
+
+const fdatasyncAsync = promisify(fdatasync)
+
+type Statement = Database.Statement<unknown[], unknown>
+/** A value that can be bound to a SQL parameter. */
+export type Value = string | number | Uint8Array | null
+
+/** SQL texts come from a finite set. Exceeding this limit means that one was built from input. */
+const statementsMax = 1_000
+/** The number of WAL pages that triggers a background checkpoint. */
+const checkpointPages = 1_000
+/** The WAL size is checked only this often, because checking costs as much as writing a few rows. */
+const transactionsPerWalCheck = 16
+const diskFullRetryAfterSeconds = 5
+
+/** After these errors the file cannot be trusted, although SQLite would continue. */
+const fatalCodes = /^SQLITE_(IOERR|CANTOPEN|READONLY|PERM|AUTH|NOLFS|PROTOCOL)/
+const corruptionCodes = /^SQLITE_(CORRUPT|NOTADB)/
+
+/** Deterministic errors, such as constraint violations, which occur on every node that has the same rows. */
+const deterministicCodes = /^SQLITE_(CONSTRAINT|MISMATCH|TOOBIG|RANGE|ERROR)/
+
+/**
+ * Maps a SQLite or file system error to `disk-full`, `CorruptDatabaseError`, `StorageError` or `InvariantError`. Other
+ * errors are returned unchanged.
+ */
+export function translateError(file: string, error: unknown): unknown {
+  const code = (error as { code?: unknown } | null)?.code
+  if (typeof code !== 'string') return error
+  if (code.startsWith('SQLITE_FULL') || code === 'ENOSPC' || code === 'EDQUOT')
+    return new SoukError(
+      'disk-full',
+      'the disk of this node is full',
+      {},
+      { retryAfterSeconds: diskFullRetryAfterSeconds, cause: error },
+    )
+  if (corruptionCodes.test(code)) return new CorruptDatabaseError(file, `damaged (${code})`, error)
+  const isFileError = error instanceof Error && 'errno' in error && 'syscall' in error
+  if (fatalCodes.test(code) || isFileError) return new StorageError(file, `can't be used (${code})`, error)
+  if (deterministicCodes.test(code))
+    return new InvariantError(`${file}: ${(error as Error).message} (${code})`, { cause: error })
+  return error
+}
+
+/**
+ * Rewrites `?` as `+?`, which hides bound values from the query planner. Otherwise SQLite recompiles joins, ranges and
+ * limits on every use, which takes three times as long as a lookup.
+ */
+function preventReplanning(sql: string): string {
+  return sql.replaceAll(/'[^']*'|\?/g, (found) => (found === '?' ? '+?' : found))
+}
+
+/** `isFlushed: false` skips the fsync. Use it only if the write can be recovered elsewhere, or is flushed later. */
+export type Durability = { readonly isFlushed?: boolean }
+
+/** A SQLite database with a statement cache, transactions, durability checks and error translation. */
+export class Connection {
+  readonly file: string
+  #database: Database.Database
+  #statements = new Map<string, Statement>()
+  #transaction: Database.Transaction<(work: () => unknown) => unknown>
+  /** A separate descriptor of the WAL, for async fsync. SQLite holds no lock on the WAL, so closing it is safe. */
+  #writeAheadLog: number | null = null
+  readonly #checkpoints: Checkpointer
+  /** Null unless `watchFiles` was called. */
+  #files: DatabaseFiles | null = null
+  /** Why writes are refused; null while they are allowed. */
+  #writeError: StorageError | null = null
+  readonly #wiper: Wiper
+  #transactions = 0
+  readonly #resetListeners: (() => void)[] = []
+  #failed: (failure: StorageError) => void = () => undefined
+
+  constructor(file: string, database: Database.Database) {
+    this.file = file
+    this.#database = database
+    this.#checkpoints = new Checkpointer(file)
+    this.#wiper = new Wiper(file, this.#checkpoints)
+    this.#transaction = database.transaction((work: () => unknown) => work())
+  }
+
+  get database(): Database.Database {
+    return this.#database
+  }
+
+  /** Registers a listener for when caches must be invalidated: after a rollback, or after the database was replaced. */
+  onReset(listener: () => void): void {
+    this.#resetListeners.push(listener)
+  }
+
+  /** Sets the listener for fatal storage errors. It runs before the error is thrown, so no caller can swallow it. */
+  onFailure(listener: (failure: StorageError) => void): void {
+    this.#failed = listener
+  }
+
+  /** From now on, every durable write verifies that a restart would find it. Only for a file in WAL mode. */
+  watchFiles(): this {
+    this.#files = this.#guard(() => new DatabaseFiles(this.file))
+    return this
+  }
+
+  /** Returns what another program did to the files of this database, or null. Does not call the `onFailure` listener. */
+  findFileFailure(): StorageError | null {
+    return this.#files?.findFailure() ?? null
+  }
+
+  /** Makes all later writes and flushes throw `failure`. Reads go on. */
+  refuseWrites(failure: StorageError): void {
+    this.#writeError = failure
+  }
+
+  one<T>(sql: string, ...values: Value[]): T | undefined {
+    return this.#guard(() => this.#statement(sql).get(...values) as T | undefined)
+  }
+
+  all<T>(sql: string, ...values: Value[]): T[] {
+    return this.#guard(() => this.#statement(sql).all(...values) as T[])
+  }
+
+  /** Returns the numbers in the only result column. It is five times as fast as `all`. */
+  numbers(sql: string, ...values: Value[]): number[] {
+    return this.#guard(() => {
+      const statement = this.#statement(sql).pluck()
+      try {
+        return statement.all(...values) as number[]
+      } finally {
+        // The statement is cached and shared with `one` and `all`.
+        statement.pluck(false)
+      }
+    })
+  }
+
+  /** Returns the number of rows changed. */
+  run(sql: string, ...values: Value[]): number {
+    return this.#guard(() => {
+      if (this.#writeError !== null) throw this.#writeError
+      const { changes } = this.#statement(sql).run(...values)
+      if (this.#database.inTransaction) return changes
+      this.#verifyDurable()
+      this.#wiper.noteCommit()
+      return changes
+    })
+  }
+
+  /** Returns the number of rows written since the database was opened. */
+  writtenRows(): number {
+    return this.one<{ count: number }>('SELECT total_changes() AS count')?.count ?? 0
+  }
+
+  /**
+   * Runs `work` in a transaction, or in a savepoint if nested, and rolls back if it throws. With `isFlushed: false`, the
+   * commit can be lost in a power failure until the next flush.
+   */
+  transaction<T>(work: () => T, { isFlushed = true }: Durability = {}): T {
+    try {
+      if (this.#writeError !== null) throw this.#writeError
+      const result = (isFlushed ? this.#transaction.immediate(work) : this.#withoutFlush(work)) as T
+      if (this.#database.memory || this.#database.inTransaction) return result
+      if (isFlushed) this.#verifyDurable()
+      this.#wiper.noteCommit()
+      this.#checkpoint()
+      return result
+    } catch (error) {
+      this.#reset()
+      throw this.#translated(error)
+    }
+  }
+
+  /** Makes all committed transactions durable, synchronously. */
+  flush(): void {
+    this.#guard(() => {
+      // SQLite fsyncs only a commit that writes a page, so rewrite an unchanged value.
+      const version = Number(this.#database.pragma('user_version', { simple: true }))
+      this.#database.exec(`PRAGMA user_version = ${version}`)
+      this.#verifyDurable()
+    })
+  }
+
+  /** Resolves once all committed transactions are durable. It does not block the event loop. */
+  async flushed(): Promise<void> {
+    if (this.#database.memory) return
+    try {
+      this.#writeAheadLog ??= openSync(`${this.file}-wal`, 'r')
+      await fdatasyncAsync(this.#writeAheadLog)
+    } catch (error) {
+      // Any fsync failure is fatal, even ENOSPC, because the kernel may have dropped the dirty pages.
+      const failure = new StorageError(this.file, "can't be flushed", error)
+      this.#failed(failure)
+      throw failure
+    }
+    this.#guard(() => this.#verifyDurable())
+  }
+
+  /** Throws if the files were deleted or replaced. An fsync alone also succeeds on an unlinked file. */
+  #verifyDurable(): void {
+    const failure = this.#writeError ?? this.findFileFailure()
+    if (failure !== null) throw failure
+  }
+
+  #checkpoint(): void {
+    if (this.#checkpoints.hasFailed) throw new StorageError(this.file, "can't be written or flushed")
+    this.#transactions += 1
+    if (this.#transactions % transactionsPerWalCheck !== 0 || !this.#checkpoints.isIdle) return
+    const pages = this.one<{ log: number; checkpointed: number }>('PRAGMA wal_checkpoint(NOOP)')
+    if (pages === undefined || pages.log - pages.checkpointed < checkpointPages) return
+    // The thread opens the file by its path.
+    this.#verifyDurable()
+    this.#checkpoints.begin()
+  }
+
+  /**
+   * Erases all remnants of previously deleted rows from the database file and its WAL. It works in short steps, awaits
+   * `pause` before each, and waits for other readers to finish.
+   */
+  async wipe(pause: () => Promise<void>): Promise<void> {
+    if (this.#database.memory) return
+    const step = (): boolean => {
+      // The wiper opens the file by its path.
+      this.#verifyDurable()
+      return this.#wiper.step(this.#database)
+    }
+    try {
+      do await pause()
+      while (!this.#guard(step))
+    } finally {
+      this.#wiper.endPass()
+    }
+    await this.#wiper.flushed()
+  }
+
+  /** Blocks until the checkpoint thread has closed the file. */
+  endCheckpoint(): void {
+    this.#checkpoints.wait()
+  }
+
+  /** Returns the size of the database without its free pages. */
+  sizeBytes(): number {
+    return this.#guard(() => {
+      const pages = this.#pragma('page_count') - this.#pragma('freelist_count')
+      return pages * this.#pragma('page_size')
+    })
+  }
+
+  /** Switches to another database. The caller must close the previous one. */
+  replace(database: Database.Database): void {
+    this.#closeLog()
+    this.#statements = new Map()
+    this.#database = database
+    this.#transaction = database.transaction((work: () => unknown) => work())
+    this.#reset()
+  }
+
+  /** Returns the whole database as bytes, as a crash would leave it. Call it only between transactions. */
+  serialize(): Buffer {
+    assert(
+      !this.#database.inTransaction,
+      'an image in the middle of a transaction would hold what was never committed',
+    )
+    return this.#guard(() => this.#database.serialize())
+  }
+
+  close(): void {
+    this.endCheckpoint()
+    this.#closeLog()
+    this.#statements = new Map()
+    this.#guard(() => this.#database.close())
+    this.#files?.close()
+    this.#files = null
+    this.#wiper.close()
+  }
+
+  #closeLog(): void {
+    if (this.#writeAheadLog !== null) close(this.#writeAheadLog)
+    this.#writeAheadLog = null
+  }
+
+  /** Reads a pragma through a cached statement. `database.pragma` would compile it again for every batch. */
+  #pragma(name: 'page_count' | 'freelist_count' | 'page_size'): number {
+    const row = this.#statement(`PRAGMA ${name}`).get() as { [column: string]: number }
+    return Number(row[name])
+  }
+
+  #statement(sql: string): Statement {
+    const known = this.#statements.get(sql)
+    if (known !== undefined) return known
+    assert(this.#statements.size < statementsMax, 'statement texts come from closed sets')
+    const statement = this.#database.prepare<unknown[], unknown>(preventReplanning(sql))
+    this.#statements.set(sql, statement)
+    return statement
+  }
+
+  #withoutFlush(work: () => unknown): unknown {
+    this.#database.exec('PRAGMA synchronous = NORMAL')
+    try {
+      return this.#transaction.immediate(work)
+    } finally {
+      this.#database.exec('PRAGMA synchronous = FULL')
+    }
+  }
+
+  #guard<T>(work: () => T): T {
+    try {
+      return work()
+    } catch (error) {
+      throw this.#translated(error)
+    }
+  }
+
+  #translated(error: unknown): unknown {
+    const translated = translateError(this.file, error)
+    if (translated instanceof StorageError) this.#failed(translated)
+    return translated
+  }
+
+  #reset(): void {
+    for (const listener of this.#resetListeners) listener()
+  }
+}

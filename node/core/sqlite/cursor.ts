@@ -1,0 +1,31 @@
+/** A keyset pagination position: the sort key and id of a page's last row. */
+import { SoukError } from '../../util/errors.ts'
+
+export type CursorPosition = { readonly key: string | number; readonly id: string }
+
+/** Fits the longest sort key and handle, as JSON in base64url. */
+const cursorLengthMax = 2_000
+
+function invalidCursor(): SoukError {
+  return new SoukError('invalid-request', 'the cursor is not one of this list; start again without it')
+}
+
+/** Encodes an opaque pagination cursor. `list` names the list and its sort order. */
+export function encodeCursor(list: string, position: CursorPosition): string {
+  return Buffer.from(JSON.stringify([list, position.key, position.id])).toString('base64url')
+}
+
+/** Decodes a pagination cursor. @throws `invalid-request` if it is malformed or belongs to another list. */
+export function decodeCursor(list: string, keyType: 'string' | 'number', cursor: string): CursorPosition {
+  if (cursor.length > cursorLengthMax || !/^[A-Za-z0-9_-]+$/.test(cursor)) throw invalidCursor()
+  let parsed: unknown
+  try {
+    parsed = JSON.parse(Buffer.from(cursor, 'base64url').toString('utf8'))
+  } catch {
+    throw invalidCursor()
+  }
+  if (!Array.isArray(parsed) || parsed.length !== 3) throw invalidCursor()
+  const [name, key, id] = parsed as unknown[]
+  if (name !== list || typeof id !== 'string' || typeof key !== keyType) throw invalidCursor()
+  return { key: key as string | number, id }
+}

@@ -1,0 +1,20 @@
+import type { Logger } from '../../util/clock.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { SoukError } from '../../util/errors.ts'
+
+/** Runs a non-essential write. If the disk is full, logs `consequence` and returns false instead of throwing. */
+export function ignoreDiskFull(logger: Logger, consequence: string, work: () => void): boolean {
+  try {
+    work()
+    return true
+  } catch (error) {
+    if (!isDiskFull(error)) throw error
+    logger.warn({ meanwhile: consequence }, 'the disk is full')
+    return false
+  }
+}
+
+/** Returns whether `error` has the code `disk-full`. */
+export function isDiskFull(error: unknown): error is SoukError {
+  return isSoukError(error) && error.code === 'disk-full'
+}

@@ -1,0 +1,171 @@
+/**
+ * Detects that another program deleted, replaced, or overwrote the files of an open database. SQLite does not: it keeps writing
+ * through its descriptors, and every commit succeeds. File formats: https://www.sqlite.org/walformat.html
+ */
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
+import { endianness } from 'node:os'
+import { CorruptDatabaseError, UnlinkedFileError } from '../../util/errors.ts'
+
+/** A file or directory that is held open, so that its inode can be compared with the one at its path. */
+export class OpenFile {
+  readonly path: string
+  readonly #descriptor: number
+
+  constructor(path: string) {
+    this.path = path
+    this.#descriptor = openSync(path, 'r')
+  }
+
+  /** Returns an error if the path no longer refers to this file, otherwise null. */
+  findLoss(): UnlinkedFileError | null {
+    try {
+      const found = statSync(this.path, { bigint: true, throwIfNoEntry: false })
+      if (found === undefined)
+        return new UnlinkedFileError(this.path, 'was deleted or moved while the node ran')
+      const own = fstatSync(this.#descriptor, { bigint: true })
+      const isSame = found.dev === own.dev && found.ino === own.ino
+      return isSame ? null : new UnlinkedFileError(this.path, 'was replaced while the node ran')
+    } catch (error) {
+      return new UnlinkedFileError(
+        this.path,
+        `can't be reached (${(error as NodeJS.ErrnoException).code})`,
+        error,
+      )
+    }
+  }
+
+  /** Reads up to `sizeBytes` bytes at `offset`; fewer at the end of the file. */
+  read(offset: number, sizeBytes: number): Buffer {
+    const bytes = Buffer.allocUnsafe(sizeBytes)
+    return bytes.subarray(0, readSync(this.#descriptor, bytes, 0, sizeBytes, offset))
+  }
+
+  sizeBytes(): number {
+    return fstatSync(this.#descriptor).size
+  }
+
+  /** Closes the descriptor, which releases all POSIX locks of this process on the file, including SQLite's. */
+  close(): void {
+    closeSync(this.#descriptor)
+  }
+}
+
+const magic = Buffer.from('SQLite format 3\0')
+const walIndexSizeBytes = 136
+const walIndexCopySizeBytes = 48
+const walHeaderSizeBytes = 32
+const frameHeaderSizeBytes = 24
+const walSaltOffset = 16
+const frameSaltOffset = 8
+const saltSizeBytes = 8
+/** Covers the header and the root pages of the first tables, which nearly every checkpoint changes. */
+const sampleSizeBytes = 16 * 1024
+
+/** The header of the `-shm` file. */
+type WalIndex = {
+  readonly pageSizeBytes: number
+  /** Committed frames in the write-ahead log. */
+  readonly frames: number
+  /** Changes whenever the write-ahead log restarts. Each frame repeats it. */
+  readonly salt: Buffer
+  /** Frames that are in the database file. */
+  readonly backfilled: number
+  /** Raised before a checkpoint writes its first page, and by the recovery after a crash. */
+  readonly backfillAttempted: number
+}
+
+/** Returns null while a writer updates the header, which is stored twice for this purpose. */
+function parseWalIndex(bytes: Buffer): WalIndex | null {
+  const copy = bytes.subarray(walIndexCopySizeBytes, 2 * walIndexCopySizeBytes)
+  if (!bytes.subarray(0, walIndexCopySizeBytes).equals(copy)) return null
+  const read = (offset: number, sizeBytes: number): number =>
+    endianness() === 'LE' ? bytes.readUIntLE(offset, sizeBytes) : bytes.readUIntBE(offset, sizeBytes)
+  return {
+    pageSizeBytes: read(14, 2),
+    frames: read(16, 4),
+    salt: bytes.subarray(32, 32 + saltSizeBytes),
+    backfilled: read(96, 4),
+    backfillAttempted: read(128, 4),
+  }
+}
+
+type Observation = { readonly index: WalIndex; readonly sample: Buffer; readonly sizeBytes: number }
+
+/**
+ * Checks whether the database file changed in a way that no checkpoint explains. A checkpoint raises `backfillAttempted` before
+ * it touches the file, and `backfilled` afterwards. The wiper restarts the write-ahead log before it writes, which changes the salt.
+ */
+function isOverwritten(last: Observation, now: Observation): boolean {
+  if (!now.sample.subarray(0, magic.length).equals(magic)) return true
+  const { salt, backfilled } = last.index
+  const isAtRest = [last.index, now.index].every(
+    (index) =>
+      index.salt.equals(salt) && index.backfilled === backfilled && index.backfillAttempted === backfilled,
+  )
+  return isAtRest && (now.sizeBytes < last.sizeBytes || !now.sample.equals(last.sample))
+}
+
+/** The three files of a database in WAL mode. Create this after SQLite has opened them, and close it after SQLite has. */
+export class DatabaseFiles {
+  readonly #database: OpenFile
+  readonly #wal: OpenFile
+  readonly #walIndex: OpenFile
+  #last: Observation | null = null
+
+  constructor(path: string) {
+    this.#database = new OpenFile(path)
+    this.#wal = new OpenFile(`${path}-wal`)
+    this.#walIndex = new OpenFile(`${path}-shm`)
+    this.#findOverwrite()
+  }
+
+  /**
+   * Returns an error if a restart would lose committed data, otherwise null. It makes a constant number of system calls.
+   */
+  findFailure(): UnlinkedFileError | CorruptDatabaseError | null {
+    const loss = this.#database.findLoss() ?? this.#wal.findLoss() ?? this.#walIndex.findLoss()
+    if (loss !== null) return loss
+    const file = this.#findOverwrite()
+    return file && new CorruptDatabaseError(file.path, 'was truncated or overwritten while the node ran')
+  }
+
+  close(): void {
+    for (const file of [this.#database, this.#wal, this.#walIndex]) file.close()
+  }
+
+  /** Compares contents, not timestamps: `touch` and the checkpoints of other connections are harmless. */
+  #findOverwrite(): OpenFile | null {
+    const header = this.#walIndex.read(0, walIndexSizeBytes)
+    if (header.length < walIndexSizeBytes) return this.#walIndex
+    const index = parseWalIndex(header)
+    if (index === null) return null
+    const now = {
+      index,
+      sample: this.#database.read(0, sampleSizeBytes),
+      sizeBytes: this.#database.sizeBytes(),
+    }
+    const file = this.#compare(this.#last ?? now, now)
+    // If a checkpoint began during these reads, leave the verdict to the next call.
+    if (!header.equals(this.#walIndex.read(0, walIndexSizeBytes))) return null
+    if (file === null) this.#last = now
+    return file
+  }
+
+  #compare(last: Observation, now: Observation): OpenFile | null {
+    const { index } = now
+    // A write past the end of a truncated WAL leaves a hole in place of the earlier frames.
+    const lastFrames = last.index.salt.equals(index.salt) ? last.index.frames : 0
+    if (!this.#hasFrames(index, [lastFrames || 1, index.frames])) return this.#wal
+    return isOverwritten(last, now) ? this.#database : null
+  }
+
+  /** Checks that the header of the write-ahead log and the given frames, counted from 1, have the current salt. */
+  #hasFrames({ frames, pageSizeBytes, salt }: WalIndex, numbers: readonly number[]): boolean {
+    const frameSizeBytes = frameHeaderSizeBytes + pageSizeBytes
+    const offsets = numbers.map(
+      (number) => walHeaderSizeBytes + (number - 1) * frameSizeBytes + frameSaltOffset,
+    )
+    const hasSalt = (offset: number): boolean => this.#wal.read(offset, saltSizeBytes).equals(salt)
+    return frames === 0 || [walSaltOffset, ...offsets].every(hasSalt)
+  }
+}

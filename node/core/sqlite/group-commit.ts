@@ -1,0 +1,111 @@
+import type { CancelTimer, Clock } from '../../util/clock.ts'
+import type { Counters } from '../../util/counters.ts'
+import type { Durability } from './connection.ts'
+import { isDiskFull } from './disk-full.ts'
+
+/** Long enough for many orders to share one fsync, and short enough that little is redone after a crash. */
+const deferredWriteDelayMs = 25
+/** The delay before deferred writes are retried, typically on a full disk. */
+const retryDelayMs = 1_000
+
+type PendingWrite = { work: () => void; resolve: () => void; reject: (error: unknown) => void }
+
+type Database = {
+  transaction<T>(work: () => T, durability: Durability): T
+  flushed(): Promise<void>
+}
+
+/** Batches the writes that arrive during an fsync into one transaction. */
+export class GroupCommit {
+  readonly #clock: Clock
+  readonly #counters: Counters
+  readonly #local: Database
+  readonly #onDiskFull: () => void
+  #waiting: PendingWrite[] = []
+  #later: Pick<PendingWrite, 'work' | 'resolve'>[] = []
+  #cancelLater: CancelTimer | null = null
+  #isFlushing = false
+  #failures = 0
+
+  constructor(
+    { clock, counters }: { readonly clock: Clock; readonly counters: Counters },
+    local: Database,
+    onDiskFull: () => void,
+  ) {
+    this.#clock = clock
+    this.#counters = counters
+    this.#local = local
+    this.#onDiskFull = onDiskFull
+  }
+
+  /** The number of failed transactions. Callers watch it to avoid reusing a sequence number from a rolled-back write. */
+  get failures(): number {
+    return this.#failures
+  }
+
+  /** Runs the synchronous writes of `work` in the next transaction, and resolves once that is durable. */
+  write(work: () => void): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ work, resolve, reject })
+      if (this.#waiting.length === 1) this.#clock.defer(() => this.#flush())
+    })
+  }
+
+  /**
+   * Defers a write that the log can replay after a crash. It joins the next transaction, or starts one after a short delay.
+   * It is retried until it succeeds, and always precedes later writes.
+   */
+  writeLater(work: () => void): Promise<void> {
+    return new Promise((resolve) => {
+      this.#later.push({ work, resolve })
+      this.#flushAfter(deferredWriteDelayMs)
+    })
+  }
+
+  #flushAfter(delayMs: number): void {
+    this.#cancelLater ??= this.#clock.timer(delayMs, () => {
+      this.#cancelLater = null
+      this.#flush()
+    })
+  }
+
+  #flush(): void {
+    const batch = this.#waiting
+    const later = this.#later
+    if (this.#isFlushing || batch.length + later.length === 0) return
+    this.#waiting = []
+    this.#cancelLater?.()
+    this.#cancelLater = null
+    const startMs = this.#clock.monotonicMs()
+    try {
+      const write = (): void => {
+        for (const { work } of later) work()
+        for (const { work } of batch) work()
+      }
+      this.#local.transaction(write, { isFlushed: false })
+    } catch (error) {
+      this.#fail(batch, error)
+      if (later.length > 0) this.#flushAfter(retryDelayMs)
+      return
+    }
+    this.#later = []
+    this.#isFlushing = true
+    this.#local.flushed().then(
+      () => {
+        this.#isFlushing = false
+        this.#counters.observe('local_flush_duration_seconds', this.#clock.monotonicMs() - startMs)
+        for (const { resolve } of later) resolve()
+        for (const { resolve } of batch) resolve()
+        this.#flush()
+      },
+      // A failed fsync is fatal to the node.
+      (error: unknown) => this.#fail(batch, error),
+    )
+  }
+
+  #fail(batch: readonly PendingWrite[], error: unknown): void {
+    this.#failures += 1
+    if (isDiskFull(error)) this.#onDiskFull()
+    for (const { reject } of batch) reject(error)
+  }
+}

@@ -1,0 +1,46 @@
+/** A cached key-value store of JSON values, in a database's `meta` table. */
+import { assert } from '../../util/errors.ts'
+import type { ClusterId } from '../../util/ids.ts'
+import type { Connection } from './connection.ts'
+
+export class Meta {
+  readonly #connection: Connection
+  /** Parsed values. The keys are a fixed set, so the cache stays small. */
+  readonly #cache = new Map<string, unknown>()
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+    connection.onReset(() => this.#cache.clear())
+  }
+
+  /** Returns the value, or `fallback` if it is not set. The caller must not mutate it. */
+  get<T>(key: string, fallback: T): T {
+    const known = this.#cache.get(key)
+    if (known !== undefined) return known as T
+    const row = this.#connection.one<{ value: string }>('SELECT value FROM meta WHERE key = ?', key)
+    const value = row === undefined ? fallback : (JSON.parse(row.value) as T)
+    this.#cache.set(key, value)
+    return value
+  }
+
+  set(key: string, value: unknown): void {
+    this.#connection.run('INSERT OR REPLACE INTO meta (key, value) VALUES (?, ?)', key, JSON.stringify(value))
+    this.#cache.set(key, value)
+  }
+
+  clusterId(): ClusterId | null {
+    return this.get<ClusterId | null>('cluster_id', null)
+  }
+
+  /** Binds this database to a cluster permanently. */
+  setClusterId(clusterId: ClusterId): void {
+    const own = this.clusterId()
+    assert(own === null || own === clusterId, 'a node belongs to one cluster for life')
+    if (own === null) this.set('cluster_id', clusterId)
+  }
+
+  delete(key: string): void {
+    this.#connection.run('DELETE FROM meta WHERE key = ?', key)
+    this.#cache.delete(key)
+  }
+}

@@ -1,0 +1,186 @@
+/** The identity and migrations of one kind of database file. */
+import { closeSync, fsyncSync, openSync, statSync } from 'node:fs'
+import Database from 'better-sqlite3'
+import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
+import { translateError } from './connection.ts'
+
+export type Schema = {
+  /** The file name, for error messages. */
+  readonly title: string
+  /** SQLite's `application_id`, which identifies the kind of file. */
+  readonly applicationId: number
+  /** Migration `i` upgrades version `i` to `i + 1`. Never edit a released migration. */
+  readonly migrations: readonly Migration[]
+}
+
+/**
+ * The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still use the file.
+ */
+export type Migration = string | { readonly additive: string }
+
+/** `readableSince` is the oldest schema version whose releases can still use the file. */
+type Format = { readonly version: number; readonly readableSince: number }
+
+/** `user_version` packs both numbers. Files from before 0.2.0 hold only the version. */
+const formatBase = 0x10000
+
+/** Reads a database's schema version and the oldest version that is compatible with it. */
+export function readFormat(database: Database.Database): Format {
+  const number = Number(pragma(database, 'user_version'))
+  const version = number % formatBase
+  return { version, readableSince: Math.floor(number / formatBase) || version }
+}
+
+function setFormat(database: Database.Database, { version, readableSince }: Format): void {
+  pragma(database, `user_version = ${readableSince * formatBase + version}`)
+}
+
+/** Only an external tool that reads the file holds a lock for long. */
+const busyTimeoutMs = 5_000
+/** Larger files would delay startup by seconds, so their integrity is checked later on a worker thread. */
+const checkedSizeBytesMax = 64 * 1024 * 1024
+/** Enough rows to cover the tables that are fully loaded at startup. */
+const parsedRowsMax = 200
+/** The WAL is truncated to this size after a checkpoint, to release the space of a write burst. */
+const journalSizeBytesMax = 64 * 1024 * 1024
+/** Page cache per database. */
+const cacheSizeKibibytes = 32 * 1024
+/** SQLite's own checkpoint threshold, which is reached only if the checkpoint thread falls behind. */
+const checkpointPages = 16_000
+const ownerOnly = 0o600
+
+function pragma(database: Database.Database, text: string): unknown {
+  return database.pragma(text, { simple: true })
+}
+
+/** Whether to run the integrity check on open: always, only on a small file, or not at all. */
+export type IntegrityCheck = 'whole' | 'small' | 'none'
+
+/** Detects rows with invalid JSON, which would crash the node at startup. */
+function hasMalformedJson(database: Database.Database, table: string): boolean {
+  const column = table === 'meta' ? 'value' : 'json'
+  const columns = database.pragma(`table_info("${table}")`) as { name: string }[]
+  if (!columns.some(({ name }) => name === column)) return false
+  const rows = `SELECT ${column} AS text FROM "${table}" LIMIT ${parsedRowsMax}`
+  const sql = `SELECT 1 FROM (${rows}) WHERE typeof(text) = 'text' AND NOT json_valid(text)`
+  return database.prepare(sql).get() !== undefined
+}
+
+/** Returns the name of the first corrupt table, or null. */
+function findCorruptTable(database: Database.Database, check: 'whole' | 'small'): string | null {
+  const tables = database
+    .prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'")
+    .pluck()
+    .all() as string[]
+  const size = Number(pragma(database, 'page_count')) * Number(pragma(database, 'page_size'))
+  for (const table of tables) {
+    const name = `"${table}"`
+    if (check === 'small' && size > checkedSizeBytesMax)
+      database.prepare(`SELECT 1 FROM ${name} LIMIT 1`).get()
+    else if (pragma(database, `quick_check(${name})`) !== 'ok') return table
+    if (hasMalformedJson(database, table)) return table
+  }
+  return null
+}
+
+/** Throws if an existing file is foreign, corrupt, or too new for this release. It writes nothing. */
+function checkExisting(
+  database: Database.Database,
+  file: string,
+  schema: Schema,
+  check: 'whole' | 'small',
+): void {
+  if (pragma(database, 'application_id') !== schema.applicationId)
+    throw new CorruptDatabaseError(file, `damaged, or not Souk's ${schema.title}`)
+  const { version, readableSince } = readFormat(database)
+  if (readableSince > schema.migrations.length)
+    throw new StorageError(
+      file,
+      `format ${version} is newer than this program knows (${schema.migrations.length}); start a newer Souk`,
+    )
+  if (version < 1) throw new CorruptDatabaseError(file, 'damaged: it has no format version')
+  const table = findCorruptTable(database, check)
+  if (table !== null) throw new CorruptDatabaseError(file, `damaged: table ${table} is not well formed`)
+}
+
+function migrate(database: Database.Database, schema: Schema): void {
+  for (const [index, step] of schema.migrations.entries()) {
+    const { version, readableSince } = readFormat(database)
+    if (index < version) continue
+    const isAdditive = typeof step !== 'string'
+    database
+      .transaction(() => {
+        database.exec(isAdditive ? step.additive : step)
+        pragma(database, `application_id = ${schema.applicationId}`)
+        setFormat(database, { version: index + 1, readableSince: isAdditive ? readableSince : index + 1 })
+      })
+      .immediate()
+  }
+}
+
+/** Sets the pragmas. `synchronous = FULL` is needed on every open, because a reopened WAL database defaults to NORMAL. */
+function configure(database: Database.Database, file: string): void {
+  // `secure_delete = FAST` is not enough: a freed page would keep its bytes.
+  database.exec(`PRAGMA busy_timeout = ${busyTimeoutMs}; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
+    PRAGMA cache_size = -${cacheSizeKibibytes}; PRAGMA secure_delete = ON`)
+  if (database.memory) return
+  if (pragma(database, 'journal_mode = WAL') !== 'wal')
+    throw new StorageError(file, "can't be switched to WAL")
+  pragma(database, 'synchronous = FULL')
+  pragma(database, `wal_autocheckpoint = ${checkpointPages}`)
+  pragma(database, `journal_size_limit = ${journalSizeBytesMax}`)
+}
+
+/** Checks, configures and migrates a database. On failure it closes the database and throws. */
+export function prepareDatabase(
+  database: Database.Database,
+  file: string,
+  schema: Schema,
+  check: IntegrityCheck,
+): Database.Database {
+  try {
+    if (check !== 'none') checkExisting(database, file, schema, check)
+    configure(database, file)
+    migrate(database, schema)
+    return database
+  } catch (error) {
+    database.close()
+    throw translateError(file, error)
+  }
+}
+
+/** Opens a database file, or creates it with mode 0600 if `isNew`. @throws StorageError */
+export function openFile(path: string, schema: Schema, isNew: boolean): Database.Database {
+  try {
+    // SQLite gives -wal and -shm the mode of the database file.
+    if (isNew) closeSync(openSync(path, 'ax', ownerOnly))
+    else if (statSync(path).size === 0) throw new CorruptDatabaseError(path, 'damaged: the file is empty')
+    const database = new Database(path, { timeout: busyTimeoutMs })
+    return prepareDatabase(database, path, schema, isNew ? 'none' : 'small')
+  } catch (error) {
+    throw translateError(path, error)
+  }
+}
+
+/** Opens a database file that was just checked, without checking it again. */
+export function reopenFile(path: string, schema: Schema): Database.Database {
+  const database = new Database(path, { timeout: busyTimeoutMs, fileMustExist: true })
+  return prepareDatabase(database, path, schema, 'none')
+}
+
+/** Opens an in-memory database, either empty or from a serialized image. */
+export function openMemory(name: string, schema: Schema, image: Uint8Array | undefined): Database.Database {
+  try {
+    const database = image === undefined ? new Database(':memory:') : new Database(Buffer.from(image))
+    return prepareDatabase(database, name, schema, image === undefined ? 'none' : 'small')
+  } catch (error) {
+    throw translateError(name, error)
+  }
+}
+
+/** Makes renames and removals in the directory durable. */
+export function syncDirectory(path: string): void {
+  const descriptor = openSync(path, 'r')
+  fsyncSync(descriptor)
+  closeSync(descriptor)
+}

@@ -1,0 +1,104 @@
+import { closeSync, fdatasync, openSync } from 'node:fs'
+import { promisify } from 'node:util'
+import type Database from 'better-sqlite3'
+import { assert } from '../../util/errors.ts'
+import type { Checkpointer } from './checkpoints.ts'
+import { WriteAheadLogReader } from './wal-reader.ts'
+import { zeroUnusedBytes } from './unused-bytes.ts'
+
+const fdatasyncAsync = promisify(fdatasync)
+
+/** 4 MiB per step, which takes a few milliseconds. */
+const pagesPerStep = 1_024
+/**
+ * An overflow page starts with a page number. Below this count (128 GiB), its first byte cannot be mistaken for a b-tree
+ * page type.
+ */
+const pagesMax = 2 ** 25
+
+/** Checkpoints and truncates the WAL. Returns false, without waiting, if a reader blocks that. */
+export function truncateWriteAheadLog(database: Database.Database): boolean {
+  const timeoutMs = database.pragma('busy_timeout', { simple: true }) as number
+  database.pragma('busy_timeout = 0')
+  try {
+    const [result] = database.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
+    return result?.busy === 0
+  } finally {
+    database.pragma(`busy_timeout = ${timeoutMs}`)
+  }
+}
+
+/** Erases the remnants of deleted rows from a database file and its WAL while the database is in use. */
+export class Wiper {
+  readonly #file: string
+  readonly #checkpoints: Checkpointer
+  /** Stays open as long as the database: closing any descriptor of a file releases all locks that the process has on it. */
+  #descriptor: number | null = null
+  /** Null between passes. */
+  #log: WriteAheadLogReader | null = null
+  #wipedThrough = 0
+  /** Pages that were written after the pass had wiped them. SQLite renumbers pages when it balances a tree, with all their bytes. */
+  readonly #rewritten = new Set<number>()
+
+  constructor(file: string, checkpoints: Checkpointer) {
+    this.#file = file
+    this.#checkpoints = checkpoints
+  }
+
+  /** Call it after every commit, because the next one may restart the write-ahead log. */
+  noteCommit(): void {
+    for (const page of this.#log?.readNewPageNumbers() ?? [])
+      if (page <= this.#wipedThrough) this.#rewritten.add(page)
+  }
+
+  /**
+   * Wipes the next pages of a pass over the file, or none if the file is busy. Call it between transactions.
+   *
+   * @returns whether the pass is complete.
+   */
+  step(database: Database.Database): boolean {
+    if (!this.#emptyWriteAheadLog(database)) return false
+    const pageCount = Number(database.pragma('page_count', { simple: true }))
+    assert(pageCount < pagesMax, 'overflow pages can be told from b-tree pages')
+    const pageSizeBytes = Number(database.pragma('page_size', { simple: true }))
+    const descriptor = (this.#descriptor ??= openSync(this.#file, 'r+'))
+    this.#log ??= new WriteAheadLogReader(`${this.#file}-wal`)
+    const pages = this.#rewritten.values().take(pagesPerStep).toArray()
+    for (const page of pages) this.#rewritten.delete(page)
+    const last = Math.min(this.#wipedThrough + pagesPerStep, pageCount)
+    for (let page = this.#wipedThrough + 1; page <= last; page += 1) pages.push(page)
+    this.#wipedThrough = last
+    // SQLite would write the old bytes of a cached page back with its next change.
+    if (zeroUnusedBytes({ descriptor, pageSizeBytes }, pages)) database.pragma('shrink_memory')
+    return last === pageCount && this.#rewritten.size === 0
+  }
+
+  #emptyWriteAheadLog(database: Database.Database): boolean {
+    if (!this.#checkpoints.isIdle) return false
+    const [log] = database.pragma('wal_checkpoint(NOOP)') as { log: number; checkpointed: number }[]
+    if (log === undefined || log.log - log.checkpointed <= pagesPerStep)
+      return truncateWriteAheadLog(database)
+    this.#checkpoints.begin()
+    return false
+  }
+
+  /** Makes the next step begin at the first page. */
+  endPass(): void {
+    this.#log?.close()
+    this.#log = null
+    this.#wipedThrough = 0
+    this.#rewritten.clear()
+  }
+
+  /** Resolves once the zeros are on disk. */
+  async flushed(): Promise<void> {
+    if (this.#descriptor !== null) await fdatasyncAsync(this.#descriptor)
+  }
+
+  /** Call it after the database was closed. */
+  close(): void {
+    this.endPass()
+    if (this.#descriptor !== null) closeSync(this.#descriptor)
+    this.#descriptor = null
+  }
+}

@@ -1,0 +1,85 @@
+/** The replicated state machine. Every voter applies the same commands in log order and must get the same results. */
+import { assert } from '../../util/errors.ts'
+import type { LogIndex } from '../../util/ids.ts'
+import { commandVersion } from '../log/commands.ts'
+import type { Command } from '../log/commands.ts'
+import { notApplicable, failed } from '../log/outcome.ts'
+import type { ApplyOutcome } from '../log/outcome.ts'
+import { applyClusterTimeMs } from '../log/cluster-time.ts'
+import { findStoredResult, isRetainedForDay, toStoredResult, getCommandRule } from './commands.ts'
+import { isDeterministicError } from './entries.ts'
+import type { InvalidCommand } from './entries.ts'
+import type { ShopTables } from './shop-tables.ts'
+
+/** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */
+function advanceClusterTime(tables: ShopTables, stampMs: number): void {
+  const rowMs = tables.logTimeMs()
+  const timeMs = applyClusterTimeMs(rowMs, stampMs)
+  if (timeMs !== rowMs) tables.setLogTimeMs(timeMs)
+}
+
+/**
+ * Applies one committed command inside the caller's transaction. A duplicate command id returns the stored result and
+ * changes nothing. If this throws, the caller must roll the command back.
+ */
+export function applyEntry(tables: ShopTables, command: Command, index: LogIndex): ApplyOutcome {
+  assert(command.v === commandVersion, 'a command of another format version must not be applied')
+  advanceClusterTime(tables, command.logTimeMs)
+  const first = findStoredResult(tables, command)
+  if (first !== null) return { result: first }
+  const isForDay = isRetainedForDay(command)
+  // This rejection is not stored, so that a retry can succeed.
+  if (isForDay && !tables.results.hasDayCapacity(tables.logTimeMs()))
+    return failed(
+      'overloaded',
+      'too many changes with an Idempotency-Key within 24 hours: wait, or send none',
+    )
+  const { atMs, body } = command
+  const outcome = getCommandRule(body).apply(tables, body, { atMs, index })
+  const stored = toStoredResult(body, outcome.result)
+  if (stored === null) return outcome
+  if (isForDay) tables.results.putForDay(command.id, tables.logTimeMs(), stored)
+  else tables.results.put(command.id, index, stored)
+  return outcome
+}
+
+/**
+ * Like `applyEntry`, but turns a deterministic exception into a rejection, since it would otherwise halt every voter. The
+ * savepoint costs 10 to 20%, so use this only after `applyEntry` has thrown.
+ */
+export function applyOrReject(tables: ShopTables, command: Command, index: LogIndex): ApplyOutcome {
+  try {
+    return tables.transaction(() => applyEntry(tables, command, index))
+  } catch (error) {
+    if (!isDeterministicError(error)) throw error
+    return rejectEntry(tables, { ...command, failure: error }, index)
+  }
+}
+
+/** Stores and returns an error result for a command that can't be applied. */
+export function rejectEntry(tables: ShopTables, refused: InvalidCommand, index: LogIndex): ApplyOutcome {
+  const { id, logTimeMs, failure } = refused
+  advanceClusterTime(tables, logTimeMs)
+  const outcome = notApplicable(failure)
+  if (tables.results.get(id) === null) tables.results.put(id, index, outcome.result)
+  return outcome
+}
+
+class RollBack extends Error {
+  outcome: ApplyOutcome | null = null
+}
+
+/** Returns the outcome that the command would have now, by applying it and rolling back. */
+export function dryRun(tables: ShopTables, command: Command): ApplyOutcome {
+  const rollBack = new RollBack()
+  try {
+    tables.transaction(() => {
+      rollBack.outcome = applyOrReject(tables, command, tables.applied().index + 1)
+      throw rollBack
+    })
+  } catch (error) {
+    if (error !== rollBack) throw error
+  }
+  assert(rollBack.outcome !== null, 'it was decided before it was rolled back')
+  return rollBack.outcome
+}

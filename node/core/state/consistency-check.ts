@@ -1,0 +1,151 @@
+import type { Environment } from '../../util/environment.ts'
+import { every } from '../../util/timing.ts'
+import type { LogClient } from '../log/client.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { ShopTables } from './shop-tables.ts'
+import { stateCommands } from './state-digest.ts'
+import type { StateDigest } from './messages.ts'
+import { commonFeatureLevel } from '../log/commands.ts'
+import { agreedByMajority } from '../raft/quorum.ts'
+import type { Digest, MemberId } from '../../util/ids.ts'
+import { clusterTimePersistIntervalMs } from '../log/cluster-clock.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { ClusterTime } from '../../util/clock.ts'
+import type { AppliedEntry } from '../log/commands.ts'
+
+/** Interval at which the primary proposes a consistency check while the state is changing. */
+export const stateCheckIntervalMs = 10_000
+const requestTimeoutMs = 2_000
+/** A voter that diverges again this soon after a repair is not repaired again, since the cause persists. */
+const repairCooldownMs = 30 * 60_000
+
+type ConsistencyCheckerOptions = Environment & {
+  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  shop: ShopTables
+  log: Pick<LogClient, 'freshCommandId' | 'propose'>
+  clusterTime: ClusterTime
+  raftDriver: RaftDriver
+  /** Called if a divergence can't be recorded. */
+  fatal: (error: unknown) => void
+}
+
+/** Detects voters whose state digest differs from the majority's (`state.check`) and repairs them with a snapshot. */
+export class ConsistencyChecker {
+  readonly #options: ConsistencyCheckerOptions
+  #isComparing = false
+  #repairedAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: ConsistencyCheckerOptions) {
+    this.#options = options
+    options.raftDriver.applied.on((batch) => this.#onApplied(batch))
+    options.rpc.handle({ 'state-digest': async (_from, { mark }) => this.#handleDigestRequest(mark) })
+  }
+
+  start(): void {
+    every(this.#options.clock, stateCheckIntervalMs, () => this.#propose())
+  }
+
+  #propose(): void {
+    const { shop, log, logger, counters } = this.#options
+    const raftDriver = this.#options.raftDriver
+    if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm || !this.#isDue(raftDriver)) return
+    counters.add('state_checks_total')
+    const claim = shop.stateDigests().at(-1) ?? null
+    log.propose(log.freshCommandId(), { kind: 'state.check', claim }).catch((error: unknown) => {
+      logger.debug(
+        { reason: String(error) },
+        'the state could not be checked now; the next check follows soon',
+      )
+    })
+  }
+
+  /** Returns false if the latest digest is current and already verified, or if the feature level has no checks. */
+  #isDue(raftDriver: RaftDriver): boolean {
+    const { shop } = this.#options
+    if (commonFeatureLevel(shop.members.all()) < stateCommands['state.check'].level) return false
+    if (this.#options.clusterTime.nowMs() - shop.logTimeMs() >= clusterTimePersistIntervalMs) return true
+    const [last, newest] = shop.stateDigests().slice(-2)
+    if (last === undefined || newest === undefined) return true
+    return raftDriver.appliedIndex > newest.index || newest.index > last.index + 1
+  }
+
+  #onApplied(batch: readonly AppliedEntry[]): void {
+    for (const { outcome } of batch) {
+      if (outcome?.disagreement !== undefined) this.#compareDigests(outcome.disagreement)
+    }
+  }
+
+  /** Fetches all voters' digests and compares them. One comparison runs at a time; the next check catches any skipped. */
+  #compareDigests(own: StateDigest): void {
+    const raftDriver = this.#options.raftDriver
+    const { voters } = raftDriver.config
+    if (this.#isComparing || raftDriver.halted !== null || !voters.includes(this.#options.selfId)) return
+    this.#isComparing = true
+    Promise.all(voters.map(async (voter) => [voter, await this.#fetchDigest(voter, own)] as const))
+      .then((responses) => this.#resolveMismatch(own, voters, new Map(responses)))
+      .catch(this.#options.fatal)
+      .finally(() => {
+        this.#isComparing = false
+      })
+  }
+
+  async #fetchDigest(voter: MemberId, mark: StateDigest): Promise<Digest | null> {
+    const { selfId, rpc, logger } = this.#options
+    if (voter === selfId) return mark.digest
+    try {
+      const response = await rpc.request(
+        voter,
+        { kind: 'state-digest', mark },
+        { timeoutMs: requestTimeoutMs },
+      )
+      return response.digest
+    } catch (error) {
+      logger.debug({ voter, reason: String(error) }, 'a voter did not tell the digest of its state')
+      return null
+    }
+  }
+
+  #resolveMismatch(
+    own: StateDigest,
+    voters: readonly MemberId[],
+    digests: ReadonlyMap<MemberId, Digest | null>,
+  ): void {
+    const { logger } = this.#options
+    const agreed = agreedByMajority(voters, (voter) => digests.get(voter) ?? null)
+    if (agreed === null) {
+      const states = Object.fromEntries(digests)
+      const message =
+        'the voters’ states differ and no majority agrees; nothing is repaired, an operator must look'
+      logger.error({ index: own.index, states }, message)
+    } else if (agreed === own.digest) {
+      const others = voters.filter((voter) => digests.get(voter) !== agreed && digests.get(voter) !== null)
+      logger.warn({ index: own.index, others }, 'another voter’s state differs from the majority’s')
+    } else {
+      this.#onDiverged(own.index)
+    }
+  }
+
+  #onDiverged(index: number): void {
+    const { logger, counters, clock } = this.#options
+    const raftDriver = this.#options.raftDriver
+    if (raftDriver.halted !== null) return
+    const nowMs = clock.monotonicMs()
+    const repair = nowMs - this.#repairedAtMs >= repairCooldownMs
+    this.#repairedAtMs = nowMs
+    counters.add('state_divergences_total')
+    const reason = `the state at log index ${index} differs from the majority's`
+    const next = repair
+      ? 'a snapshot replaces it'
+      : 'it was replaced before and differs again; a restart tries once more'
+    logger.error({ index, repair }, `${reason}; nothing more is applied; ${next}`)
+    raftDriver.haltDiverged(reason, { repair })
+  }
+
+  #handleDigestRequest({ index, digest }: StateDigest): { digest: Digest | null } {
+    if (this.#options.raftDriver.halted !== null) return { digest: null }
+    const own = this.#options.shop.stateDigests().find((mark) => mark.index === index)
+    // A diverged primary matches its own claim, so it detects the mismatch only through another voter's request.
+    if (own !== undefined && own.digest !== digest) this.#compareDigests(own)
+    return { digest: own?.digest ?? null }
+  }
+}

@@ -1,0 +1,64 @@
+/** Parses log entries. Every voter must interpret an entry identically. */
+import { InvariantError, isSoukError } from '../../util/errors.ts'
+import type { CommandId } from '../../util/ids.ts'
+import { commandVersion, envelopeSchema } from '../log/commands.ts'
+import type { Command } from '../log/commands.ts'
+import { isKnownKind, parseCommand } from './commands.ts'
+
+/** A command of a known kind whose body fails validation. */
+export type InvalidCommand = {
+  readonly id: CommandId
+  readonly logTimeMs: number
+  readonly failure: Error
+}
+
+/** A parsed log entry. `unknown` is a command from a newer release and halts applying. `unreadable` is not a command. */
+export type ReadEntry =
+  | { readonly kind: 'command'; readonly command: Command }
+  | { readonly kind: 'invalid'; readonly invalid: InvalidCommand }
+  | { readonly kind: 'unknown' }
+  | { readonly kind: 'unreadable'; readonly failure: Error }
+
+/** The envelope fields needed to store a rejection. */
+const minimalEnvelopeSchema = envelopeSchema.pick({ id: true, logTimeMs: true })
+
+/** Returns whether this release knows the command's version and kind, or null if `raw` is not a command. */
+function isKnown(raw: unknown): boolean | null {
+  const { v, body } = (raw ?? {}) as { v?: unknown; body?: { kind?: unknown } | null }
+  const kind = body?.kind
+  if (typeof v !== 'number' || typeof kind !== 'string') return null
+  return v === commandVersion && isKnownKind(kind)
+}
+
+function tryParseJson(data: string): unknown {
+  try {
+    return JSON.parse(data)
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * Parses a log entry's data. A kind's schema must never be widened: new content needs a new kind, so that voters on
+ * different releases agree.
+ */
+export function readEntry(data: string): ReadEntry {
+  const raw = tryParseJson(data)
+  const parsed = parseCommand(raw)
+  if ('command' in parsed) return { kind: 'command', command: parsed.command }
+  const failure = new InvariantError(parsed.reason)
+  if (isKnown(raw) === false) return { kind: 'unknown' }
+  const named = minimalEnvelopeSchema.safeParse(raw).data
+  return named === undefined
+    ? { kind: 'unreadable', failure }
+    : { kind: 'invalid', invalid: { ...named, failure } }
+}
+
+/**
+ * Returns whether an error is deterministic, like a constraint violation or a bug, so that every voter hits it. Local
+ * failures such as a full disk or an I/O error are not.
+ */
+export function isDeterministicError(error: unknown): error is Error {
+  if (isSoukError(error)) return error.code !== 'disk-full'
+  return [InvariantError, TypeError, RangeError, SyntaxError, URIError].some((type) => error instanceof type)
+}

@@ -1,0 +1,101 @@
+import { zeroFreePages } from '../sqlite/free-pages.ts'
+import type { Schema } from '../sqlite/open.ts'
+
+/** The schema of `local.db`: carts, home assignments, the order outbox and revoked sessions. */
+export const localSchema: Schema = {
+  title: 'local.db',
+  applicationId: 0x536f756c, // "Soul"
+  migrations: [
+    `
+    CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
+    CREATE TABLE carts (
+      user TEXT PRIMARY KEY,
+      state BLOB NOT NULL,
+      hash TEXT NOT NULL,
+      delivered TEXT NOT NULL,
+      synced_hash TEXT,
+      held TEXT NOT NULL,
+      updated_at_ms REAL NOT NULL
+    );
+    CREATE TABLE sessions (
+      user TEXT PRIMARY KEY,
+      epoch INTEGER NOT NULL,
+      home TEXT NOT NULL,
+      previous_members TEXT NOT NULL,
+      last_active_at_ms REAL NOT NULL
+    ) WITHOUT ROWID;
+    CREATE INDEX sessions_by_home ON sessions (home);
+    CREATE TABLE outbox (
+      "order" TEXT PRIMARY KEY,
+      user TEXT NOT NULL,
+      intent TEXT NOT NULL,
+      created_at_ms REAL NOT NULL
+    ) WITHOUT ROWID;
+    CREATE TABLE revoked_tokens (id TEXT PRIMARY KEY, expires_at_ms REAL NOT NULL) WITHOUT ROWID;
+    CREATE INDEX revoked_tokens_by_expiry ON revoked_tokens (expires_at_ms);
+    `,
+    `
+    -- Ids alone: a copy of an erased account's cart that somebody still has must not come back.
+    CREATE TABLE erased_users (user TEXT PRIMARY KEY) WITHOUT ROWID;
+    `,
+    `
+    -- How many carts there are, and sessions with each home. Every question who should be somebody's home asks for it,
+    -- and counting 100,000 rows takes SQLite some 10 ms. Triggers keep it exact whatever a transaction does.
+    CREATE TABLE counts (name TEXT PRIMARY KEY, count INTEGER NOT NULL) WITHOUT ROWID;
+    INSERT INTO counts SELECT 'carts', count(*) FROM carts;
+    INSERT INTO counts SELECT 'home ' || home, count(*) FROM sessions GROUP BY home;
+    CREATE TRIGGER carts_inserted AFTER INSERT ON carts BEGIN
+      UPDATE counts SET count = count + 1 WHERE name = 'carts';
+    END;
+    CREATE TRIGGER carts_deleted AFTER DELETE ON carts BEGIN
+      UPDATE counts SET count = count - 1 WHERE name = 'carts';
+    END;
+    CREATE TRIGGER sessions_inserted AFTER INSERT ON sessions BEGIN
+      INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE SET count = count + 1;
+    END;
+    CREATE TRIGGER sessions_moved AFTER UPDATE OF home ON sessions WHEN OLD.home <> NEW.home BEGIN
+      UPDATE counts SET count = count - 1 WHERE name = 'home ' || OLD.home;
+      INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE SET count = count + 1;
+    END;
+    CREATE TRIGGER sessions_deleted AFTER DELETE ON sessions BEGIN
+      UPDATE counts SET count = count - 1 WHERE name = 'home ' || OLD.home;
+    END;
+    DROP INDEX sessions_by_home;
+    `,
+    `
+    -- The account's sessions that began before this log index are over. One row for each account that ended them.
+    CREATE TABLE sessions_since (user TEXT PRIMARY KEY, "index" INTEGER NOT NULL) WITHOUT ROWID;
+    `,
+    `
+    -- Those that were logged off here are told to the log, which brings them to every node.
+    ALTER TABLE revoked_tokens ADD COLUMN is_in_log INTEGER NOT NULL DEFAULT 1;
+    CREATE INDEX revoked_tokens_to_tell ON revoked_tokens (id) WHERE is_in_log = 0;
+    `,
+    `
+    -- A change of a cart is added to its edits, so it does not write the whole document. The small columns come first,
+    -- because SQLite reads a row from its beginning.
+    ALTER TABLE carts RENAME TO earlier_carts;
+    CREATE TABLE carts (
+      user TEXT PRIMARY KEY,
+      hash TEXT NOT NULL,
+      is_unfinished INTEGER NOT NULL,
+      delivered TEXT NOT NULL,
+      edits BLOB NOT NULL,
+      state BLOB NOT NULL
+    );
+    INSERT INTO carts SELECT user, hash, 1, '{}', x'', state FROM earlier_carts;
+    DROP TABLE earlier_carts;
+    CREATE INDEX carts_unfinished ON carts (user) WHERE is_unfinished = 1;
+    CREATE TRIGGER carts_inserted AFTER INSERT ON carts BEGIN
+      UPDATE counts SET count = count + 1 WHERE name = 'carts';
+    END;
+    CREATE TRIGGER carts_deleted AFTER DELETE ON carts BEGIN
+      UPDATE counts SET count = count - 1 WHERE name = 'carts';
+    END;
+    -- The log remembers where older copies may be (cluster/members-table.ts).
+    ALTER TABLE sessions DROP COLUMN previous_members;
+    DELETE FROM meta WHERE key = 'placements';
+    `,
+    zeroFreePages,
+  ],
+}

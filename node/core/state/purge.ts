@@ -1,0 +1,116 @@
+import type { Announcer } from '../cluster/announcements.ts'
+import type { PrimaryTracker } from '../cluster/primary-tracker.ts'
+import type { Environment } from '../../util/environment.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { LogIndex } from '../../util/ids.ts'
+import { repeatingTask, pause } from '../../util/timing.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { Stores } from './databases.ts'
+import type { SnapshotTransfer } from './snapshots/transfer.ts'
+
+const pollIntervalMs = 2_000
+/** Delay before a purge. Lets the outbox and carts drop their copies, and batches erasures. */
+const delayMs = 10_000
+/** Pause between wipe steps of 4 MiB. */
+const stepPauseMs = 100
+/** An unfinished purge logs a warning at this interval. */
+const overdueMs = 600_000
+
+type PurgerOptions = Environment & {
+  readonly stores: Stores
+  readonly raftDriver: Pick<RaftDriver, 'input'>
+  readonly announcer: Pick<Announcer, 'hint'>
+  readonly primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
+  readonly snapshots: Pick<SnapshotTransfer, 'holdsCatalog' | 'pullCatalog'>
+}
+
+/** Removes the bytes of erased personal data from all of this node's files. An interrupted purge restarts. */
+export class Purger {
+  readonly #options: PurgerOptions
+  /** Counts the snapshots that replaced `shop.db`. */
+  #replacements = 0
+  #warnAtMs = 0
+
+  constructor(options: PurgerOptions) {
+    this.#options = options
+    options.stores.shop.replaced.on(() => {
+      this.#replacements += 1
+    })
+  }
+
+  start(): void {
+    repeatingTask(this.#options, pollIntervalMs, () => this.#poll(), 'erased data could not be purged yet')
+  }
+
+  async #poll(): Promise<void> {
+    const { stores, clock, logger } = this.#options
+    const { endedSessions } = stores.local
+    const index = Math.max(endedSessions.erasedIndex(), stores.shop.accounts.erasedIndex())
+    if (index <= stores.local.purgedIndex()) return
+    this.#warnAtMs = clock.monotonicMs() + overdueMs
+    await pause(clock, delayMs)
+    try {
+      await this.#purge(index)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.warn({ reason: error.message }, 'erased data could not be purged yet')
+    }
+  }
+
+  async #purge(index: LogIndex): Promise<void> {
+    const { stores, logger } = this.#options
+    while (!(await this.#areRowsGone(index))) await this.#wait(pollIntervalMs)
+    const replacements = this.#replacements
+    await stores.shop.removeSetAsideFiles()
+    for (const store of [stores.shop, stores.log, stores.local])
+      await store.wipe(() => this.#wait(stepPauseMs))
+    // A snapshot installed meanwhile may predate the erasure.
+    if (replacements !== this.#replacements) return
+    stores.local.setPurgedIndex(index)
+    logger.info({ index }, 'purged erased data from all files')
+  }
+
+  /** Returns whether no table still has data erased through `index`. `RaftDriver` compacts a voter's log. */
+  async #areRowsGone(index: LogIndex): Promise<boolean> {
+    const { stores, primaryTracker, snapshots, selfId } = this.#options
+    if (stores.local.endedSessions.watermark() < index || snapshots.holdsCatalog()) return false
+    if (primaryTracker.followsLog())
+      return Math.min(stores.log.snapshotIndex(), stores.shop.applied().index) >= index
+    // A voter that is waiting for a full snapshot must still keep its log.
+    if (primaryTracker.voters().includes(selfId)) return false
+    if (!this.#compactFormerLog(index)) return false
+    if (stores.shop.applied().index === 0) return true
+    // A former voter has stale orders and accounts that no erasure reaches. A catalog snapshot drops them.
+    const primary = primaryTracker.primary()
+    if (primary !== null) await snapshots.pullCatalog(primary.id)
+    return false
+  }
+
+  /**
+   * Compacts a former voter's log up to the committed entry that the primary last announced, as a snapshot would (Raft,
+   * section 7). Its own last entry can't be used, because it may be uncommitted. The dropped entries are not needed: the
+   * node only follows the log again after a full snapshot.
+   * @returns Whether the log has no entry at or before `erasedIndex`.
+   */
+  #compactFormerLog(erasedIndex: LogIndex): boolean {
+    const { stores, raftDriver, announcer } = this.#options
+    const { log } = stores
+    if (log.snapshotIndex() >= Math.min(erasedIndex, log.lastIndex())) return true
+    const hint = announcer.hint()
+    if (hint?.configTerm === undefined || hint.configIndex < erasedIndex) return false
+    const { configIndex: index, configTerm: term, voters, learners } = hint
+    const config = { voters, learners }
+    if (log.termAt(index) === term) log.compact(index, term, config)
+    else log.resetTo(index, term, config)
+    raftDriver.input({ kind: 'snapshot-installed', index, term, config })
+    return true
+  }
+
+  async #wait(waitMs: number): Promise<void> {
+    const { clock, logger } = this.#options
+    await pause(clock, waitMs)
+    if (clock.monotonicMs() < this.#warnAtMs) return
+    this.#warnAtMs += overdueMs
+    logger.warn({}, 'erased data is still on this disk; does another program read the databases?')
+  }
+}

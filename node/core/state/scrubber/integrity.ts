@@ -1,0 +1,19 @@
+import { once } from 'node:events'
+import { Worker } from 'node:worker_threads'
+import { CorruptDatabaseError } from '../../../util/errors.ts'
+
+/** A database file to check. `checksDigests` (`shop.db` only) also verifies orders and accounts against their digests. */
+export type IntegrityJob = { readonly file: string; readonly checksDigests?: boolean }
+/** The worker thread's result: one entry per corrupt file. */
+export type IntegrityReport = readonly { readonly file: string; readonly reason: string }[]
+
+/**
+ * Runs SQLite's integrity check on live files in a worker thread and returns the corruption found. It reads every page and
+ * compares every index with its table. The files must not be replaced meanwhile.
+ * @throws If a file can't be read for another reason, such as an I/O error.
+ */
+export async function findDamage(jobs: readonly IntegrityJob[]): Promise<CorruptDatabaseError[]> {
+  const thread = new Worker(new URL('./integrity-thread.ts', import.meta.url), { workerData: jobs })
+  const [report] = (await once(thread, 'message')) as [IntegrityReport]
+  return report.map(({ file, reason }) => new CorruptDatabaseError(file, reason))
+}

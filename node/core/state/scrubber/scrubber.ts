@@ -1,0 +1,294 @@
+/**
+ * Detects silent corruption in `shop.db` by comparing all replicated rows with the voters', one range at a time. A node
+ * that disagrees with the majority stops serving its rows until a snapshot replaces them. Each node acts only on its own
+ * result.
+ */
+import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
+import type { Environment } from '../../../util/environment.ts'
+import { isSoukError } from '../../../util/errors.ts'
+import type { MemberId } from '../../../util/ids.ts'
+import { every, pause } from '../../../util/timing.ts'
+import { commonFeatureLevel } from '../../log/commands.ts'
+import type { RaftDriver } from '../../log/driver.ts'
+import type { PeerRequestOf } from '../../network/messages.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
+import { isMajority } from '../../raft/quorum.ts'
+import type { ShopDatabase } from '../shop.ts'
+import type { RowKey } from './ranges.ts'
+import { evaluateRange } from './verdict-rules.ts'
+import type { Round, Sample, Verdict } from './verdict-rules.ts'
+
+/** The feature level that introduced the scrubber's RPCs. */
+const scrubLevel = 9
+const pollIntervalMs = 1_000
+/** Delay before the first pass and after an incomplete one. */
+const retryDelayMs = 5_000
+/** Minimum pause between two passes. */
+export const scrubIntervalMs = 60_000
+/** The pause is also at least this multiple of the pass's duration, to bound the load on a large shop. */
+const pauseFactor = 4
+/** Corruption this soon after a repair came with the snapshot or from a failing disk, so repairing again is futile. */
+const repairCooldownMs = 30 * 60_000
+/** Limits a pass to about 5,000 rows a second. */
+const rangeDelayMs = 50
+const roundsMax = 10
+const roundDelayMs = 100
+const requestTimeoutMs = 2_000
+/** Non-voters replicate only the catalog. Carts take their prices from this table. */
+const nonVoterTables = ['variants']
+
+type RangeRequest = PeerRequestOf<'scrub-range'>
+
+type ScrubberOptions = Environment & {
+  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  shop: ShopDatabase
+  failureDetector: { alive(member: MemberId): boolean }
+  draining: { isTaking(member: MemberId): boolean }
+  primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
+  raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
+  /** Replaces the rows of a non-voter. */
+  catalogAudit: { damaged(reason: string): void; problem(): string | null }
+  selfReporter: { watchDamage(isDamaged: () => boolean): void }
+  fatal: (error: unknown) => void
+}
+
+/** Runs this node's scrubber passes and serves those of other members. */
+export class Scrubber {
+  readonly #options: ScrubberOptions
+  #dueAtMs: number
+  #isRunning = false
+  /** Start time of the latest clean pass. */
+  #verifiedAtMs = Number.NEGATIVE_INFINITY
+  /** A corrupt voter is waiting for a pass of this node that starts after this time. */
+  #wantedAfterMs = Number.NEGATIVE_INFINITY
+  #fileReplacedAtMs = Number.NEGATIVE_INFINITY
+  /** The checks whose last run found corruption that could not be repaired. */
+  readonly #unrepaired = new Set<'rows' | 'files'>()
+
+  constructor(options: ScrubberOptions) {
+    this.#options = options
+    this.#dueAtMs = options.clock.monotonicMs() + retryDelayMs
+    options.selfReporter.watchDamage(() => this.#unrepaired.size > 0)
+    options.rpc.handle({
+      'scrub-range': async (_from, request) => ({ sample: this.#sample(request) }),
+      'scrub-verify': async (_from, { withinMs }) => ({ isVerified: this.#isVerified(withinMs) }),
+    })
+  }
+
+  start(): void {
+    const { clock, fatal } = this.#options
+    every(clock, pollIntervalMs, () => {
+      if (!this.#isRunning && clock.monotonicMs() >= this.#dueAtMs) this.#run().catch(fatal)
+    })
+  }
+
+  /**
+   * Requests a snapshot to replace a `shop.db` that failed the integrity check. Resolves to false, and keeps serving, if no
+   * other member is primary or the file was already replaced recently.
+   */
+  async replaceDamagedFile(reason: string): Promise<boolean> {
+    const { clock, raftDriver } = this.#options
+    if (clock.monotonicMs() - this.#fileReplacedAtMs < repairCooldownMs) return false
+    if (!(await this.#yieldLease())) return false
+    this.#fileReplacedAtMs = clock.monotonicMs()
+    if (this.#stopServing(reason)) raftDriver.haltDiverged(reason, { repair: true })
+    return true
+  }
+
+  /** Records whether the last integrity check left corruption unrepaired, for `souk status`. */
+  setFilesDamaged(isDamaged: boolean): void {
+    this.#setUnrepaired('files', isDamaged)
+  }
+
+  /** Returns whether a majority of the voters is in service without this node. */
+  isDispensable(): boolean {
+    const { selfId, draining, primaryTracker } = this.#options
+    return isMajority(primaryTracker.voters(), (voter) => voter !== selfId && draining.isTaking(voter))
+  }
+
+  /** Returns whether this node follows the log in a cluster with too few voters for a majority to outvote it. */
+  lacksWitnesses(): boolean {
+    const { primaryTracker } = this.#options
+    return primaryTracker.followsLog() && primaryTracker.voters().length < 3
+  }
+
+  #setUnrepaired(check: 'rows' | 'files', isDamaged: boolean): void {
+    if (isDamaged) this.#unrepaired.add(check)
+    else this.#unrepaired.delete(check)
+  }
+
+  /**
+   * Transfers the primary role if this node has it, and resolves to whether another member is primary. Only then may this
+   * node halt; otherwise all voters could halt at once, leaving none to take orders or send a snapshot.
+   */
+  async #yieldLease(): Promise<boolean> {
+    const { clock, raftDriver, draining, failureDetector, selfId, primaryTracker } = this.#options
+    const successor = primaryTracker.voters().find((voter) => voter !== selfId && draining.isTaking(voter))
+    if (raftDriver.isPrimary() && successor !== undefined) {
+      await this.#nullOnError(raftDriver.transfer(successor))
+      await pause(clock, pollIntervalMs)
+    }
+    const primary = primaryTracker.primary()?.id ?? selfId
+    return primary !== selfId && failureDetector.alive(primary)
+  }
+
+  async #run(): Promise<void> {
+    const { clock, counters } = this.#options
+    const beganMs = clock.monotonicMs()
+    this.#isRunning = true
+    if (!this.#hasPeers()) this.#unrepaired.delete('rows')
+    const outcome = this.#canScrub() ? await this.#pass() : 'incomplete'
+    this.#isRunning = false
+    if (outcome !== 'incomplete') counters.add('scrub_passes_total')
+    if (outcome !== 'incomplete') this.#setUnrepaired('rows', outcome === 'damaged')
+    if (outcome === 'clean') this.#verifiedAtMs = beganMs
+    const nowMs = clock.monotonicMs()
+    const pauseMs =
+      outcome === 'incomplete' ? retryDelayMs : Math.max(scrubIntervalMs, pauseFactor * (nowMs - beganMs))
+    this.#dueAtMs = this.#wantedAfterMs > beganMs ? nowMs : nowMs + pauseMs
+  }
+
+  #canScrub(): boolean {
+    const { shop, raftDriver, catalogAudit } = this.#options
+    if (raftDriver.halted !== null || catalogAudit.problem() !== null) return false
+    return this.#hasPeers() && commonFeatureLevel(shop.members.all()) >= scrubLevel
+  }
+
+  #hasPeers(): boolean {
+    const { selfId, primaryTracker } = this.#options
+    return primaryTracker.voters().some((voter) => voter !== selfId)
+  }
+
+  async #pass(): Promise<'clean' | 'damaged' | 'incomplete'> {
+    const { clock, logger, shop, primaryTracker } = this.#options
+    const scope = primaryTracker.followsLog() ? 'log' : 'catalog'
+    let isDisputed = false
+    shop.ranges.dropCache()
+    for (const table of scope === 'log' ? shop.ranges.tables() : nonVoterTables) {
+      for (let after: RowKey | null = null, isFirst = true; isFirst || after !== null; isFirst = false) {
+        await pause(clock, this.#wantedAfterMs > this.#verifiedAtMs ? 0 : rangeDelayMs)
+        const format = shop.ranges.format()
+        const result = await this.#compare({ kind: 'scrub-range', format, scope, table, after })
+        if (result === null) return 'incomplete'
+        if (result.verdict === 'outvoted') {
+          await this.#outvoted(`rows of table ${table} differ from the majority's`)
+          return 'incomplete'
+        }
+        after = result.next
+        if (result.verdict !== 'disputed') continue
+        logger.error(
+          { table },
+          'the voters’ rows differ and no majority agrees; nothing is repaired, an operator must look',
+        )
+        isDisputed = true
+        break
+      }
+    }
+    return isDisputed ? 'damaged' : 'clean'
+  }
+
+  /** Compares one range with the voters. Returns null if no majority responds or scrubbing is no longer possible. */
+  async #compare(request: RangeRequest): Promise<{ verdict: Verdict; next: RowKey | null } | null> {
+    const { clock, random, selfId, shop, primaryTracker } = this.#options
+    const rounds: Round[] = []
+    for (;;) {
+      const position = this.#position(request.scope)
+      if (position === null || !this.#canScrub()) return null
+      const { digest, next } = shop.ranges.read(request.table, request.after)
+      const own = { position, digest }
+      const ids = primaryTracker.voters()
+      const samples = ids.map(
+        async (id) => [id, id === selfId ? own : await this.#request(id, request)] as const,
+      )
+      const voters = new Map(await Promise.all(samples))
+      if (clock.isStopped || !isMajority(ids, (id) => voters.get(id) !== null)) return null
+      rounds.push({ own, voters })
+      const verdict = evaluateRange(rounds)
+      // A snapshot may have replaced the rows meanwhile.
+      if (verdict === 'outvoted' && this.#sample(request)?.digest !== digest) return null
+      if (verdict === 'confirmed' || verdict === 'outvoted' || rounds.length === roundsMax)
+        return { verdict, next }
+      await pause(clock, roundDelayMs * (0.5 + random.next()))
+    }
+  }
+
+  async #request(voter: MemberId, request: RangeRequest): Promise<Sample | null> {
+    const { rpc, failureDetector } = this.#options
+    if (!failureDetector.alive(voter)) return null
+    const response = await this.#nullOnError(rpc.request(voter, request, { timeoutMs: requestTimeoutMs }))
+    return response?.sample ?? null
+  }
+
+  async #nullOnError<T>(response: Promise<T>): Promise<T | null> {
+    try {
+      return await response
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#options.logger.debug({ reason: error.message }, 'a voter did not respond to the scrubber')
+      return null
+    }
+  }
+
+  /** Samples a range. Halted voters respond too: their intact ranges may be needed to outvote a second corrupt voter. */
+  #sample({ format, scope, table, after }: RangeRequest): Sample | null {
+    const position = this.#position(scope)
+    if (position === null || format !== this.#options.shop.ranges.format()) return null
+    return { position, digest: this.#options.shop.ranges.read(table, after).digest }
+  }
+
+  #position(scope: RangeRequest['scope']): number | null {
+    const { shop, primaryTracker, raftDriver } = this.#options
+    if (scope === 'catalog') return shop.versions.current().version
+    return primaryTracker.followsLog() ? raftDriver.appliedIndex : null
+  }
+
+  /** Stops serving the rows. Returns whether this node follows the log; if not, the catalog scrubber repairs it. */
+  #stopServing(reason: string): boolean {
+    const { catalogAudit, raftDriver, counters, logger, primaryTracker } = this.#options
+    counters.add('state_divergences_total')
+    this.#unrepaired.clear()
+    logger.error({ reason }, 'shop.db is damaged; its rows are not served until a snapshot has replaced them')
+    if (primaryTracker.followsLog()) raftDriver.haltDiverged(reason, { repair: false })
+    else catalogAudit.damaged(reason)
+    return primaryTracker.followsLog()
+  }
+
+  async #outvoted(reason: string): Promise<void> {
+    const { fatal, logger } = this.#options
+    if (await this.#yieldLease()) return void this.#repair(reason).catch(fatal)
+    if (!this.#unrepaired.has('rows'))
+      logger.error({ reason }, 'shop.db is damaged, but stays in service until another voter is the primary')
+    this.#unrepaired.add('rows')
+  }
+
+  /**
+   * Requests the primary's snapshot only after the primary has scrubbed its own rows. Otherwise its corruption could spread
+   * to this node, and the two would outvote a healthy voter.
+   */
+  async #repair(reason: string): Promise<void> {
+    const { clock, raftDriver, rpc, selfId, primaryTracker } = this.#options
+    if (!this.#stopServing(reason)) return
+    const sinceMs = clock.monotonicMs()
+    while (raftDriver.halted !== null) {
+      const primary = primaryTracker.primary()?.id ?? selfId
+      const request = { kind: 'scrub-verify', withinMs: Math.floor(clock.monotonicMs() - sinceMs) } as const
+      const response = await this.#nullOnError(rpc.request(primary, request, { timeoutMs: requestTimeoutMs }))
+      const isVerified = response?.isVerified === true && primaryTracker.primary()?.id === primary
+      if (isVerified && raftDriver.halted !== null) return raftDriver.haltDiverged(reason, { repair: true })
+      await pause(clock, pollIntervalMs)
+    }
+  }
+
+  /** Returns whether a clean pass started within the last `withinMs`. If not, schedules an unthrottled pass. */
+  #isVerified(withinMs: number): boolean {
+    const { clock, raftDriver } = this.#options
+    if (raftDriver.halted !== null) return false
+    const sinceMs = clock.monotonicMs() - withinMs
+    if (this.#verifiedAtMs >= sinceMs) return true
+    if (this.#wantedAfterMs <= this.#verifiedAtMs) {
+      this.#wantedAfterMs = sinceMs
+      this.#dueAtMs = sinceMs
+    }
+    return false
+  }
+}

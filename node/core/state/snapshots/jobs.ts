@@ -1,0 +1,181 @@
+/**
+ * The slow snapshot work, run in worker threads on their own connections. A snapshot is read in one pass, because the WAL
+ * can't be truncated while a reader is open.
+ */
+import { closeSync, fsyncSync, openSync, readSync, rmSync, statSync, statfsSync, writeSync } from 'node:fs'
+import { dirname } from 'node:path'
+import Database from 'better-sqlite3'
+import { SoukError, StorageError } from '../../../util/errors.ts'
+import { translateError } from '../../sqlite/connection.ts'
+import { prepareDatabase } from '../../sqlite/open.ts'
+import { validateSnapshot, stripSnapshot } from './copy.ts'
+import type { CopyKind, SnapshotMetadata, ShopState, SnapshotKind } from './copy.ts'
+import { blockSizeBytes, snapshotRejected, compressBlocks, decompressBlocks } from './format.ts'
+import { copyPublicRows } from './public-rows.ts'
+import { shopSchema } from '../shop-schema.ts'
+
+/** Creates a compressed snapshot of `shopFile` at `path`. */
+export type MakeJob = {
+  readonly kind: 'make'
+  readonly snapshot: CopyKind
+  readonly shopFile: string
+  readonly path: string
+}
+/** The result of a `MakeJob`. */
+export type CreatedSnapshot = { readonly state: SnapshotMetadata; readonly sizeBytes: number }
+/** Decompresses and validates the received snapshot at `path`. */
+export type PrepareJob = {
+  readonly kind: 'prepare'
+  readonly snapshot: SnapshotKind
+  readonly shopFile: string
+  readonly path: string
+  readonly own: ShopState
+}
+
+const ownerOnly = 0o600
+/** The main thread holds locks only briefly. */
+const busyTimeoutMs = 10_000
+
+/** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
+export function toDatabasePath(path: string): string {
+  return `${path}.db`
+}
+
+/** Returns the paths of a compressed snapshot and all of its temporary files. */
+export function listSnapshotFiles(path: string): string[] {
+  const file = toDatabasePath(path)
+  return [path, ...['', '-journal', '-wal', '-shm'].map((sidecar) => file + sidecar)]
+}
+
+function removeSnapshotFiles(path: string): void {
+  for (const file of listSnapshotFiles(path)) rmSync(file, { force: true })
+}
+
+function withFile<T>(path: string, flags: string, work: (descriptor: number) => T): T {
+  const descriptor = openSync(path, flags, ownerOnly)
+  try {
+    return work(descriptor)
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
+/** Returns a sequential reader, which returns fewer bytes than requested only at the end of the file. */
+export function createFileReader(descriptor: number): (sizeBytes: number) => Uint8Array {
+  return (sizeBytes) => {
+    const bytes = Buffer.allocUnsafe(sizeBytes)
+    let filled = 0
+    for (;;) {
+      const count = readSync(descriptor, bytes, filled, sizeBytes - filled, null)
+      filled += count
+      if (count === 0 || filled === sizeBytes) return bytes.subarray(0, filled)
+    }
+  }
+}
+
+function* readBlocks(descriptor: number): Generator<Uint8Array> {
+  const read = createFileReader(descriptor)
+  for (let block = read(blockSizeBytes); block.byteLength > 0; block = read(blockSizeBytes)) yield block
+}
+
+function writeAll(descriptor: number, parts: Iterable<Uint8Array>): void {
+  for (const bytes of parts)
+    for (let written = 0; written < bytes.byteLength;) written += writeSync(descriptor, bytes, written)
+}
+
+/** A snapshot and its compressed form together take at most this multiple of the database's size. */
+const diskSpaceFactor = 2
+
+function freeBytesAt(path: string): number {
+  const { bavail, bsize } = statfsSync(path)
+  return bavail * bsize
+}
+
+/**
+ * Writes a consistent, compressed snapshot to `job.path`. Removes its files on failure.
+ * @throws `disk-full` if a backup would use up the space that the log needs.
+ */
+export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): CreatedSnapshot {
+  const file = toDatabasePath(job.path)
+  try {
+    const neededBytes = statSync(job.shopFile).size * diskSpaceFactor
+    if (job.snapshot === 'backup' && freeBytes(dirname(file)) < neededBytes)
+      throw new SoukError('disk-full', `a back-up needs ${neededBytes} free bytes under --data for a while`)
+    // VACUUM INTO accepts an empty file and keeps its mode, so create it owner-only first.
+    withFile(file, 'ax', () => undefined)
+    // Read-only, so that this connection never checkpoints, even if the node closes its own meanwhile.
+    const shop = new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true })
+    try {
+      // Skip fsync for the temporary file, because it would delay the log's fsyncs.
+      shop.pragma('synchronous = OFF')
+      // Inherited by the snapshot. Otherwise its free pages could retain rows that a later erasure misses.
+      shop.pragma('secure_delete = ON')
+      if (job.snapshot === 'catalog') copyPublicRows(shop, file).close()
+      else shop.prepare('VACUUM INTO ?').run(file)
+    } finally {
+      shop.close()
+    }
+    const copy = new Database(file)
+    let state: SnapshotMetadata
+    try {
+      state = stripSnapshot(copy, job.snapshot)
+    } finally {
+      copy.close()
+    }
+    withFile(file, 'r', (from) =>
+      withFile(job.path, 'ax', (to) => writeAll(to, compressBlocks(readBlocks(from)))),
+    )
+    rmSync(file)
+    return { state, sizeBytes: statSync(job.path).size }
+  } catch (error) {
+    removeSnapshotFiles(job.path)
+    throw translateError(job.path, error)
+  }
+}
+
+/** Decompresses, validates and fsyncs a received snapshot, so that installing it is only a rename. */
+export function prepareSnapshotFile(job: PrepareJob): ShopState {
+  const file = toDatabasePath(job.path)
+  try {
+    withFile(job.path, 'r', (from) =>
+      withFile(file, 'ax', (to) => writeAll(to, decompressBlocks(createFileReader(from)))),
+    )
+    rmSync(job.path)
+    const state = validateFile(file, job)
+    withFile(file, 'r+', fsyncSync)
+    checkpoint(job.shopFile)
+    return state
+  } catch (error) {
+    removeSnapshotFiles(job.path)
+    throw translateError(file, error)
+  }
+}
+
+function validateFile(file: string, job: PrepareJob): ShopState {
+  // SQLite would accept an empty file as an empty database.
+  if (statSync(file).size === 0) throw snapshotRejected('it is empty')
+  let copy: Database.Database
+  try {
+    copy = prepareDatabase(new Database(file), file, shopSchema, 'whole')
+  } catch (error) {
+    const translated = translateError(file, error)
+    // A corrupt snapshot is not a failure of this node's storage.
+    throw translated instanceof StorageError ? snapshotRejected(translated.message) : translated
+  }
+  try {
+    return validateSnapshot(copy, job.own, job.snapshot)
+  } finally {
+    // Closing the last connection checkpoints the WAL, so that a single rename moves all data.
+    copy.close()
+  }
+}
+
+/** Checkpoints most of the old file's WAL in this thread, so that the swap blocks the event loop only briefly. */
+function checkpoint(shopFile: string): void {
+  const shop = new Database(shopFile, { timeout: busyTimeoutMs, fileMustExist: true })
+  try {
+    shop.pragma('wal_checkpoint(PASSIVE)')
+  } finally {
+    shop.close()
+  }
+}

@@ -1,0 +1,218 @@
+import { close, existsSync, linkSync, openSync, renameSync, rmSync, write } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { promisify } from 'node:util'
+import Database from 'better-sqlite3'
+import { SoukError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
+import { translateError } from '../../sqlite/connection.ts'
+import type { Connection } from '../../sqlite/connection.ts'
+import { openMemory, reopenFile, syncDirectory } from '../../sqlite/open.ts'
+import { truncateWriteAheadLog } from '../../sqlite/wiper.ts'
+import { validateSnapshot, keepNewerMembers, checkNotOlder } from './copy.ts'
+import type { ShopState, SnapshotKind } from './copy.ts'
+import { snapshotRejected, createChunkReader, decompressBlocks } from './format.ts'
+import { toDatabasePath, listSnapshotFiles } from './jobs.ts'
+import type { SnapshotThreads } from './thread.ts'
+import { shopSchema } from '../shop-schema.ts'
+import { ShopTables } from '../shop-tables.ts'
+
+/** Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the new. */
+export interface SnapshotSink {
+  write(bytes: Uint8Array): Promise<void>
+  /**
+   * Validates the snapshot in the background. Then, synchronously, rechecks that it is not older than the node's state,
+   * swaps it in and calls `swapped`.
+   * @throws A `SoukError` if it is rejected (nothing changes), `StoreFailure` if the node can't continue.
+   */
+  install(swapped?: () => void): Promise<void>
+  abandon(): Promise<void>
+}
+
+/** The destination of a `SnapshotSink`. */
+export type SinkOptions = {
+  readonly kind: SnapshotKind
+  readonly connection: Connection
+  /** Returns the node's current state, which the snapshot is compared with before and after validation. */
+  readonly own: () => ShopState
+}
+
+const ownerOnly = 0o600
+const writeAsync = promisify(write)
+const closeAsync = promisify(close)
+
+function ownTables({ connection }: SinkOptions): ShopTables {
+  return new ShopTables(connection)
+}
+
+/** Converts an error before the swap into a rejection. The node is unchanged, so the error is not fatal. */
+function toRejection(error: unknown): SoukError {
+  if (isSoukError(error)) return error
+  return snapshotRejected(error instanceof Error ? error.message : String(error))
+}
+
+/** Installs a snapshot into an in-memory database. */
+export class MemorySink implements SnapshotSink {
+  readonly #options: SinkOptions
+  #chunks: Uint8Array[] | null = []
+
+  constructor(options: SinkOptions) {
+    this.#options = options
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    assert(this.#chunks !== null, 'a snapshot that ended takes no more bytes')
+    this.#chunks.push(bytes.slice())
+  }
+
+  async install(swapped?: () => void): Promise<void> {
+    assert(this.#chunks !== null, 'a snapshot is installed once')
+    const chunks = this.#chunks
+    this.#chunks = null
+    const bytes = Buffer.concat([...decompressBlocks(createChunkReader(chunks))])
+    let database: Database.Database
+    try {
+      database = openMemory('snapshot', shopSchema, bytes)
+    } catch (error) {
+      throw toRejection(error)
+    }
+    try {
+      validateSnapshot(database, this.#options.own(), this.#options.kind)
+      if (this.#options.kind === 'catalog') keepNewerMembers(database, ownTables(this.#options))
+    } catch (error) {
+      database.close()
+      throw error
+    }
+    const { connection } = this.#options
+    connection.database.close()
+    connection.replace(database)
+    swapped?.()
+  }
+
+  async abandon(): Promise<void> {
+    this.#chunks = null
+  }
+}
+
+/** Installs a snapshot by renaming it over `shop.db`. */
+export class FileSink implements SnapshotSink {
+  readonly #options: SinkOptions
+  readonly #path: string
+  readonly #threads: SnapshotThreads
+  #descriptor: number | null
+  #ended = false
+
+  /** `path` is a temporary file in the database's directory. */
+  constructor(options: SinkOptions, path: string, threads: SnapshotThreads) {
+    this.#options = options
+    this.#path = path
+    this.#threads = threads
+    try {
+      this.#descriptor = openSync(path, 'ax', ownerOnly)
+    } catch (error) {
+      throw translateError(path, error)
+    }
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    const descriptor = this.#descriptor
+    assert(descriptor !== null, 'a snapshot that ended takes no more bytes')
+    try {
+      for (let written = 0; written < bytes.length;) {
+        const { bytesWritten } = await writeAsync(descriptor, bytes, written)
+        written += bytesWritten
+      }
+    } catch (error) {
+      throw translateError(this.#path, error)
+    }
+  }
+
+  async install(swapped?: () => void): Promise<void> {
+    assert(this.#descriptor !== null && !this.#ended, 'a snapshot is installed once')
+    const { kind, connection, own } = this.#options
+    try {
+      await this.#closeDescriptor()
+      const job = {
+        kind: 'prepare',
+        snapshot: kind,
+        shopFile: connection.file,
+        path: this.#path,
+        own: own(),
+      } as const
+      const copy = await this.#threads.prepare(job)
+      // Wait for threads that still have the old file open.
+      await this.#threads.waitForReaders()
+      // The node's state may have advanced during validation.
+      checkNotOlder(copy, own(), kind)
+      this.#addNewerMembers(copy)
+      this.#truncateWal()
+    } catch (error) {
+      await this.abandon()
+      throw toRejection(error)
+    }
+    this.#ended = true
+    const old = `${this.#path}.old`
+    this.#swap(old)
+    swapped?.()
+    await rm(old, { force: true })
+  }
+
+  async abandon(): Promise<void> {
+    if (this.#ended) return
+    this.#ended = true
+    await this.#closeDescriptor()
+    await Promise.all(listSnapshotFiles(this.#path).map((file) => rm(file, { force: true })))
+  }
+
+  #addNewerMembers(copy: ShopState): void {
+    if (this.#options.kind === 'full' || this.#options.own().membersVersion <= copy.membersVersion) return
+    const database = reopenFile(toDatabasePath(this.#path), shopSchema)
+    try {
+      keepNewerMembers(database, ownTables(this.#options))
+    } finally {
+      database.close()
+    }
+  }
+
+  /** Checkpoints and truncates the old file's WAL. @throws `overloaded` if another process is reading it. */
+  #truncateWal(): void {
+    const { connection } = this.#options
+    connection.endCheckpoint()
+    if (!truncateWriteAheadLog(connection.database))
+      throw new SoukError('overloaded', 'another program reads the database', {}, { retryAfterSeconds: 1 })
+  }
+
+  /**
+   * Replaces the database file. The old WAL must be durably deleted before the rename, or SQLite would replay it over the
+   * new rows.
+   * @throws StoreFailure, because a failure leaves the node without a database.
+   */
+  #swap(old: string): void {
+    const { connection } = this.#options
+    const file = connection.file
+    try {
+      connection.close()
+      rmSync(`${file}-wal`, { force: true })
+      rmSync(`${file}-shm`, { force: true })
+      syncDirectory(dirname(file))
+      // The hard link keeps the rename from freeing the old file synchronously. It is deleted later.
+      linkSync(file, old)
+      renameSync(toDatabasePath(this.#path), file)
+      syncDirectory(dirname(file))
+      assert(!existsSync(`${file}-wal`), 'the new file must not meet the old write-ahead log')
+      connection.replace(reopenFile(file, shopSchema))
+      connection.watchFiles()
+    } catch (error) {
+      const translated = translateError(file, error)
+      throw translated instanceof StorageError
+        ? translated
+        : new StorageError(file, "a snapshot can't be swapped in", error)
+    }
+  }
+
+  async #closeDescriptor(): Promise<void> {
+    const descriptor = this.#descriptor
+    if (descriptor === null) return
+    this.#descriptor = null
+    await closeAsync(descriptor)
+  }
+}

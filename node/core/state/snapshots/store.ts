@@ -1,0 +1,198 @@
+import type { Environment } from '../../../util/environment.ts'
+import { SoukError } from '../../../util/errors.ts'
+import type { CatalogVersion, LogIndex, MemberId } from '../../../util/ids.ts'
+import type { ShopDatabase } from '../shop.ts'
+import type { CopyKind } from './copy.ts'
+import type { SnapshotSource } from './source.ts'
+import type { CancelTimer } from '../../../util/clock.ts'
+
+/** Maximum snapshots held at once. Each is a file of about a fifth of the database's size. */
+const snapshotsMax = 4
+/** Maximum readers across all snapshots. */
+const readersMax = 64
+/** Requests within this time share one snapshot, and catch up afterward with a pull. */
+const shareableMs = 10_000
+/** A reader expires after this idle time. Until then it can resume after a reconnect. */
+const readerIdleMs = 30_000
+
+type StoredSnapshot = {
+  readonly kind: CopyKind
+  readonly creation: Promise<SnapshotSource>
+  readonly startedAtMs: number
+  /** Infinity while the snapshot is being created. */
+  createdAtMs: number
+  /** The database's state when creation started, a lower bound for the snapshot's. */
+  readonly base: Pick<SnapshotSource, 'applied' | 'catalog'>
+  source: SnapshotSource | null
+  readers: number
+  /** A reader rejected the snapshot, so it is not shared with new readers. */
+  isStale: boolean
+}
+type Reader = {
+  readonly id: string
+  readonly member: MemberId
+  readonly snapshot: StoredSnapshot
+  hasRead: boolean
+  cancel: CancelTimer
+}
+type OpenedSnapshot = { readonly id: string; readonly source: SnapshotSource; readonly makingMs: number }
+
+type SnapshotStoreOptions = Pick<Environment, 'clock' | 'logger' | 'random'> & {
+  shop: ShopDatabase
+}
+
+/** Holds the snapshots that other members are downloading, and pins the log entries and catalog versions after them. */
+export class SnapshotStore {
+  readonly #options: SnapshotStoreOptions
+  readonly #snapshots = new Set<StoredSnapshot>()
+  readonly #readers = new Map<string, Reader>()
+
+  constructor(options: SnapshotStoreOptions) {
+    this.#options = options
+  }
+
+  stop(): void {
+    for (const id of this.#readers.keys()) this.close(id)
+  }
+
+  /** Returns the oldest index of a full snapshot in use, beyond which the log must not be compacted, or null. */
+  pinnedIndex(): LogIndex | null {
+    const indexes = [...this.#snapshots].flatMap(({ kind, source, base }) =>
+      kind === 'full' ? [(source ?? base).applied.index] : [],
+    )
+    return indexes.length === 0 ? null : Math.min(...indexes)
+  }
+
+  /** Returns the oldest catalog version of a snapshot in use, after which all versions must be retained, or null. */
+  pinnedVersion(): CatalogVersion | null {
+    const versions = [...this.#snapshots].flatMap(({ kind, source, base }) =>
+      kind === 'backup' ? [] : [(source ?? base).catalog.version],
+    )
+    return versions.length === 0 ? null : Math.min(...versions)
+  }
+
+  /**
+   * Opens a snapshot for `member`, sharing a recent one if possible. Backups are never shared.
+   * A repeated request resumes the member's snapshot: a full snapshot or backup if it covers `index`, a catalog snapshot if
+   * it is recent and still unread.
+   * @throws `overloaded`
+   */
+  async open(kind: CopyKind, member: MemberId, index: LogIndex = 0): Promise<OpenedSnapshot> {
+    const existing = [...this.#readers.values()].find(
+      (reader) => reader.member === member && reader.snapshot.kind === kind,
+    )
+    if (existing !== undefined) {
+      const { snapshot: copy } = existing
+      const source = await copy.creation
+      const isRecent = this.#options.clock.monotonicMs() - copy.createdAtMs < shareableMs
+      if (kind === 'catalog' ? isRecent && !existing.hasRead : source.applied.index >= index)
+        return { id: existing.id, source, makingMs: copy.createdAtMs - copy.startedAtMs }
+      this.close(existing.id)
+    }
+    if (this.#readers.size >= readersMax) throw tooMany()
+    const copy = (kind === 'backup' ? undefined : this.#findShareable(kind)) ?? this.#create(kind)
+    const id = Buffer.from(this.#options.random.bytes(12)).toString('hex')
+    const reader: Reader = { id, member, snapshot: copy, hasRead: false, cancel: () => undefined }
+    copy.readers += 1
+    this.#readers.set(id, reader)
+    try {
+      const source = await copy.creation
+      // Start the idle timer only now, because creating a large snapshot can take longer than `readerIdleMs`.
+      if (this.#readers.has(id)) reader.cancel = this.#scheduleExpiry(id)
+      return { id, source, makingMs: copy.createdAtMs - copy.startedAtMs }
+    } catch (error) {
+      this.close(id)
+      throw error
+    }
+  }
+
+  /**
+   * Reads a chunk.
+   * @throws `not-found` unless the snapshot was opened for `member`, since it may contain accounts and orders.
+   */
+  async read(member: MemberId, id: string, offset: number, sizeBytesMax: number): Promise<Uint8Array> {
+    const reader = this.#readers.get(id)
+    if (reader === undefined || reader.member !== member)
+      throw new SoukError('not-found', 'no such snapshot is open for you')
+    reader.hasRead = true
+    this.keepAlive(id)
+    const source = await reader.snapshot.creation
+    return await source.read(offset, sizeBytesMax)
+  }
+
+  /** Resets the reader's idle timer. */
+  keepAlive(id: string): void {
+    const reader = this.#readers.get(id)
+    if (reader === undefined) return
+    reader.cancel()
+    reader.cancel = this.#scheduleExpiry(id)
+  }
+
+  /** Closes a reader, and deletes the snapshot if it was the last one. */
+  close(id: string): void {
+    const reader = this.#readers.get(id)
+    if (reader === undefined) return
+    this.#readers.delete(id)
+    reader.cancel()
+    reader.snapshot.readers -= 1
+    this.#discardUnread(reader.snapshot)
+  }
+
+  /** Closes a reader that rejected its snapshot, so that the next reader gets a newer one. */
+  reject(id: string): void {
+    const copy = this.#readers.get(id)?.snapshot
+    if (copy !== undefined) copy.isStale = true
+    this.close(id)
+  }
+
+  #findShareable(kind: CopyKind): StoredSnapshot | undefined {
+    const nowMs = this.#options.clock.monotonicMs()
+    return [...this.#snapshots].find(
+      (copy) => copy.kind === kind && !copy.isStale && nowMs - copy.startedAtMs < shareableMs,
+    )
+  }
+
+  #create(kind: CopyKind): StoredSnapshot {
+    if (this.#snapshots.size >= snapshotsMax) throw tooMany()
+    const { shop, clock } = this.#options
+    const copy: StoredSnapshot = {
+      kind,
+      base: { applied: shop.applied(), catalog: shop.versions.current() },
+      creation: shop.snapshot(kind),
+      startedAtMs: clock.monotonicMs(),
+      createdAtMs: Infinity,
+      source: null,
+      readers: 0,
+      isStale: false,
+    }
+    this.#snapshots.add(copy)
+    copy.creation.then(
+      (source) => {
+        copy.source = source
+        copy.createdAtMs = clock.monotonicMs()
+        this.#discardUnread(copy)
+      },
+      () => this.#snapshots.delete(copy),
+    )
+    return copy
+  }
+
+  #discardUnread(copy: StoredSnapshot): void {
+    if (copy.readers > 0 || copy.source === null || !this.#snapshots.delete(copy)) return
+    copy.source.close().catch((error: unknown) => {
+      this.#options.logger.warn(
+        { reason: String(error) },
+        'the file of a snapshot could not be removed; the next start removes it',
+      )
+    })
+  }
+
+  #scheduleExpiry(id: string): CancelTimer {
+    if (this.#options.clock.isStopped) throw new SoukError('internal', 'this node is stopping')
+    return this.#options.clock.timer(readerIdleMs, () => this.close(id))
+  }
+}
+
+function tooMany(): SoukError {
+  return new SoukError('overloaded', 'too many snapshots are being read here', {}, { retryAfterSeconds: 2 })
+}

@@ -1,0 +1,289 @@
+/** Snapshot transfer between nodes (Raft dissertation, chapter 5). The receiver pulls the chunks. */
+import type { Environment } from '../../../util/environment.ts'
+import { pause } from '../../../util/timing.ts'
+import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
+import type { ShopDatabase } from '../shop.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
+import type { MemberId } from '../../../util/ids.ts'
+import type { PeerRequestOf } from '../../network/messages.ts'
+import type { CatalogState } from '../../../shop/catalog/versions-table.ts'
+import type { Limits } from '../../log/limits.ts'
+import type { SnapshotStore } from './store.ts'
+
+const chunkTimeoutMs = 5_000
+/** Initial chunk size. It doubles after a fast response and halves after a slow one, to avoid timeouts on slow links. */
+const chunkSizeBytesMin = 32 * 1024
+const quickChunkMs = 1_000
+/** `snapshot-open` responds only once the snapshot exists. After a timeout, a retry joins the same creation. */
+const openTimeoutMs = 30_000
+/** The receiver aborts after this long without progress, shortly before the sender expires the reader. */
+const stallTimeoutMs = 20_000
+const retryDelayMs = 250
+/** Timeout after which the primary resends `snapshot-take`. The resent request joins the running transfer. */
+const takeTimeoutMs = 10_000
+/** How long a request to a live member is retried in total. */
+const retryDeadlineMs = 15 * 60_000
+/**
+ * How long catalog updates pause after `snapshot-take`, on top of twice the snapshot's creation time. Short, because the
+ * node serves a stale catalog meanwhile.
+ */
+const catalogPauseMs = 10_000
+/** Interval of the keep-alive reads during a catalog install, which make the sender retain later versions. */
+const keepAliveMs = 10_000
+
+type Receiving = {
+  readonly kind: 'full' | 'catalog'
+  readonly snapshot: string
+  readonly ended: Promise<void>
+}
+
+type SnapshotTransferOptions = Environment & {
+  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  shop: ShopDatabase
+  bounds: Limits
+  snapshotStore: SnapshotStore
+  primaryTracker: Pick<PrimaryTracker, 'primary'>
+  failureDetector: { alive(member: MemberId): boolean }
+  /** Called on a storage failure that the node can't survive. */
+  fatal: (error: unknown) => void
+}
+
+/** Sends snapshots to other members, and downloads and installs theirs. */
+export class SnapshotTransfer {
+  readonly #options: SnapshotTransferOptions
+  readonly snapshotStore: SnapshotStore
+  #receiving: Receiving | null = null
+  #catalogPause: { readonly by: MemberId; readonly untilMs: number } | null = null
+
+  constructor(options: SnapshotTransferOptions) {
+    this.#options = options
+    this.snapshotStore = options.snapshotStore
+    options.shop.versions.oldestNeeded = () => this.snapshotStore.pinnedVersion()
+    options.rpc.handle({
+      'snapshot-open': async (from) => {
+        const { id, source } = await this.snapshotStore.open('catalog', from)
+        const { sizeBytes, membersVersion } = source
+        return { snapshot: id, sizeBytes, ...source.catalog, membersVersion }
+      },
+      'snapshot-read': async (from, { snapshot, offset, sizeBytesMax }) => {
+        const bytes = await this.snapshotStore.read(from, snapshot, offset, sizeBytesMax)
+        return { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64') }
+      },
+      'snapshot-take': async (from, request) => {
+        if (!this.#isPrimary(from)) throw new SoukError('forbidden', 'only the primary sends full snapshots')
+        await this.#installFull(from, request)
+        return { installed: true }
+      },
+    })
+  }
+
+  #isPrimary(member: MemberId): boolean {
+    return this.#options.primaryTracker.primary()?.id === member
+  }
+
+  stop(): void {
+    this.snapshotStore.stop()
+  }
+
+  /** Has a member install a full snapshot, and resolves with the log index that it covers. Called on the primary. */
+  async send(to: MemberId): Promise<number> {
+    const { id, source, makingMs } = await this.snapshotStore.open('full', to)
+    const { index, term, config } = source.applied
+    const request: PeerRequestOf<'snapshot-take'> = {
+      kind: 'snapshot-take',
+      snapshot: id,
+      index,
+      term,
+      config: { voters: [...config.voters], learners: [...config.learners] },
+      catalogVersion: source.catalog.version,
+      sizeBytes: source.sizeBytes,
+      makingMs: Math.round(makingMs),
+    }
+    try {
+      await this.#retryOnTimeout(to, takeTimeoutMs, (options) => {
+        // Keep the log pinned until the snapshot is installed.
+        this.snapshotStore.keepAlive(id)
+        return this.#options.rpc.request(to, request, options)
+      })
+    } catch (error) {
+      // After other errors the member may still be reading, so the snapshot stays open until its reader expires.
+      if (isSoukError(error) && error.code === 'conflict') this.snapshotStore.reject(id)
+      throw error
+    }
+    this.snapshotStore.close(id)
+    this.#options.counters.add('snapshots_sent_total')
+    return index
+  }
+
+  /** Resends a long-running request each time it times out. Any other failure, such as a disconnect, is thrown. */
+  async #retryOnTimeout<T>(
+    member: MemberId,
+    timeoutMs: number,
+    request: (options: { timeoutMs: number; lane: 'bulk' }) => Promise<T>,
+  ): Promise<T> {
+    const { clock, failureDetector } = this.#options
+    const untilMs = clock.monotonicMs() + retryDeadlineMs
+    for (;;) {
+      const sentAtMs = clock.monotonicMs()
+      try {
+        return await request({ timeoutMs, lane: 'bulk' })
+      } catch (error) {
+        const nowMs = clock.monotonicMs()
+        // A timer may fire slightly early.
+        const timedOut =
+          isSoukError(error) && error.code === 'outcome-unknown' && nowMs - sentAtMs > timeoutMs * 0.9
+        if (!timedOut || !failureDetector.alive(member) || clock.isStopped || nowMs >= untilMs) throw error
+      }
+    }
+  }
+
+  /**
+   * Returns whether catalog broadcasts must be ignored while a full snapshot is pending. The catalog never moves backward,
+   * so under constant updates every snapshot would otherwise be too old on arrival.
+   */
+  holdsCatalog(): boolean {
+    if (this.#catalogPause !== null) {
+      const isOver = this.#options.clock.monotonicMs() >= this.#catalogPause.untilMs
+      if (isOver || !this.#isPrimary(this.#catalogPause.by)) this.#catalogPause = null
+    }
+    return this.#catalogPause !== null || this.#receiving?.kind === 'full'
+  }
+
+  /** Downloads and installs a catalog snapshot from a peer, if `isAcceptable` approves the offered version and digest. */
+  async pullCatalog(
+    from: MemberId,
+    isAcceptable: (offer: CatalogState) => Promise<boolean> = async () => true,
+  ): Promise<void> {
+    if (this.#receiving !== null || this.holdsCatalog()) throw busy()
+    const { rpc } = this.#options
+    const offer = await this.#retryOnTimeout(from, openTimeoutMs, (options) =>
+      rpc.request(from, { kind: 'snapshot-open' }, options),
+    )
+    const own = this.#options.shop.versions.current().version
+    if (offer.version < own)
+      throw new SoukError('conflict', `the copy is of version ${offer.version}, older than ${own} here`)
+    if (!(await isAcceptable(offer)))
+      throw new SoukError('conflict', `the copy of version ${offer.version} is not what the voters have`)
+    const received = this.#receive('catalog', from, offer.snapshot, offer.sizeBytes)
+    this.#keepOpen(from, offer.snapshot)
+    await received
+  }
+
+  /** Reads one byte periodically until the snapshot is installed, so that the sender retains later versions. */
+  #keepOpen(from: MemberId, snapshot: string): void {
+    const { clock, rpc } = this.#options
+    clock.timer(keepAliveMs, () => {
+      if (this.#receiving?.snapshot !== snapshot) return
+      const request = { kind: 'snapshot-read', snapshot, offset: 0, sizeBytesMax: 1 } as const
+      // Best effort: the install does not depend on the sender.
+      rpc.request(from, request, { timeoutMs: chunkTimeoutMs, lane: 'bulk' }).catch(() => undefined)
+      this.#keepOpen(from, snapshot)
+    })
+  }
+
+  /** Receives one snapshot at a time. A repeated request for the same snapshot joins the running transfer. */
+  #receive(kind: 'full' | 'catalog', from: MemberId, snapshot: string, sizeBytes: number): Promise<void> {
+    if (this.#receiving?.snapshot === snapshot) return this.#receiving.ended
+    if (this.#receiving !== null) return Promise.reject(busy())
+    const ended = this.#transfer(kind, from, snapshot, sizeBytes).finally(() => {
+      this.#receiving = null
+    })
+    this.#receiving = { kind, snapshot, ended }
+    return ended
+  }
+
+  async #transfer(
+    kind: 'full' | 'catalog',
+    from: MemberId,
+    snapshot: string,
+    sizeBytes: number,
+  ): Promise<void> {
+    const { shop, clock, counters, logger } = this.#options
+    const startedMs = clock.monotonicMs()
+    const sink = shop.receive(kind)
+    try {
+      for await (const bytes of this.read(from, snapshot, sizeBytes)) await sink.write(bytes)
+      const arrivedMs = clock.monotonicMs()
+      await sink.install(() => {
+        counters.add('snapshots_installed_total')
+        const tookMs = Math.round(clock.monotonicMs() - startedMs)
+        const checkedMs = Math.round(clock.monotonicMs() - arrivedMs)
+        logger.info({ kind, from, sizeBytes, tookMs, checkedMs }, 'installed a snapshot')
+        shop.replaced.emit(kind)
+      })
+    } catch (error) {
+      if (!isSoukError(error) && !this.#options.clock.isStopped) this.#options.fatal(error)
+      await sink.abandon()
+      throw error
+    }
+  }
+
+  /** Streams a snapshot that a member has opened for this node. */
+  async *read(from: MemberId, snapshot: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
+    const { clock, bounds } = this.#options
+    let chunkSizeBytes = 0
+    for (let offset = 0; offset < sizeBytes;) {
+      chunkSizeBytes = Math.min(Math.max(chunkSizeBytes, chunkSizeBytesMin), bounds.snapshotChunkSizeBytes)
+      const sentAtMs = clock.monotonicMs()
+      const bytes = await this.#fetchChunk(from, snapshot, offset, Math.floor(chunkSizeBytes))
+      chunkSizeBytes *= clock.monotonicMs() - sentAtMs < quickChunkMs ? 2 : 0.5
+      if (bytes.length === 0) throw new SoukError('internal', 'the snapshot ended early')
+      yield bytes
+      offset += bytes.length
+    }
+  }
+
+  /** Fetches one chunk, retrying with jitter for up to `stallTimeoutMs`. */
+  async #fetchChunk(
+    from: MemberId,
+    snapshot: string,
+    offset: number,
+    sizeBytesMax: number,
+  ): Promise<Uint8Array> {
+    const { clock, rpc, logger, random } = this.#options
+    const request = { kind: 'snapshot-read', snapshot, offset, sizeBytesMax } as const
+    const untilMs = clock.monotonicMs() + stallTimeoutMs
+    for (;;) {
+      if (this.#options.clock.isStopped) throw new SoukError('internal', 'this node is stopping')
+      try {
+        const { bytes } = await rpc.request(from, request, { timeoutMs: chunkTimeoutMs, lane: 'bulk' })
+        return Buffer.from(bytes, 'base64')
+      } catch (error) {
+        const isExpired = isSoukError(error) && error.code === 'not-found'
+        if (isExpired || clock.monotonicMs() > untilMs) throw error
+        logger.debug({ from, offset, reason: String(error) }, 'a snapshot chunk is asked for again')
+      }
+      await pause(clock, retryDelayMs * (0.5 + random.next()))
+    }
+  }
+
+  /** Handles `snapshot-take`: waits for any other transfer, then installs the snapshot if it is still needed. */
+  async #installFull(from: MemberId, request: PeerRequestOf<'snapshot-take'>): Promise<void> {
+    const { shop } = this.#options
+    const isNeeded = (): boolean =>
+      request.index > shop.applied().index ||
+      shop.replicationMode() === 'broadcast' ||
+      shop.diverged() !== null
+    const holdMs = catalogPauseMs + 2 * (request.makingMs ?? 0)
+    this.#catalogPause = { by: from, untilMs: this.#options.clock.monotonicMs() + holdMs }
+    while (this.#receiving !== null && this.#receiving.snapshot !== request.snapshot)
+      await this.#receiving.ended.catch(() => undefined)
+    if (!isNeeded()) {
+      this.#catalogPause = null
+      return
+    }
+    const own = shop.versions.current().version
+    if (request.catalogVersion < own)
+      throw new SoukError(
+        'conflict',
+        `the copy is of catalog version ${request.catalogVersion}, older than ${own} here, which waits for the next`,
+      )
+    await this.#receive('full', from, request.snapshot, request.sizeBytes)
+    this.#catalogPause = null
+  }
+}
+
+function busy(): SoukError {
+  return new SoukError('overloaded', 'a snapshot is being received already', {}, { retryAfterSeconds: 1 })
+}

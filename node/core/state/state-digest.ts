@@ -1,0 +1,85 @@
+/**
+ * The `state.check` command: every voter records its state digest at the same log index, and compares an earlier digest
+ * with the proposer's.
+ */
+import { hash } from 'node:crypto'
+import { z } from 'zod'
+import type { MemberRecord } from '../cluster/member.ts'
+import type { Digest, LogIndex } from '../../util/ids.ts'
+import type { BodiesOf, CommandRules } from '../log/commands.ts'
+import { succeeded } from '../log/outcome.ts'
+import type { ApplyOutcome } from '../log/outcome.ts'
+import { stateDigestSchema } from './messages.ts'
+import type { ShopTables } from './shop-tables.ts'
+import type { StateDigest } from './messages.ts'
+import { legacyCurrency } from '../../util/currencies.ts'
+import type { Currency } from '../../util/currencies.ts'
+
+const bodies = {
+  /** `claim` is the proposer's digest from an earlier check. */
+  'state.check': z.object({ claim: stateDigestSchema.nullable() }),
+}
+
+declare module '../log/commands.ts' {
+  interface Commands extends BodiesOf<typeof bodies> {}
+}
+declare module '../log/outcome.ts' {
+  interface CommandEffects {
+    /** This voter's digest, if it differs from the one that a `state.check` claimed. */
+    readonly disagreement: StateDigest
+  }
+}
+
+/** A new primary's claim, or another voter's request, may refer to a check that is a few back. */
+const digestsRetained = 4
+
+/** Returns a member's fields in canonical order. */
+function toMemberTuple(member: MemberRecord): unknown[] {
+  const { id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, capacityShare, zone } = member
+  const text = [id, node, url, p2p, eligible, draining, capacity, joinedIndex, level ?? null]
+  // Omit unset weights and zones, so that releases without them compute the same digest.
+  return [...text, ...[capacityShare, zone].filter((value) => value !== undefined)]
+}
+
+/** Release 0.5.0 hashes only the code, so the digits are added only where they differ from those that it assumes. */
+function currencyText(currency: Currency | null): string | null {
+  if (currency === null) return null
+  const { code, digits } = currency
+  return digits === legacyCurrency(code).digits ? code : `${code}/${digits}`
+}
+
+/** Computes a SHA-256 of the state that commands depend on. Cheap, because large tables keep running digests. */
+export function computeStateDigest(tables: ShopTables): Digest {
+  const { version, digest } = tables.versions.current()
+  const orders = tables.orders.state()
+  const state: unknown[] = [
+    currencyText(tables.members.currencyWithDigits()),
+    [version, digest],
+    [orders.count, orders.digest],
+    tables.accounts.digest(),
+    tables.logTimeMs(),
+    [tables.members.version(), tables.members.all().map(toMemberTuple), tables.members.removed()],
+  ]
+  // Omit empty settings, so that releases without them compute the same digest.
+  const settings = tables.settings.since(0, Number.MAX_SAFE_INTEGER)
+  if (settings.length > 0) state.push(settings)
+  if (tables.events.isStarted()) state.push(tables.events.newest())
+  return hash('sha256', JSON.stringify(state), 'hex') as Digest
+}
+
+/** The result is null on every voter. A mismatch is reported separately, because results must be deterministic. */
+function applyStateCheck(tables: ShopTables, claim: StateDigest | null, index: LogIndex): ApplyOutcome {
+  const marks = tables.stateDigests()
+  const own = marks.find((mark) => mark.index === claim?.index)
+  tables.setStateDigests([...marks, { index, digest: computeStateDigest(tables) }].slice(-digestsRetained))
+  return succeeded(null, own === undefined || own.digest === claim?.digest ? {} : { disagreement: own })
+}
+
+/** The commands of the consistency check. */
+export const stateCommands: CommandRules<keyof typeof bodies, ShopTables> = {
+  'state.check': {
+    level: 2,
+    body: bodies['state.check'],
+    apply: (rows, { claim }, { index }) => applyStateCheck(rows, claim, index),
+  },
+}

@@ -1,0 +1,79 @@
+import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
+import type { Connection } from '../sqlite/connection.ts'
+import { storeNames } from './storage.ts'
+import type { StorageBackend, StoreName } from './storage.ts'
+
+/** Only `shop.db` is corrupt. It has been marked, and the next start rebuilds it. */
+export class DamagedShop extends CorruptDatabaseError {}
+
+type Connections = { readonly [N in StoreName]: Connection }
+
+/**
+ * Watches a node's three databases. After the first failure all of them reject writes, and corruption is recorded on disk
+ * for the next start.
+ */
+export class StorageMonitor {
+  readonly #place: StorageBackend
+  readonly #connections: Connections
+  readonly #onFailure: ((failure: StorageError) => void) | undefined
+  #hasFailed = false
+
+  constructor(place: StorageBackend, connections: Connections, onFailure?: (failure: StorageError) => void) {
+    this.#place = place
+    this.#connections = connections
+    this.#onFailure = onFailure
+    for (const name of storeNames) connections[name].onFailure((failure) => this.fail(failure))
+  }
+
+  /** Checks that all files are still in place. Call it periodically: otherwise only writes notice a loss. */
+  verify(): void {
+    const [failure = this.#place.findLockLoss()] = this.#findFailures().values()
+    if (failure !== null) this.fail(failure)
+  }
+
+  /** Rejects all later writes, marks corrupt databases, and calls `onFailure`. Only the first call has an effect. */
+  fail(first: StorageError): void {
+    if (this.#hasFailed) return
+    this.#hasFailed = true
+    for (const name of storeNames) this.#connections[name].refuseWrites(first)
+    // An I/O error may be the symptom of a lost file, and the other databases may have been hit too.
+    const failures = this.#findFailures(first)
+    const marked = [...failures].map(([name, failure]) => this.#mark(name, failure))
+    const others = marked.filter((failure) => !(failure instanceof DamagedShop))
+    this.#onFailure?.(others[0] ?? marked[0] ?? first)
+  }
+
+  /**
+   * Copies each database whose files are lost into the data directory, where the next start finds it. Call this only after a
+   * failure. Returns the databases that this call copied.
+   *
+   * @throws when a copy can't be written. The call can be repeated.
+   */
+  async rescue(): Promise<StoreName[]> {
+    const copied: StoreName[] = []
+    for (const name of storeNames)
+      if (await this.#place.rescue(name, this.#connections[name])) copied.push(name)
+    return copied
+  }
+
+  #findFailures(known?: StorageError): Map<StoreName, StorageError> {
+    const failures = new Map<StoreName, StorageError>()
+    for (const name of storeNames) {
+      const connection = this.#connections[name]
+      const failure = connection.findFileFailure() ?? (known?.file === connection.file ? known : null)
+      if (failure !== null) failures.set(name, failure)
+    }
+    return failures
+  }
+
+  /** Marks a corrupt database. Startup checks only part of a large file, so it would otherwise miss the corruption. */
+  #mark(name: StoreName, failure: StorageError): StorageError {
+    if (!(failure instanceof CorruptDatabaseError)) return failure
+    try {
+      this.#place.markUnusable(name, failure)
+    } catch (error) {
+      return new StorageError(failure.file, `${failure.reason}, and that can't be recorded`, error)
+    }
+    return name === 'shop' ? new DamagedShop(failure.file, failure.reason, failure) : failure
+  }
+}

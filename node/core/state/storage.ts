@@ -1,0 +1,369 @@
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import Database from 'better-sqlite3'
+import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../util/errors.ts'
+import type { ClusterId } from '../../util/ids.ts'
+import { Connection, translateError } from '../sqlite/connection.ts'
+import { OpenFile } from '../sqlite/files.ts'
+import { logSchema } from '../log/store.ts'
+import { localSchema } from './local-schema.ts'
+import { openFile, openMemory, syncDirectory } from '../sqlite/open.ts'
+import type { Schema } from '../sqlite/open.ts'
+import { shopSchema } from './shop-schema.ts'
+import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
+
+/** The name of one of a node's three databases. */
+export type StoreName = 'log' | 'shop' | 'local'
+export const storeNames: readonly StoreName[] = ['log', 'shop', 'local']
+/** Serialized databases, for in-memory nodes. `undefined` stands for a missing file. */
+export type StoreImages = { readonly [N in StoreName]: Buffer | undefined }
+
+const schemas: { readonly [N in StoreName]: Schema } = {
+  log: logSchema,
+  shop: shopSchema,
+  local: localSchema,
+}
+
+/** Where a node's three databases are stored: a directory, or memory in tests. */
+export interface StorageBackend {
+  /** The name to use in error messages. */
+  readonly title: string
+  /** The data directory, or null for memory. */
+  readonly directory: string | null
+  /** Databases that were restored from their rescue copies on opening. */
+  readonly rescued: readonly StoreName[]
+  has(name: StoreName): boolean
+  open(name: StoreName): Connection
+  create(name: StoreName): Connection
+  /** Renames a corrupt database, so that an operator can still inspect it. */
+  setAside(name: StoreName): void
+  /** Makes `open` throw `DamagedDatabase`, even after a restart, until the database is set aside. */
+  markUnusable(name: StoreName, failure: StorageError): void
+  /** If an open database's files were lost, writes a rescue copy for the next start. Returns whether it wrote one. */
+  rescue(name: StoreName, connection: Connection): Promise<boolean>
+  /** Returns an error if the directory's lock file was deleted or replaced, otherwise null. */
+  findLockLoss(): StorageError | null
+  /** Creates a database from its serialized bytes. */
+  createFromBytes(name: StoreName, bytes: Iterable<Uint8Array>): Connection
+  /** Starts creating the three databases. After a crash before `endCreation`, they are all created again. */
+  beginCreation(): void
+  endCreation(): void
+  release(): void
+}
+
+/** In-memory databases, for tests and the simulator. */
+export class MemoryStorage implements StorageBackend {
+  readonly title = 'memory'
+  readonly directory = null
+  readonly rescued = []
+  readonly #images: StoreImages
+
+  constructor(images: StoreImages) {
+    this.#images = images
+  }
+
+  has(name: StoreName): boolean {
+    return this.#images[name] !== undefined
+  }
+
+  open(name: StoreName): Connection {
+    return new Connection(`${name}.db`, openMemory(`${name}.db`, schemas[name], this.#images[name]))
+  }
+
+  create(name: StoreName): Connection {
+    return new Connection(`${name}.db`, openMemory(`${name}.db`, schemas[name], undefined))
+  }
+
+  createFromBytes(name: StoreName, bytes: Iterable<Uint8Array>): Connection {
+    const image = Buffer.concat([...bytes])
+    return new Connection(`${name}.db`, openMemory(`${name}.db`, schemas[name], image))
+  }
+
+  setAside(): void {
+    // No files to rename.
+  }
+
+  markUnusable(): void {
+    // No files to mark.
+  }
+
+  async rescue(): Promise<boolean> {
+    return false
+  }
+
+  findLockLoss(): null {
+    return null
+  }
+
+  beginCreation(): void {
+    // Creation in memory needs no crash recovery.
+  }
+
+  endCreation(): void {
+    // Creation in memory needs no crash recovery.
+  }
+
+  release(): void {
+    // No lock to release.
+  }
+}
+
+const ownerOnlyDirectory = 0o700
+/** Marker file that exists while a new node's databases are being created. */
+const creationMarker = 'creating'
+/** Marker file that exists while `souk recover` rewrites the databases. */
+const recoveryMarker = 'recovering'
+/** Marker file that exists while `souk restore` writes the databases. */
+const restoreMarker = 'restoring'
+/** The state needed to resume an interrupted recovery. */
+export type RecoveryMarker = {
+  readonly from: ClusterId
+  readonly to: ClusterId
+  /** Whether the survivor had the orders. `shop.db` no longer shows this once it belongs to the new cluster. */
+  readonly hasOrders: boolean
+  /** The addresses of the other members of `from`, which the recovery deletes from `shop.db`. */
+  readonly addresses: readonly string[]
+}
+
+/** Suffix of the marker file that records why a database must not be opened. */
+const unusableSuffix = '.unusable'
+/** Suffix of the rescue copy of a database whose files were lost while the node was running. */
+const rescuedSuffix = '.rescued'
+
+const sidecars = ['', '-wal', '-shm', '-journal'] as const
+
+const isDirectory = (path: string): boolean =>
+  statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false
+
+/** Like `mkdir -p`, with owner-only permissions. Node's `recursive` option hangs on paths such as `/proc/x`. */
+export function makeDirectory(path: string): void {
+  if (isDirectory(path)) return
+  if (dirname(path) !== path) makeDirectory(dirname(path))
+  try {
+    mkdirSync(path, { mode: ownerOnlyDirectory })
+  } catch (error) {
+    // Another process may have created it concurrently.
+    if (!isDirectory(path)) throw error
+  }
+}
+
+type Lock = { readonly file: OpenFile; release(): void }
+
+/** Locks the directory through an exclusive SQLite lock on `lock.db`, which the OS releases when the process dies. */
+function lockDirectory(directory: string): Lock {
+  const file = join(directory, 'lock.db')
+  const lock = new Database(file, { timeout: 0 })
+  try {
+    chmodSync(file, 0o600)
+    lock.exec('BEGIN EXCLUSIVE')
+    const opened = new OpenFile(file)
+    const release = (): void => {
+      if (!lock.open) return
+      lock.close()
+      opened.close()
+    }
+    return { file: opened, release }
+  } catch (error) {
+    lock.close()
+    const code = (error as { code?: unknown }).code
+    if (typeof code === 'string' && code.startsWith('SQLITE_BUSY'))
+      throw new StorageError(directory, 'another node is running in this directory', error)
+    throw translateError(file, error)
+  }
+}
+
+/** Databases in a locked data directory. */
+export class DirectoryStorage implements StorageBackend {
+  readonly title: string
+  readonly directory: string
+  readonly rescued: readonly StoreName[]
+  #lock: Lock
+
+  /**
+   * Creates the directory (except for `recover`), locks it, and cleans up after a crash.
+   * @throws StoreFailure if it is locked, or if a recovery or restore is unfinished and `purpose` is not to resume it.
+   */
+  constructor(directory: string, purpose: 'run' | 'recover' | 'restore' = 'run') {
+    this.title = directory
+    this.directory = directory
+    if (purpose === 'recover' && !existsSync(directory)) throw new StorageError(directory, 'there is no node')
+    try {
+      makeDirectory(directory)
+      this.#lock = lockDirectory(directory)
+    } catch (error) {
+      throw translateError(directory, error)
+    }
+    const isRestoring = existsSync(join(directory, restoreMarker))
+    const unfinished =
+      purpose !== 'recover' && this.recoveryMarker() !== null
+        ? 'a recovery was begun here and not finished; repeat `souk recover`'
+        : purpose !== 'restore' && isRestoring
+          ? 'a back-up was being restored here, and that was not finished; repeat `souk restore`'
+          : null
+    if (unfinished !== null) {
+      this.release()
+      throw new StorageError(directory, unfinished)
+    }
+    for (const name of readdirSync(directory))
+      if (name.startsWith(snapshotFilePrefix) || name.startsWith(incomingFilePrefix))
+        rmSync(join(directory, name))
+    if (isRestoring || existsSync(join(directory, creationMarker))) {
+      for (const name of storeNames)
+        for (const sidecar of sidecars) rmSync(this.#path(name) + sidecar, { force: true })
+      this.endCreation()
+    }
+    this.rescued = storeNames.filter((name) => existsSync(this.#path(name) + rescuedSuffix))
+    for (const name of this.rescued) {
+      // The rescue copy holds the acknowledged writes, so it wins over any file that took its place.
+      this.setAside(name, 'replaced')
+      renameSync(this.#path(name) + rescuedSuffix, this.#path(name))
+      syncDirectory(directory)
+    }
+  }
+
+  has(name: StoreName): boolean {
+    return existsSync(this.#path(name)) || existsSync(this.#path(name) + unusableSuffix)
+  }
+
+  open(name: StoreName): Connection {
+    const path = this.#path(name)
+    if (existsSync(path + unusableSuffix))
+      throw new CorruptDatabaseError(path, `unusable (${readFileSync(path + unusableSuffix, 'utf8')})`)
+    return new Connection(path, openFile(path, schemas[name], false)).watchFiles()
+  }
+
+  create(name: StoreName): Connection {
+    const connection = new Connection(this.#path(name), openFile(this.#path(name), schemas[name], true))
+    syncDirectory(this.directory)
+    return connection.watchFiles()
+  }
+
+  setAside(name: StoreName, label: 'damaged' | 'replaced' = 'damaged'): void {
+    const path = this.#path(name)
+    let number = 1
+    while (existsSync(`${path}.${label}-${number}`)) number += 1
+    for (const sidecar of sidecars)
+      if (existsSync(path + sidecar)) renameSync(path + sidecar, `${path}.${label}-${number}${sidecar}`)
+    syncDirectory(this.directory)
+    this.#unmark(`${name}.db${unusableSuffix}`)
+  }
+
+  markUnusable(name: StoreName, { file, reason }: StorageError): void {
+    makeDirectory(this.directory)
+    const text = `${basename(file)}: ${reason}`
+    writeFileSync(this.#path(name) + unusableSuffix, text, { mode: 0o600, flush: true })
+    syncDirectory(this.directory)
+  }
+
+  async rescue(name: StoreName, connection: Connection): Promise<boolean> {
+    const path = this.#path(name) + rescuedSuffix
+    const loss = connection.findFileFailure()
+    if (!(loss instanceof UnlinkedFileError) || existsSync(path)) return false
+    makeDirectory(this.directory)
+    if (this.findLockLoss() !== null) {
+      // Throws if another process has taken the directory over.
+      const lost = this.#lock
+      this.#lock = lockDirectory(this.directory)
+      lost.release()
+    }
+    // Mark first: after a crash during the copy, the next start must not mistake the directory for a new node's.
+    this.markUnusable(name, loss)
+    const part = `${path}-new`
+    for (const sidecar of sidecars) rmSync(part + sidecar, { force: true })
+    writeFileSync(part, '', { mode: 0o600 })
+    // SQLite reads through its still-open descriptors, and fsyncs the copy.
+    await connection.database.backup(part)
+    renameSync(part, path)
+    syncDirectory(this.directory)
+    return true
+  }
+
+  findLockLoss(): StorageError | null {
+    return this.#lock.file.findLoss()
+  }
+
+  createFromBytes(name: StoreName, bytes: Iterable<Uint8Array>): Connection {
+    const path = this.#path(name)
+    try {
+      const descriptor = openSync(path, 'ax', 0o600)
+      for (const block of bytes) writeFileSync(descriptor, block)
+      fsyncSync(descriptor)
+      closeSync(descriptor)
+    } catch (error) {
+      throw translateError(path, error)
+    }
+    return this.open(name)
+  }
+
+  beginCreation(): void {
+    this.#mark(creationMarker)
+  }
+
+  endCreation(): void {
+    this.#unmark(creationMarker)
+  }
+
+  /** Prevents a node from starting in this directory until `endRestore`. */
+  beginRestore(): void {
+    this.#mark(restoreMarker)
+  }
+
+  endRestore(): void {
+    this.#unmark(restoreMarker)
+  }
+
+  #mark(name: string): void {
+    closeSync(openSync(join(this.directory, name), 'w', 0o600))
+    syncDirectory(this.directory)
+  }
+
+  #unmark(name: string): void {
+    rmSync(join(this.directory, name), { force: true })
+    syncDirectory(this.directory)
+  }
+
+  recoveryMarker(): RecoveryMarker | null {
+    const path = join(this.directory, recoveryMarker)
+    return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as RecoveryMarker) : null
+  }
+
+  /** Writes the recovery marker atomically. */
+  beginRecovery(marker: RecoveryMarker): void {
+    const path = join(this.directory, recoveryMarker)
+    try {
+      const descriptor = openSync(`${path}-new`, 'w', 0o600)
+      writeFileSync(descriptor, JSON.stringify(marker))
+      fsyncSync(descriptor)
+      closeSync(descriptor)
+      renameSync(`${path}-new`, path)
+      syncDirectory(this.directory)
+    } catch (error) {
+      throw translateError(path, error)
+    }
+  }
+
+  endRecovery(): void {
+    this.#unmark(recoveryMarker)
+  }
+
+  release(): void {
+    this.#lock.release()
+  }
+
+  #path(name: StoreName): string {
+    return join(this.directory, `${name}.db`)
+  }
+}

@@ -1,0 +1,198 @@
+/** The HTTP client for webhooks, with SSRF protection: private addresses are blocked unless the operator allows them. */
+import { lookup as systemLookup, Resolver } from 'node:dns/promises'
+import { Agent as HttpAgent, request as httpRequest } from 'node:http'
+import type { ClientRequest, IncomingMessage } from 'node:http'
+import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
+import { BlockList, isIP } from 'node:net'
+import type { LookupFunction } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { CheckUrl, OutgoingPost, Post, PostResponse } from '../shop/webhooks/port.ts'
+
+/** The Standard Webhooks specification recommends 15 to 30 seconds. */
+const timeoutMs = 15_000
+/** Only this much of a response body is read, for diagnostics. */
+const responseSizeBytesMax = 1_024
+/** Connection pool limits per receiver. */
+const agentOptions = { keepAlive: true, maxSockets: 16, maxFreeSockets: 4, timeout: 2 * timeoutMs }
+const dnsTimeoutMs = 3_000
+const dnsCacheTtlMs = 30_000
+
+/** Non-public networks, from IANA's special-purpose address registries. */
+const special4 =
+  '0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 ' +
+  '192.168.0.0/16 198.18.0.0/15 198.51.100.0/24 203.0.113.0/24 224.0.0.0/4 240.0.0.0/4'
+const special6 =
+  '::/96 64:ff9b:1::/48 100::/64 2001::/23 2001:db8::/32 2002::/16 3fff::/20 5f00::/16 fc00::/7 fe80::/9 ff00::/8'
+
+const special = new BlockList()
+for (const network of special4.split(' ')) {
+  const [address = '', prefix] = network.split('/')
+  special.addSubnet(address, Number(prefix), 'ipv4')
+  // Also block the NAT64 form of the network.
+  special.addSubnet(`64:ff9b::${address}`, 96 + Number(prefix), 'ipv6')
+}
+for (const network of special6.split(' ')) {
+  const [address = '', prefix] = network.split('/')
+  special.addSubnet(address, Number(prefix), 'ipv6')
+}
+
+/** Returns whether an IP address is non-public. Also recognizes IPv4-mapped IPv6 addresses. */
+export function isPrivate(address: string): boolean {
+  return special.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')
+}
+
+type Address = { readonly address: string; readonly family: number }
+type ResolveHost = (host: string) => Promise<readonly Address[]>
+
+/**
+ * Resolves with DNS queries first, and only then with `dns.lookup`, which also knows local names but shares libuv's thread
+ * pool with password hashing.
+ */
+function createSystemResolver(): ResolveHost {
+  const resolver = new Resolver({ timeout: dnsTimeoutMs, tries: 1 })
+  const none = (): string[] => []
+  return async (host) => {
+    const [four, six] = await Promise.all([
+      resolver.resolve4(host).catch(none),
+      resolver.resolve6(host).catch(none),
+    ])
+    const found = [
+      ...four.map((address) => ({ address, family: 4 })),
+      ...six.map((address) => ({ address, family: 6 })),
+    ]
+    return found.length > 0 ? found : await systemLookup(host, { all: true })
+  }
+}
+
+/** Caches successful lookups. The cache's size is bounded by the number of webhooks. */
+function withDnsCache(findHost: ResolveHost): ResolveHost {
+  const cache = new Map<string, ReturnType<ResolveHost>>()
+  return async (host) => {
+    const found = cache.get(host) ?? findHost(host)
+    if (!cache.has(host)) {
+      cache.set(host, found)
+      const forget = (): void => void cache.delete(host)
+      found.then(() => setTimeout(forget, dnsCacheTtlMs).unref(), forget)
+    }
+    return await found
+  }
+}
+
+async function findAddresses(url: URL, findHost: ResolveHost): ReturnType<ResolveHost> {
+  const host = url.hostname.replace(/^\[|\]$/g, '')
+  return isIP(host) === 0 ? await findHost(host) : [{ address: host, family: isIP(host) }]
+}
+
+/** Returns why posting to `url` at these IP addresses is forbidden, or null if it is allowed. */
+function findPolicyViolation(url: URL, addresses: readonly Address[], toPrivate: boolean): string | null {
+  const isPublic = addresses.some(({ address }) => !isPrivate(address))
+  if (!toPrivate && !isPublic && addresses.length > 0)
+    return 'it has a private address, which needs --webhooks-to-private-addresses at every node'
+  // Payloads contain customers' personal data.
+  if (url.protocol === 'http:' && (isPublic || !toPrivate))
+    return 'outside of your own network only https is allowed'
+  return null
+}
+
+/**
+ * Returns a check that applies the policy of `createHttpPoster` without connecting. A name that does not resolve in time
+ * passes, since every delivery checks again.
+ */
+export function createUrlCheck(
+  { toPrivate }: { toPrivate: boolean },
+  findHost = createSystemResolver(),
+): CheckUrl {
+  return async (text) => {
+    const url = new URL(text)
+    const found = findAddresses(url, findHost).catch(() => [])
+    return findPolicyViolation(
+      url,
+      await Promise.race([found, sleep(2 * dnsTimeoutMs, [], { ref: false })]),
+      toPrivate,
+    )
+  }
+}
+
+/**
+ * Returns a function that sends a POST request. Failures resolve with `status: null`. `toPrivate` allows private addresses.
+ */
+export function createHttpPoster(
+  { toPrivate }: { toPrivate: boolean },
+  findHost = createSystemResolver(),
+): Post {
+  const find = withDnsCache(findHost)
+  const agents = { http: new HttpAgent(agentOptions), https: new HttpsAgent(agentOptions) }
+
+  async function send({ url, headers, body }: OutgoingPost, signal: AbortSignal): Promise<PostResponse> {
+    const target = new URL(url)
+    const found = await findAddresses(target, find)
+    const violation = findPolicyViolation(target, found, toPrivate)
+    if (violation !== null) throw new Error(violation)
+    // Connect only to the checked addresses, without a second lookup, to prevent DNS rebinding.
+    const addresses = found.filter(({ address }) => toPrivate || !isPrivate(address))
+    signal.throwIfAborted()
+    const lookup = ((_host, { all }, callback) => {
+      const [first] = addresses
+      if (first === undefined) callback(new Error('nobody knows this host'), '')
+      else if (all === true) callback(null, [...addresses])
+      else callback(null, first.address, first.family)
+    }) as LookupFunction
+    const isSecure = target.protocol === 'https:'
+    const options = { method: 'POST', headers, lookup, signal }
+    const begin = (): ClientRequest =>
+      isSecure
+        ? httpsRequest(target, { ...options, agent: agents.https })
+        : httpRequest(target, { ...options, agent: agents.http })
+    const response = await sendRequest(begin, body)
+    return { status: response.statusCode ?? null, text: await readBodyPrefix(response) }
+  }
+
+  return async (post) => {
+    const signal = AbortSignal.timeout(timeoutMs)
+    const late = new Promise<never>((_resolve, reject) => {
+      signal.addEventListener('abort', () =>
+        reject(new Error(`no answer within ${timeoutMs / 1_000} seconds`)),
+      )
+    })
+    try {
+      return await Promise.race([late, send(post, signal)])
+    } catch (error) {
+      return { status: null, text: describeError(error) }
+    }
+  }
+}
+
+/** Sends a request, and retries if a reused keep-alive connection was reset. */
+async function sendRequest(begin: () => ClientRequest, body: string): Promise<IncomingMessage> {
+  for (;;) {
+    const request = begin()
+    try {
+      return await new Promise((resolve, reject) => {
+        request.on('response', resolve)
+        request.on('error', reject)
+        request.end(body)
+      })
+    } catch (error) {
+      const isClosed = request.reusedSocket && (error as NodeJS.ErrnoException).code === 'ECONNRESET'
+      if (!isClosed) throw error
+    }
+  }
+}
+
+/** Reads up to `responseSizeBytesMax` of the body. A longer body closes the connection. */
+async function readBodyPrefix(response: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = []
+  let sizeBytes = 0
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    chunks.push(chunk)
+    sizeBytes += chunk.length
+    if (sizeBytes >= responseSizeBytesMax) break
+  }
+  return Buffer.concat(chunks).subarray(0, responseSizeBytesMax).toString()
+}
+
+/** Returns the error's message. For a dial to several addresses, returns the first one's. */
+function describeError(error: unknown): string {
+  const first: unknown = error instanceof AggregateError ? error.errors[0] : error
+  return first instanceof Error ? first.message : String(first)
+}

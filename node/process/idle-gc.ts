@@ -1,0 +1,44 @@
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+/** Below this event loop load the node is idle, and a GC pause of about 50 ms is harmless. */
+const idlePercentMax = 10
+/** Consecutive idle samples required before a collection. */
+const idleSamplesMin = 10
+/** Busy samples required since the last collection. Fewer leave too little garbage. */
+const busySamplesMin = 3
+/** Minimum heap growth that justifies the pause. */
+const growthBytesMin = 16 * 1024 * 1024
+
+/** Measures and garbage-collects a heap. */
+export type Heap = { readonly sizeBytes: () => number; readonly collect: () => void }
+
+/** Returns this process's heap. V8 exposes `gc` only to contexts created after the flag is set. */
+export function processHeap(): Heap {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc') as () => void
+  // Restore the flag, because Node's compile cache is valid only with identical V8 flags.
+  setFlagsFromString('--no-expose-gc')
+  return { sizeBytes: () => getHeapStatistics().total_heap_size, collect }
+}
+
+/**
+ * Returns a callback that takes the load once per second and forces a GC when the node goes idle. Otherwise V8 keeps the
+ * garbage of a busy period for hours, at about 50% more memory.
+ */
+export function createIdleCollector({ sizeBytes, collect }: Heap): (loadPercent: number) => void {
+  let idleSamples = 0
+  // Startup counts as a busy period.
+  let busySamples = busySamplesMin
+  let collectedBytes = 0
+  return (loadPercent) => {
+    const isIdle = loadPercent < idlePercentMax
+    idleSamples = isIdle ? idleSamples + 1 : 0
+    if (!isIdle) busySamples += 1
+    if (idleSamples !== idleSamplesMin || busySamples < busySamplesMin) return
+    if (sizeBytes() - collectedBytes < growthBytesMin) return
+    collect()
+    collectedBytes = sizeBytes()
+    busySamples = 0
+  }
+}

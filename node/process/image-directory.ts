@@ -1,0 +1,101 @@
+import { randomUUID } from 'node:crypto'
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { open, opendir, rm, stat, utimes } from 'node:fs/promises'
+import { join } from 'node:path'
+import { SoukError } from '../util/errors.ts'
+import type { StoredImage, ImageStorage } from '../shop/images/storage.ts'
+import { imageNameSchema } from '../shop/images/image.ts'
+import type { ImageName } from '../shop/images/image.ts'
+import { makeDirectory } from '../core/state/storage.ts'
+import { ownerOnly, writeAtomically } from './atomic-write.ts'
+
+/** Suffix of temporary files. */
+const tempSuffix = '.part'
+/** Directory entries handled per event loop tick. */
+const entriesPerRead = 1_000
+
+function isCode(error: unknown, ...codes: readonly string[]): boolean {
+  return error instanceof Error && 'code' in error && codes.includes(String(error.code))
+}
+
+/** Maps ENOENT to null, because an image may be deleted concurrently. */
+async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
+  try {
+    return await work
+  } catch (error) {
+    if (isCode(error, 'ENOENT')) return null
+    throw error
+  }
+}
+
+/** Returns the image directory inside a data directory. */
+export function getImageDirectory(dataDirectory: string): string {
+  return join(dataDirectory, 'pictures')
+}
+
+/** Returns a function that writes and fsyncs image files during an offline restore. */
+export function createImageWriter(path: string): (name: ImageName, file: Uint8Array) => void {
+  return (name, file) => {
+    makeDirectory(path)
+    writeFileSync(join(path, name), file, { mode: ownerOnly, flush: true })
+  }
+}
+
+/** Stores a node's images, one file each, in a directory next to its databases. */
+export class ImageDirectory implements ImageStorage {
+  readonly #path: string
+
+  constructor(path: string) {
+    this.#path = path
+    makeDirectory(path)
+    // A crash may have left partial files.
+    for (const name of readdirSync(path)) if (name.endsWith(tempSuffix)) rmSync(join(path, name))
+  }
+
+  async read(name: ImageName, start: number, sizeBytes: number): Promise<Uint8Array | null> {
+    const file = await unlessMissing(open(join(this.#path, name), 'r'))
+    if (file === null) return null
+    try {
+      const { size } = await file.stat()
+      const wanted = Math.max(0, Math.min(sizeBytes, size - start))
+      const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted), 0, wanted, start)
+      return buffer.subarray(0, bytesRead)
+    } finally {
+      await file.close()
+    }
+  }
+
+  async write(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {
+    const path = join(this.#path, name)
+    try {
+      await writeAtomically(path, `${path}.${randomUUID()}${tempSuffix}`, async (handle) => {
+        await handle.writeFile(file)
+        await handle.utimes(neededAtMs / 1_000, neededAtMs / 1_000)
+      })
+    } catch (error) {
+      if (!isCode(error, 'ENOSPC', 'EDQUOT')) throw error
+      throw new SoukError('disk-full', 'this server’s disk has no room for the picture', {}, { cause: error })
+    }
+  }
+
+  /** Lists the images. A file's mtime records when it was last needed. */
+  async *list(): AsyncGenerator<StoredImage> {
+    for await (const entry of this.names()) {
+      const { success, data: name } = imageNameSchema.safeParse(entry)
+      const stats = success ? await unlessMissing(stat(join(this.#path, entry))) : null
+      if (name !== undefined && stats !== null) yield { name, neededAtMs: stats.mtimeMs }
+    }
+  }
+
+  async *names(): AsyncGenerator<string> {
+    for await (const { name } of await opendir(this.#path, { bufferSize: entriesPerRead })) yield name
+  }
+
+  async markNeeded(name: ImageName, atMs: number): Promise<void> {
+    await unlessMissing(utimes(join(this.#path, name), atMs / 1_000, atMs / 1_000))
+  }
+
+  async delete(name: ImageName): Promise<void> {
+    await rm(join(this.#path, name), { force: true })
+  }
+}

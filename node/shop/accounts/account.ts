@@ -1,0 +1,67 @@
+import { z } from 'zod'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import type { LogIndex, UserId } from '../../util/ids.ts'
+import type { HomeLocation } from '../../core/homes/homes.ts'
+
+/** Schema of an account as voters store it. `passwordHash` is a scrypt hash that includes its parameters. */
+export const accountRecordSchema = z.object({
+  id: userIdSchema,
+  email: text().min(3).max(254),
+  name: text().max(200).optional(),
+  passwordHash: text().max(300),
+  createdAt: text(),
+  /** Log index at which all earlier sessions were revoked. Absent if that never happened. */
+  sessionsSince: z.int().min(1).optional(),
+})
+/** An account as voters store it, including the password hash. */
+export type AccountRecord = z.infer<typeof accountRecordSchema>
+
+/** Schema of an account without its credentials and session state. */
+export const accountSummarySchema = accountRecordSchema.pick({
+  id: true,
+  email: true,
+  name: true,
+  createdAt: true,
+})
+/** An account without its credentials and session state. */
+export type AccountSummary = z.infer<typeof accountSummarySchema>
+/** Accounts per page of a listing: fits one message, and takes a few milliseconds to read. */
+export const accountsPerPage = 500
+
+/** Schema of a revoked session token: its id and the cluster time at which it expires. */
+export const revokedTokenSchema = z.object({ id: text().min(1).max(64), expiresAtMs: z.number() })
+/** The id and expiry of a session token that was revoked by a logout. */
+export type RevokedToken = z.infer<typeof revokedTokenSchema>
+/** Most revoked tokens in one command or message (about 7 kB). */
+export const revokedTokensMax = 100
+
+/** Longest `address` field, in characters. */
+export const addressLengthMax = 1_000
+/** Schema of a shipping address with its recipient. */
+export const addressSchema = z.object({
+  name: text().max(200).optional(),
+  /** Street and number, or the whole address if the client sends no other field. */
+  address: text().max(addressLengthMax).optional(),
+  postalCode: text().max(20).optional(),
+  city: text().max(200).optional(),
+  region: text().max(200).optional(),
+  /** ISO 3166-1 alpha-2 code. */
+  country: text()
+    .regex(/^[A-Z]{2}$/)
+    .optional(),
+  phone: text().max(40).optional(),
+})
+/** A shipping address with its recipient. */
+export type Address = z.infer<typeof addressSchema>
+/** Schema of an address book entry. The client chooses the id, which makes saving idempotent. */
+export const savedAddressSchema = addressSchema.extend({ id: text().regex(/^[\w-]{1,64}$/) })
+/** An entry of an account's address book. */
+export type SavedAddress = z.infer<typeof savedAddressSchema>
+/** Most saved addresses per account. */
+export const addressesMax = 20
+
+/** The public profile of a guest or an account. */
+export type UserInfo = { id: UserId; kind: 'guest' | 'account'; email?: string; name?: string }
+
+/** An authenticated user. The session token carries `sessionsSince` and is valid until the account's value increases. */
+export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }

@@ -1,0 +1,161 @@
+import type { CatalogRows } from '../catalog/rows.ts'
+import { emptyDigest } from '../../util/digest.ts'
+import { normalizeEmail } from '../../util/ids.ts'
+import type { Digest, LogIndex, UserId } from '../../util/ids.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Meta } from '../../core/sqlite/meta.ts'
+import type { AccountRecord, RevokedToken } from './account.ts'
+import type { AddressTable } from './addresses-table.ts'
+import type { ErasureTable } from './erasures-table.ts'
+
+/** The tables of `shop.db` that account commands read and write. */
+export type AccountRows = CatalogRows & {
+  readonly accounts: AccountTable
+  readonly belongings: AddressTable
+  readonly erasures: ErasureTable
+  readonly orders: { eraseContacts(user: UserId): void }
+}
+
+/** An account that was erased, or whose sessions were all revoked, at log index `index`. */
+type AccountChange = { index: LogIndex; user: UserId }
+/** The session tokens that one log entry revoked. */
+type RevokedTokens = { readonly index: LogIndex; readonly tokens: readonly RevokedToken[] }
+
+/** Must match the expression of the SQL index, or SQLite will not use that index. */
+const sessionsSince = `json_extract(json, '$.sessionsSince')`
+
+/** Expired rows deleted per log entry. Each entry adds only one row, so the table shrinks. */
+const purgeBatchSize = 4
+
+/** Tables `accounts`, `erased_accounts` and `revoked_tokens`. */
+export class AccountTable {
+  readonly #connection: Connection
+  readonly #meta: Meta
+
+  constructor(connection: Connection, meta: Meta) {
+    this.#connection = connection
+    this.#meta = meta
+  }
+
+  digest(): Digest {
+    return this.#meta.get('accounts_digest', emptyDigest)
+  }
+
+  setDigest(digest: Digest): void {
+    this.#meta.set('accounts_digest', digest)
+  }
+
+  get(id: UserId): AccountRecord | null {
+    return this.#queryOne('SELECT json FROM accounts WHERE id = ?', id)
+  }
+
+  byEmail(email: string): AccountRecord | null {
+    return this.#queryOne('SELECT json FROM accounts WHERE email_key = ?', normalizeEmail(email))
+  }
+
+  /** Returns a page of accounts ordered by id, starting after `id` (null: at the beginning). */
+  after(id: UserId | null, limit: number): AccountRecord[] {
+    const sql = 'SELECT json FROM accounts WHERE id > ? ORDER BY id LIMIT ?'
+    return this.#connection
+      .all<{ json: string }>(sql, id ?? '', limit)
+      .map(({ json }) => JSON.parse(json) as AccountRecord)
+  }
+
+  count(): number {
+    return this.#connection.one<{ count: number }>('SELECT count(*) AS count FROM accounts')?.count ?? 0
+  }
+
+  put(account: AccountRecord): void {
+    this.#connection.run(
+      `INSERT INTO accounts (id, email_key, json) VALUES (?, ?, ?)
+       ON CONFLICT (id) DO UPDATE SET email_key = excluded.email_key, json = excluded.json`,
+      account.id,
+      normalizeEmail(account.email),
+      JSON.stringify(account),
+    )
+  }
+
+  /** Returns the cluster times of the account's recent password reset requests, oldest first. */
+  getResetRequestTimes(id: UserId): readonly number[] {
+    const row = this.#connection.one<{ forgotten: string | null }>(
+      'SELECT forgotten FROM accounts WHERE id = ?',
+      id,
+    )
+    return JSON.parse(row?.forgotten ?? '[]') as number[]
+  }
+
+  /** Stores the times of password reset requests; an SQL trigger then adds the event. No-op for an unknown account. */
+  setResetRequestTimes(id: UserId, timesMs: readonly number[]): void {
+    this.#connection.run('UPDATE accounts SET forgotten = ? WHERE id = ?', JSON.stringify(timesMs), id)
+  }
+
+  /** Deletes the account and leaves a permanent tombstone, because any node may still hold data of it. */
+  delete(id: UserId, index: LogIndex): void {
+    this.#connection.run('DELETE FROM accounts WHERE id = ?', id)
+    this.#connection.run('INSERT INTO erased_accounts (user, erased_index) VALUES (?, ?)', id, index)
+  }
+
+  isErased(id: UserId): boolean {
+    return this.#connection.one('SELECT 1 FROM erased_accounts WHERE user = ?', id) !== undefined
+  }
+
+  erasedSince(afterIndex: LogIndex, limit: number): AccountChange[] {
+    const sql = `SELECT erased_index AS "index", user FROM erased_accounts WHERE erased_index > ?
+      ORDER BY erased_index LIMIT ?`
+    return this.#connection.all<AccountChange>(sql, afterIndex, limit)
+  }
+
+  /** Returns the log index of the latest erasure or session revocation. */
+  newestIndex(): LogIndex {
+    return Math.max(this.erasedIndex(), this.#loggedOutIndex(), this.#revokedIndex())
+  }
+
+  /** Returns the log index of the latest erasure of personal data. */
+  erasedIndex(): LogIndex {
+    const sql = `SELECT max(
+      ifnull((SELECT max(erased_index) FROM erased_accounts), 0), ifnull((SELECT max("index") FROM erasures), 0)
+    ) AS newest`
+    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
+  }
+
+  loggedOutSince(afterIndex: LogIndex, limit: number): AccountChange[] {
+    const sql = `SELECT ${sessionsSince} AS "index", id AS user FROM accounts WHERE ${sessionsSince} > ?
+      ORDER BY ${sessionsSince} LIMIT ?`
+    return this.#connection.all<AccountChange>(sql, afterIndex, limit)
+  }
+
+  #loggedOutIndex(): LogIndex {
+    const sql = `SELECT max(${sessionsSince}) AS newest FROM accounts WHERE ${sessionsSince} IS NOT NULL`
+    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
+  }
+
+  appendRevoked({ index, tokens }: RevokedTokens): void {
+    const endsAtMs = Math.max(...tokens.map(({ expiresAtMs }) => expiresAtMs))
+    const sql = 'INSERT INTO revoked_tokens ("index", ends_at_ms, tokens) VALUES (?, ?, ?)'
+    this.#connection.run(sql, index, endsAtMs, JSON.stringify(tokens))
+  }
+
+  /** Deletes a few of the oldest rows whose tokens all expired before `timeMs`. */
+  dropRevokedBefore(timeMs: number): void {
+    const sql = `DELETE FROM revoked_tokens WHERE "index" IN
+      (SELECT "index" FROM revoked_tokens WHERE ends_at_ms < ? ORDER BY ends_at_ms, "index" LIMIT ?)`
+    this.#connection.run(sql, timeMs, purgeBatchSize)
+  }
+
+  revokedSince(afterIndex: LogIndex, limit: number): RevokedTokens[] {
+    const sql = 'SELECT "index", tokens FROM revoked_tokens WHERE "index" > ? ORDER BY "index" LIMIT ?'
+    return this.#connection
+      .all<{ index: LogIndex; tokens: string }>(sql, afterIndex, limit)
+      .map(({ index, tokens }) => ({ index, tokens: JSON.parse(tokens) as RevokedToken[] }))
+  }
+
+  #revokedIndex(): LogIndex {
+    const sql = 'SELECT max("index") AS newest FROM revoked_tokens'
+    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
+  }
+
+  #queryOne(sql: string, value: string): AccountRecord | null {
+    const row = this.#connection.one<{ json: string }>(sql, value)
+    return row === undefined ? null : (JSON.parse(row.json) as AccountRecord)
+  }
+}

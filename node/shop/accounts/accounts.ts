@@ -1,0 +1,404 @@
+import type { CartService } from '../carts/carts.ts'
+import type { Homes, HomeLocation } from '../../core/homes/homes.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { z } from 'zod'
+import { RevocationPuller } from './revocation-puller.ts'
+import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
+import type { AccountRecord, AccountSummary, AuthenticatedUser, UserInfo } from './account.ts'
+import { commonFeatureLevel } from '../../core/log/commands.ts'
+import type { CommandBodyOf } from '../../core/log/commands.ts'
+import { addressesLevel, erasureLevel } from './commands.ts'
+import type { AccountContext } from './context.ts'
+import { isExpiredGuest } from '../carts/guest-expiry.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
+import { createAccountId, createGuestId, isGuest, parseUserId } from '../../util/ids.ts'
+import type { CommandId, LogIndex, UserId } from '../../util/ids.ts'
+import { Revocations } from './revocations.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import { backoffMs } from '../../util/timing.ts'
+import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
+
+/** With one live member in a hundred and server sets of three, all attempts fail about 2% of the time. */
+const guestIdAttemptsMax = 128
+/** Most guest cart merges that wait for a retry. */
+const pendingMergesMax = 1_000
+/** About ten minutes with backoff. After that the guest's cart stays unmerged. */
+const mergeAttemptsMax = 120
+/** Timeout of the linearizable read of a profile, after which a stale read is tried. */
+const describeTimeoutMs = 1_000
+const staleReadTimeoutMs = 500
+/** Characters of the cluster id that go into a session token. */
+const clusterPrefixLength = 8
+/** Must match `accountRecordSchema`. */
+const emailLengthMax = 254
+const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
+
+declare module '../../core/log/reads.ts' {
+  interface VoterQueries {
+    'account-by-email': { email: string }
+    account: { user: UserId }
+    accounts: { after: UserId | null }
+  }
+}
+
+type Credentials = { readonly email: string; readonly password: string; readonly guest?: UserId }
+/** `since` is the account's `sessionsSince` at the time the reset was requested. */
+type PasswordReset = {
+  readonly user: UserId
+  readonly since: LogIndex
+  readonly password: string
+  readonly guest?: UserId
+}
+type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
+
+type UserCarts = Pick<CartService, 'absorbGuest' | 'erase'>
+
+function normalizeEmail(email: string): string {
+  return email.trim().normalize('NFC').toLowerCase()
+}
+
+/** Manages guests, accounts and sessions. */
+export class UserService {
+  readonly #context: AccountContext
+  readonly #homes: Pick<Homes, 'assign' | 'serverSet'>
+  readonly #carts: UserCarts
+  readonly #revocations: Revocations
+  readonly #revocationPuller: RevocationPuller
+  readonly #mergeTimers = new Map<string, CancelTimer>()
+  readonly erased: RevocationPuller['erased']
+
+  constructor(context: AccountContext, homes: Pick<Homes, 'assign' | 'serverSet'>, carts: UserCarts) {
+    this.#context = context
+    this.#homes = homes
+    this.#carts = carts
+    this.#revocations = new Revocations(context)
+    this.#revocationPuller = new RevocationPuller(context, (user) => carts.erase(user))
+    this.erased = this.#revocationPuller.erased
+    const { accounts } = context.stores.shop
+    const byEmail = z.object({ email: text().max(emailLengthMax) })
+    context.log.handleQuery('account-by-email', byEmail, ({ email }) => accounts.byEmail(email))
+    context.log.handleQuery('account', z.object({ user: userIdSchema }), ({ user }) => accounts.get(user))
+    context.log.handleQuery('accounts', z.object({ after: userIdSchema.nullable() }), ({ after }) =>
+      accounts.after(after, accountsPerPage).map((account) => accountSummarySchema.parse(account)),
+    )
+  }
+
+  start(): void {
+    this.#revocations.start()
+    this.#revocationPuller.start()
+  }
+
+  /** Returns the next page of accounts, ordered by id; empty after the last. @throws `no-primary` */
+  async listAfter(after: UserId | null): Promise<AccountSummary[]> {
+    const found = await this.#context.log.query({ kind: 'accounts', after })
+    return z.array(accountSummarySchema).max(accountsPerPage).parse(found)
+  }
+
+  /** Creates a guest, choosing a random id whose server set has a live member. @throws `no-home` */
+  async createGuest(): Promise<AuthenticatedUser> {
+    const { clusterTime, random } = this.#context
+    let id = createGuestId(clusterTime.nowMs(), random.bytes(12))
+    for (let draw = 1; draw < guestIdAttemptsMax && !this.#hasLiveHome(id); draw += 1) {
+      id = createGuestId(clusterTime.nowMs(), random.bytes(12))
+    }
+    return { user: { id, kind: 'guest' }, assignment: await this.#homes.assign(id, true), sessionsSince: 0 }
+  }
+
+  #hasLiveHome(user: UserId): boolean {
+    return this.#homes.serverSet(user).some((member) => this.#context.draining.isTaking(member))
+  }
+
+  /** Returns whether the user is a guest older than `--guest-cart-days`. */
+  isExpired(user: UserId): boolean {
+    const { clusterTime, nodeConfig } = this.#context
+    return isExpiredGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays)
+  }
+
+  /**
+   * Creates an account and logs it in. Idempotent per `input.id`.
+   * @throws `email-taken`, `no-primary`, `outcome-unknown`
+   */
+  async register(input: Registration): Promise<AuthenticatedUser> {
+    const account = await this.#newAccount(input)
+    const user = await this.#create(account, input.id ?? this.#context.log.freshCommandId())
+    return await (
+      user === account.id ? this.#completeLogin(account, input.guest) : this.#registerAgain(account, input)
+    ).catch((error: unknown) => {
+      if (isSoukError(error) && error.code === 'email-taken') throw error
+      return rethrowAfterSideEffect('the account was made', error)
+    })
+  }
+
+  /** Handles a retry: logs in to the account of the first attempt, or creates it anew if it has been erased since. */
+  async #registerAgain(account: AccountRecord, input: Registration): Promise<AuthenticatedUser> {
+    try {
+      return await this.logIn(input)
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'unauthorized') throw error
+    }
+    await this.#create(account, this.#context.log.freshCommandId())
+    return await this.#completeLogin(account, input.guest)
+  }
+
+  async #newAccount(input: Registration): Promise<AccountRecord> {
+    const { clock, random, hasher } = this.#context
+    const email = normalizeEmail(input.email)
+    const name = input.name?.trim()
+    const account: AccountRecord = {
+      id: createAccountId(random.bytes(16)),
+      email,
+      ...(name === undefined || name === '' ? {} : { name }),
+      passwordHash: await hasher.hash(input.password, 'stranger'),
+      createdAt: formatInstant(clock.wallMs()),
+    }
+    // Validate before proposing: voters can't apply a log entry that does not parse.
+    if (!accountRecordSchema.safeParse(account).success)
+      throw new SoukError('invalid-request', 'not a valid e-mail address or name')
+    return account
+  }
+
+  /** Returns the account's id, which differs from `account.id` if the command was deduplicated. */
+  async #create(account: AccountRecord, id: CommandId): Promise<UserId> {
+    const value = await this.#context.log.propose(
+      id,
+      { kind: 'account.create', account },
+      { waitLocal: true },
+    )
+    return parseUserId((value as { user: unknown }).user)
+  }
+
+  /**
+   * Checks the credentials and merges the cart of `input.guest` into the account's.
+   * @throws `unauthorized`, with the same message for an unknown e-mail and a wrong password
+   */
+  async logIn(input: Credentials): Promise<AuthenticatedUser> {
+    const { hasher } = this.#context
+    const account = await this.#accountByEmail(normalizeEmail(input.email))
+    // Hash even for an unknown e-mail, so that timing does not reveal accounts (OWASP).
+    const isRight = await hasher.verify(input.password, account?.passwordHash ?? null)
+    if (account === null || !isRight) throw new SoukError('unauthorized', 'wrong e-mail address or password')
+    return await this.#completeLogin(account, input.guest)
+  }
+
+  async #accountByEmail(email: string): Promise<AccountRecord | null> {
+    if (email.length > emailLengthMax) return null
+    const found = await this.#context.log.query({ kind: 'account-by-email', email })
+    return accountRecordSchema.nullable().parse(found ?? null)
+  }
+
+  async #completeLogin(account: AccountRecord, guest: UserId | undefined): Promise<AuthenticatedUser> {
+    const { id, sessionsSince = 0 } = account
+    const assignment = await this.#homes.assign(id, false)
+    if (guest !== undefined && isGuest(guest) && !this.isExpired(guest)) await this.#merge(guest, id, 1)
+    return { user: toUserInfo(account), assignment, sessionsSince }
+  }
+
+  /**
+   * Returns the user's profile and home assignment. If no voter responds, the profile has only the id and kind.
+   * @throws `unauthorized` if the account was deleted
+   */
+  async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
+    const [info, assignment] = await Promise.all([this.#describeUser(user), this.#homes.assign(user, false)])
+    return { user: info, assignment }
+  }
+
+  async #describeUser(user: UserId): Promise<UserInfo> {
+    if (isGuest(user)) return { id: user, kind: 'guest' }
+    const { log, logger } = this.#context
+    const query = { kind: 'account', user } as const
+    try {
+      const found = accountRecordSchema
+        .nullable()
+        .parse((await log.query(query, { timeoutMs: describeTimeoutMs })) ?? null)
+      if (found === null) throw accountDeletedError()
+      return toUserInfo(found)
+    } catch (error) {
+      // Fall back to a stale read: a partitioned minority keeps serving (guarantee P8).
+      if (!isSoukError(error) || error.code === 'unauthorized') throw error
+      logger.debug({ code: error.code }, 'no majority could describe an account')
+    }
+    try {
+      const known = await log.query(query, { current: false, timeoutMs: staleReadTimeoutMs })
+      const found = accountRecordSchema.nullable().parse(known ?? null)
+      // A stale read can't prove that the account does not exist.
+      return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.debug({ code: error.code }, 'no voter could describe an account')
+      return { id: user, kind: 'account' }
+    }
+  }
+
+  /**
+   * Changes the password and revokes all sessions. Returns the `sessionsSince` for the next session token.
+   * @throws `forbidden` for a wrong current password, `unauthorized` if the account was deleted, `conflict`
+   */
+  async changePassword({
+    user,
+    current,
+    password,
+  }: {
+    user: UserId
+    current: string
+    password: string
+  }): Promise<LogIndex> {
+    const previousHash = await this.#verifyPassword(user, current)
+    const passwordHash = await this.#context.hasher.hash(password, 'owner')
+    return await this.#endSessions({ kind: 'account.password', user, previousHash, passwordHash })
+  }
+
+  /**
+   * Records a password reset request as an event, so that an integration can mail the link. Idempotent per `id`.
+   * @throws `no-primary`, `outcome-unknown`, or `conflict` during an upgrade
+   */
+  async requestPasswordReset({ email, id }: { email: string; id?: CommandId }): Promise<void> {
+    const { log, random } = this.#context
+    const account = await this.#accountByEmail(normalizeEmail(email))
+    // An unknown e-mail also commits a log entry, so that timing does not reveal accounts.
+    const user = account?.id ?? createAccountId(random.bytes(16))
+    await log.propose(id ?? log.freshCommandId(), { kind: 'account.password-forgotten', user })
+  }
+
+  /**
+   * Sets a new password through a single-use reset link, revokes all sessions and logs the user in.
+   * @throws `forbidden` for a used link, `unauthorized` if the account was deleted, `conflict`
+   */
+  async resetPassword({ user, since, password, guest }: PasswordReset): Promise<AuthenticatedUser> {
+    const { hasher } = this.#context
+    const account = await this.#accountById(user)
+    if ((account.sessionsSince ?? 0) !== since) {
+      // This may be a retry of a reset whose response was lost.
+      if (await hasher.verify(password, account.passwordHash))
+        return await this.#completeLogin(account, guest)
+      throw new SoukError('forbidden', 'this link was used already')
+    }
+    const passwordHash = await hasher.hash(password, 'owner')
+    const change = {
+      kind: 'account.password',
+      user,
+      previousHash: account.passwordHash,
+      passwordHash,
+    } as const
+    const sessionsSince = await this.#endSessions(change)
+    return await this.#completeLogin({ ...account, sessionsSince }, guest)
+  }
+
+  /**
+   * Erases the account and its personal data on every node. Open orders keep their contact data until they close. Throws
+   * like `changePassword`.
+   */
+  async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
+    const previousHash = await this.#verifyPassword(user, password)
+    const kind =
+      commonFeatureLevel(this.#context.members.list()) < erasureLevel ? 'account.delete' : 'account.erase'
+    await this.#endSessions({ kind, user, previousHash })
+  }
+
+  /** Revokes all sessions of the account. @throws `no-primary`, `outcome-unknown` */
+  async logOutEverywhere(user: UserId): Promise<void> {
+    await this.#endSessions({ kind: 'account.log-off', user })
+  }
+
+  /** Proposes a command that revokes sessions. This node rejects them before it responds; the others pull the change. */
+  async #endSessions(
+    body: CommandBodyOf<'account.password' | 'account.delete' | 'account.erase' | 'account.log-off'>,
+  ): Promise<LogIndex> {
+    const { log, stores, logger } = this.#context
+    const value = await log.propose(log.freshCommandId(), body, { waitLocal: true })
+    const { sessionsSince } = revocationResultSchema.parse(value)
+    ignoreDiskFull(logger, 'sessions that are over are refused here once there is', () =>
+      stores.local.endedSessions.endBefore(body.user, sessionsSince),
+    )
+    return sessionsSince
+  }
+
+  /** Verifies the password and returns its hash, which the command uses as a compare-and-set precondition. */
+  async #verifyPassword(user: UserId, password: string): Promise<string> {
+    if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no account')
+    const { passwordHash } = await this.#accountById(user)
+    if (!(await this.#context.hasher.verify(password, passwordHash)))
+      throw new SoukError('forbidden', 'the current password is wrong')
+    return passwordHash
+  }
+
+  async #accountById(user: UserId): Promise<AccountRecord> {
+    const found = await this.#context.log.query({ kind: 'account', user })
+    const account = accountRecordSchema.nullable().parse(found ?? null)
+    if (account === null) throw accountDeletedError()
+    return account
+  }
+
+  /** Merges a guest's cart and links its orders. Failures are retried in the background, so that the login succeeds. */
+  async #merge(guest: UserId, account: UserId, attempt: number): Promise<void> {
+    assert(!isGuest(account), 'only an account takes a guest’s cart')
+    try {
+      await Promise.all([this.#carts.absorbGuest(guest, account), this.#linkGuest(guest, account)])
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      const { logger } = this.#context
+      if (attempt >= mergeAttemptsMax || this.#mergeTimers.size >= pendingMergesMax) {
+        logger.warn({ code: error.code, reason: error.message }, 'a guest’s cart could not be merged')
+        return
+      }
+      logger.info({ code: error.code, attempt }, 'a guest’s cart will be merged later')
+      this.#mergeLater(guest, account, attempt)
+    }
+  }
+
+  /** Links the guest to the account, which then owns the guest's orders. */
+  async #linkGuest(guest: UserId, account: UserId): Promise<void> {
+    const { log, members } = this.#context
+    if (commonFeatureLevel(members.list()) < addressesLevel) return
+    await log.propose(log.freshCommandId(), { kind: 'guest.adopt', guest, account })
+  }
+
+  #mergeLater(guest: UserId, account: UserId, attempt: number): void {
+    const { clock, random, logger } = this.#context
+    const name = `${guest} ${account}`
+    this.#mergeTimers.get(name)?.()
+    const cancel = clock.timer(backoffMs(attempt, random.next()), () => {
+      this.#mergeTimers.delete(name)
+      this.#merge(guest, account, attempt + 1).catch((error: unknown) => {
+        logger.error({ reason: String(error) }, 'merging a guest’s cart failed')
+      })
+    })
+    this.#mergeTimers.set(name, cancel)
+  }
+
+  /** Revokes a session: here at once, on connected nodes within a second, on the others when they reconnect. */
+  revoke(tokenId: string, expiresAtMs: number): void {
+    this.#revocations.revoke({ id: tokenId, expiresAtMs })
+  }
+
+  /** Returns the prefix of the cluster id that new session tokens carry. */
+  cluster(): string {
+    return (this.#context.stores.local.clusterId() ?? '').slice(0, clusterPrefixLength)
+  }
+
+  /**
+   * Returns whether a session is invalid: logged out, of an erased account, or issued before the shop was restored from a
+   * backup. `since` and `cluster` come from the session token.
+   */
+  isRevoked(session: { id: string; user: UserId; since: LogIndex; cluster?: string | null }): boolean {
+    const { cluster = null } = session
+    return (
+      (cluster !== null && !this.#acceptsTokensFrom(cluster)) ||
+      this.#context.stores.local.endedSessions.has(session)
+    )
+  }
+
+  /** Accepts tokens from before a cluster recovery, but not from before a restore, which loses later revocations. */
+  #acceptsTokensFrom(cluster: string): boolean {
+    if (cluster === this.cluster()) return true
+    return this.#context.stores.log.successions().some(({ from }) => from.startsWith(cluster))
+  }
+}
+
+function accountDeletedError(): SoukError {
+  return new SoukError('unauthorized', 'this account does not exist any more')
+}
+
+function toUserInfo({ id, email, name }: AccountRecord): UserInfo {
+  return { id, kind: 'account', email, ...(name === undefined ? {} : { name }) }
+}

@@ -1,0 +1,26 @@
+/** The inputs of the accounts digest. Voters of different releases compare it, so these formats must never change. */
+import type { UserId } from '../../util/ids.ts'
+import type { AccountRecord, SavedAddress } from './account.ts'
+
+/** Returns the digest input for a guest's link to an account. */
+export function guestLinkText(guest: UserId, account: UserId): string {
+  return JSON.stringify([guest, account])
+}
+
+/** Returns the digest input for a saved address, independent of field order. */
+export function addressText(user: UserId, address: SavedAddress): string {
+  const fields = Object.entries(address).filter(([, value]) => value !== undefined)
+  return JSON.stringify([user, ...fields.toSorted(([a], [b]) => (a < b ? -1 : 1))])
+}
+
+/** Returns the digest input for an account. */
+export function accountText(account: AccountRecord): string {
+  return JSON.stringify([
+    account.id,
+    account.email,
+    account.name ?? null,
+    account.passwordHash,
+    account.createdAt,
+    account.sessionsSince ?? null,
+  ])
+}

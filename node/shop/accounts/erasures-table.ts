@@ -1,0 +1,58 @@
+import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+
+/** The guests and orders that one log entry erased. Their ids are random and contain no personal data. */
+export type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }
+
+/**
+ * The progress of erasing an account's orders: those of `user` (the account or a linked guest) are done through
+ * `afterIndex`.
+ */
+export type ErasureJob = { readonly account: UserId; readonly user: UserId; readonly afterIndex: LogIndex }
+
+/** Tables `erasures` and `erasure_jobs`. */
+export class ErasureTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  /** Records an erasure permanently, so that a member learns of it after any downtime. */
+  append({ index, guests, orders }: Erasure): void {
+    const sql = 'INSERT INTO erasures ("index", guests, orders) VALUES (?, ?, ?)'
+    this.#connection.run(sql, index, JSON.stringify(guests), JSON.stringify(orders))
+  }
+
+  since(afterIndex: LogIndex, limit: number): Erasure[] {
+    const sql = 'SELECT "index", guests, orders FROM erasures WHERE "index" > ? ORDER BY "index" LIMIT ?'
+    return this.#connection
+      .all<{ index: LogIndex; guests: string; orders: string }>(sql, afterIndex, limit)
+      .map(({ index, guests, orders }) => ({
+        index,
+        guests: JSON.parse(guests) as UserId[],
+        orders: JSON.parse(orders) as OrderId[],
+      }))
+  }
+
+  /** Returns whether the account was erased by `account.erase`, which defers open orders, rather than `account.delete`. */
+  keepsOpenOrders(account: UserId): boolean {
+    const sql = 'SELECT 1 FROM erased_accounts JOIN erasures ON "index" = erased_index WHERE user = ?'
+    return this.#connection.one(sql, account) !== undefined
+  }
+
+  /** Returns the next unfinished job, or null. The order is deterministic across voters. */
+  nextJob(): ErasureJob | null {
+    const sql = 'SELECT account, user, after_index AS afterIndex FROM erasure_jobs ORDER BY account LIMIT 1'
+    return this.#connection.one<ErasureJob>(sql) ?? null
+  }
+
+  putJob({ account, user, afterIndex }: ErasureJob): void {
+    const sql = 'INSERT OR REPLACE INTO erasure_jobs (account, user, after_index) VALUES (?, ?, ?)'
+    this.#connection.run(sql, account, user, afterIndex)
+  }
+
+  deleteJob(account: UserId): void {
+    this.#connection.run('DELETE FROM erasure_jobs WHERE account = ?', account)
+  }
+}

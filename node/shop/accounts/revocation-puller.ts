@@ -1,0 +1,110 @@
+import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { AccountContext } from './context.ts'
+import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
+
+/** Logged-out accounts per page, and as many erased ones: at most 3 MB with their guests. */
+const accountsPerPageMax = 500
+/** Linked guests, newest first, whose sessions are revoked with their account's. Older guests expire anyway. */
+const guestsPerAccountMax = 50
+/** Log entries of up to 100 tokens each: 350 kB per page. */
+const revokedPerPageMax = 50
+/** Log entries of up to 200 guests and orders each: 400 kB per page. */
+const erasuresPerPageMax = 20
+/** How long a starting node delays readiness to catch up on revocations. */
+const catchUpTimeoutMs = 10_000
+
+type Page = PeerResponseOf<'accounts-since'>
+
+/** Pulls session revocations and erasures to every member, including non-voters, which store no accounts. */
+export class RevocationPuller {
+  readonly #context: AccountContext
+  readonly #erase: (user: UserId) => Promise<void>
+  readonly #puller: ChangePuller<Page>
+  /** Emitted after this node has deleted an erased user's data, or has learned that an order was erased. */
+  readonly erased = new Emitter<[id: UserId | OrderId]>()
+
+  /** `erase` must permanently delete all local data of a user. */
+  constructor(context: AccountContext, erase: (user: UserId) => Promise<void>) {
+    this.#context = context
+    this.#erase = erase
+    this.#puller = new ChangePuller<Page>(context, {
+      title: 'news of accounts',
+      watermark: () => context.stores.local.endedSessions.watermark(),
+      localPage: (afterIndex) => this.#readPage(afterIndex),
+      fetchPage: (member, afterIndex, options) =>
+        context.rpc.request(member, { kind: 'accounts-since', afterIndex }, options),
+      storePage: (page) => this.#applyPage(page),
+    })
+    context.replication.register('revocations', this.#puller)
+    const { raftDriver, announcer, members, readiness, clock } = context
+    raftDriver.applied.on((batch) => {
+      const { accounts } = context.stores.shop
+      // Any order command can complete a deferred erasure, so check the table rather than the command.
+      const hasErased = accounts.erasedIndex() >= (batch[0]?.index ?? Infinity)
+      if (!hasErased && !batch.some(({ outcome }) => outcome?.sessionsEnded === true)) return
+      this.#puller.pullThrough(accounts.newestIndex())
+      announcer.soon()
+    })
+    announcer.heard.on(({ accountsIndex }) => this.#puller.pullThrough(accountsIndex))
+    members.heard.on(({ accountsIndex }) => this.#puller.pullThrough(accountsIndex))
+    const createdAtMs = clock.monotonicMs()
+    readiness.add(() => {
+      const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs
+      return isWaiting && this.#puller.isBehind() ? 'is learning which sessions are over' : null
+    })
+    context.rpc.handle({ 'accounts-since': async (_from, { afterIndex }) => this.#readPage(afterIndex) })
+  }
+
+  /** Catches up with the local `shop.db`, which can be ahead after a crash or restore; a primary gets no announcement. */
+  start(): void {
+    this.#puller.pullThrough(this.#context.stores.shop.accounts.newestIndex())
+  }
+
+  async #applyPage({ loggedOff, revoked, erased, erasures = [], throughIndex }: Page): Promise<void> {
+    const { local } = this.#context.stores
+    // Revoke first: erasing may wait for a cart's lock, and a stolen session must end at once.
+    if (loggedOff.length > 0 || revoked.length > 0)
+      local.transaction(() => {
+        for (const { user, index } of loggedOff) local.endedSessions.endBefore(user, index)
+        for (const { tokens } of revoked) local.endedSessions.revoke(tokens, { isInLog: true })
+      })
+    const users = [...new Set(erased.map(({ user }) => user))]
+    await Promise.all(users.map((user) => this.#erase(user)))
+    for (const id of [...users, ...erasures.flatMap(({ orders }) => orders)]) this.erased.emit(id)
+    const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
+    if (erasedIndex > local.endedSessions.erasedIndex()) local.endedSessions.setErasedIndex(erasedIndex)
+    local.endedSessions.setWatermark(throughIndex)
+  }
+
+  #readPage(afterIndex: LogIndex): Page {
+    const { shop } = this.#context.stores
+    const newest = shop.accounts.newestIndex()
+    const loggedOff = shop.accounts.loggedOutSince(afterIndex, accountsPerPageMax)
+    const erased = shop.accounts.erasedSince(afterIndex, accountsPerPageMax)
+    const revoked = shop.accounts.revokedSince(afterIndex, revokedPerPageMax)
+    const erasures = shop.erasures.since(afterIndex, erasuresPerPageMax)
+    const throughIndex = pageEnd(newest, [
+      { rows: erasures, limit: erasuresPerPageMax },
+      { rows: loggedOff, limit: accountsPerPageMax },
+      { rows: erased, limit: accountsPerPageMax },
+      { rows: revoked, limit: revokedPerPageMax },
+    ])
+    const withGuests = (accounts: Page['erased']): Page['erased'] =>
+      accounts.flatMap(({ index, user: account }) =>
+        [account, ...shop.belongings.listGuests(account, guestsPerAccountMax)].map((user) => ({
+          index,
+          user,
+        })),
+      )
+    const named = erasures.flatMap(({ index, guests: users }) => users.map((user) => ({ index, user })))
+    return {
+      loggedOff: withGuests(loggedOff),
+      erased: [...withGuests(erased), ...named],
+      erasures: erasures.map(({ index, orders }) => ({ index, orders })),
+      revoked: revoked as Page['revoked'],
+      throughIndex,
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import type { LogIndex, UserId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Meta } from '../../core/sqlite/meta.ts'
+import type { RevokedToken } from './account.ts'
+
+/** About one megabyte. */
+const cacheEntriesMax = 10_000
+
+/** This node's list of revoked sessions: tables `revoked_tokens`, `sessions_since` and `erased_users`. */
+export class RevocationTable {
+  readonly #connection: Connection
+  readonly #meta: Meta
+  /** Caches `has`, which every request calls. Cleared on every write. */
+  readonly #cache = new LruMap<string, boolean>(cacheEntriesMax)
+
+  constructor(connection: Connection, meta: Meta) {
+    this.#connection = connection
+    this.#meta = meta
+    connection.onReset(() => this.#cache.clear())
+  }
+
+  #write(sql: string, ...values: readonly (string | number)[]): number {
+    this.#cache.clear()
+    return this.#connection.run(sql, ...values)
+  }
+
+  /** Returns whether the session was revoked, alone or with all of its account's, or the account was erased. */
+  has({ id, user, since }: { id: string; user: UserId; since: LogIndex }): boolean {
+    const session = `${id} ${user} ${since}`
+    const cached = this.#cache.get(session)
+    if (cached !== undefined) return cached
+    const sql = `SELECT EXISTS (SELECT 1 FROM revoked_tokens WHERE id = ?)
+      OR EXISTS (SELECT 1 FROM sessions_since WHERE user = ? AND "index" > ?)
+      OR EXISTS (SELECT 1 FROM erased_users WHERE user = ?) AS over`
+    const isRevoked = this.#connection.one<{ over: number }>(sql, id, user, since, user)?.over === 1
+    this.#cache.set(session, isRevoked)
+    return isRevoked
+  }
+
+  /** Revokes the account's sessions that began before log index `index`. The stored index never decreases. */
+  endBefore(user: UserId, index: LogIndex): void {
+    const sql = `INSERT INTO sessions_since (user, "index") VALUES (?, ?)
+      ON CONFLICT (user) DO UPDATE SET "index" = max("index", excluded."index")`
+    this.#write(sql, user, index)
+  }
+
+  isErased(user: UserId): boolean {
+    return this.#connection.one('SELECT 1 FROM erased_users WHERE user = ?', user) !== undefined
+  }
+
+  /** Stores a permanent tombstone for an erased user. */
+  erase(user: UserId): void {
+    this.#write('DELETE FROM sessions_since WHERE user = ?', user)
+    this.#write('INSERT OR IGNORE INTO erased_users (user) VALUES (?)', user)
+  }
+
+  /** Stores revoked tokens, keeping the later expiry of a duplicate. `isInLog` is false until they are committed. */
+  revoke(tokens: readonly RevokedToken[], { isInLog }: { isInLog: boolean }): void {
+    // The WHERE clause skips writes that would change nothing.
+    const sql = `INSERT INTO revoked_tokens (id, expires_at_ms, is_in_log) VALUES (?, ?, ?)
+      ON CONFLICT (id) DO UPDATE SET expires_at_ms = max(expires_at_ms, excluded.expires_at_ms),
+        is_in_log = max(is_in_log, excluded.is_in_log)
+      WHERE expires_at_ms < excluded.expires_at_ms OR is_in_log < excluded.is_in_log`
+    this.#connection.transaction(() => {
+      for (const { id, expiresAtMs } of tokens) this.#write(sql, id, expiresAtMs, isInLog ? 1 : 0)
+    })
+  }
+
+  /** Returns a page of the tokens that are not in the log yet, ordered by id. */
+  listUncommitted(afterId: string, limit: number): RevokedToken[] {
+    const sql = `SELECT id, expires_at_ms AS expiresAtMs FROM revoked_tokens WHERE is_in_log = 0 AND id > ?
+      ORDER BY id LIMIT ?`
+    return this.#connection.all<RevokedToken>(sql, afterId, limit)
+  }
+
+  /** Deletes up to `limit` tokens that expired before `timeMs`, and returns their number. */
+  dropRevokedBefore(timeMs: number, limit: number): number {
+    const sql = `DELETE FROM revoked_tokens WHERE id IN
+      (SELECT id FROM revoked_tokens WHERE expires_at_ms < ? LIMIT ?)`
+    return this.#write(sql, timeMs, limit)
+  }
+
+  /** Returns the log index of the latest erasure that this node has applied. */
+  erasedIndex(): LogIndex {
+    return this.#meta.get('erased_index', 0)
+  }
+
+  setErasedIndex(index: LogIndex): void {
+    this.#meta.set('erased_index', index)
+  }
+
+  /** Returns the log index through which this node has pulled revocations and erasures. */
+  watermark(): LogIndex {
+    return this.#meta.get('accounts_watermark', 0)
+  }
+
+  setWatermark(index: LogIndex): void {
+    this.#meta.set('accounts_watermark', index)
+  }
+}

@@ -1,0 +1,127 @@
+import { revokedGraceMs } from './session-expiry.ts'
+import { revokedTokensMax } from './account.ts'
+import type { RevokedToken } from './account.ts'
+import type { GossipMessage, GossipVerdict } from '../../core/network/messages.ts'
+import type { AccountContext } from './context.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
+
+const retryDelayMs = 1_000
+/** Delay before a node proposes revocations that it received by gossip, in case their origin crashed first. */
+const fallbackProposeDelayMs = 10_000
+const purgeIntervalMs = 600_000
+/** One batch blocks the event loop for about 20 ms. */
+const purgeBatchSize = 5_000
+const purgeBatchDelayMs = 1_000
+/** Gossiped tokens that expire later than this are ignored as invalid. */
+const lifetimeMaxMs = 400 * 86_400_000
+
+/**
+ * Spreads the revocation of single sessions by gossip and through the log. The list needs no limit: a token takes 100 bytes
+ * until it expires, and creating a session costs more than that.
+ */
+export class Revocations {
+  readonly #context: AccountContext
+  #isProposing = false
+  /** The next batch starts after this id, so that gossip cycles through all tokens while there is no primary. */
+  #cursor = ''
+  #isScheduled = false
+
+  constructor(context: AccountContext) {
+    this.#context = context
+    context.rpc.subscribe('revocations', (message) => this.#onGossip(message))
+  }
+
+  start(): void {
+    this.#proposeBatch()
+    this.#purgeExpired()
+  }
+
+  /** Revokes a token durably on this node, then spreads the revocation in the background. */
+  revoke(token: RevokedToken): void {
+    // Use the stored cluster time: before a node has joined, `nowMs` is only its wall clock, which may be wrong.
+    if (token.expiresAtMs <= this.#context.clusterTime.persistedMs()) return
+    this.#context.stores.local.endedSessions.revoke([token], { isInLog: false })
+    this.#proposeBatch()
+  }
+
+  /** Gossips and proposes the next batch, unless one is in flight. */
+  #proposeBatch(): void {
+    if (this.#isProposing) return
+    const tokens = this.#nextBatch()
+    if (tokens.length === 0) return
+    this.#isProposing = true
+    const { transport, log, logger } = this.#context
+    transport.publish('revocations', { tokens })
+    log
+      .propose(log.freshCommandId(), { kind: 'tokens.revoke', tokens })
+      .then(() => this.#onCommitted(tokens))
+      .catch((error: unknown) => {
+        if (isSoukError(error))
+          logger.debug({ code: error.code }, 'the log did not take log-offs; trying again')
+        else logger.error({ reason: String(error) }, 'sending log-offs to the log failed; trying again')
+        this.#retry()
+      })
+  }
+
+  #nextBatch(): RevokedToken[] {
+    const { local } = this.#context.stores
+    const tokens = local.endedSessions.listUncommitted(this.#cursor, revokedTokensMax)
+    const batch = tokens.length > 0 ? tokens : local.endedSessions.listUncommitted('', revokedTokensMax)
+    this.#cursor = batch.at(-1)?.id ?? ''
+    return batch
+  }
+
+  #onCommitted(tokens: readonly RevokedToken[]): void {
+    if (this.#context.clock.isStopped) return
+    const { stores, logger } = this.#context
+    const isWritten = ignoreDiskFull(logger, 'log-offs are sent to the log again', () =>
+      stores.local.endedSessions.revoke(tokens, { isInLog: true }),
+    )
+    if (!isWritten) return this.#retry()
+    this.#isProposing = false
+    this.#proposeBatch()
+  }
+
+  #retry(): void {
+    this.#isProposing = false
+    this.#schedule(retryDelayMs)
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#context.clock.timer(delayMs, () => {
+      this.#isScheduled = false
+      this.#proposeBatch()
+    })
+  }
+
+  /** Gossip is faster than the log, and works without a primary. */
+  #onGossip({ tokens }: GossipMessage<'revocations'>): GossipVerdict {
+    const { stores, clusterTime, logger } = this.#context
+    const nowMs = clusterTime.nowMs()
+    const useful = tokens.filter(
+      ({ expiresAtMs }) => expiresAtMs > nowMs && expiresAtMs <= nowMs + lifetimeMaxMs,
+    )
+    if (useful.length === 0) return 'ignore'
+    ignoreDiskFull(logger, 'log-offs at other nodes arrive later, by the log', () =>
+      stores.local.endedSessions.revoke(useful, { isInLog: false }),
+    )
+    this.#schedule(fallbackProposeDelayMs)
+    return 'accept'
+  }
+
+  #purgeExpired(): void {
+    const { stores, clock, clusterTime, logger } = this.#context
+    let dropped = 0
+    ignoreDiskFull(logger, 'expired revocations stay', () => {
+      dropped = stores.local.endedSessions.dropRevokedBefore(
+        clusterTime.persistedMs() - revokedGraceMs,
+        purgeBatchSize,
+      )
+    })
+    const delayMs = dropped === purgeBatchSize ? purgeBatchDelayMs : purgeIntervalMs
+    clock.timer(delayMs, () => this.#purgeExpired())
+  }
+}

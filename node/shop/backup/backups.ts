@@ -1,0 +1,186 @@
+import { z } from 'zod'
+import type { CartTable } from '../carts/carts-table.ts'
+import type { CatalogService } from '../catalog/catalog.ts'
+import type { Context } from '../../core/cluster/context.ts'
+import type { PrimaryTracker } from '../../core/cluster/primary-tracker.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
+import type { LogClient } from '../../core/log/client.ts'
+import type { RaftDriver } from '../../core/log/driver.ts'
+import { noPrimary } from '../../util/timing.ts'
+import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { ImageMaintenance } from '../images/maintenance.ts'
+import type { ImageService } from '../images/images.ts'
+import type { ImageSync } from '../images/sync.ts'
+import type { SnapshotTransfer } from '../../core/state/snapshots/transfer.ts'
+import { encodeCartsPart, encodeSummaryPart, encodeBackup } from './file.ts'
+import type { Part } from './file.ts'
+import { CartExport, readCartPage } from './cart-export.ts'
+
+/** Copying a 20 GB database takes minutes. A voter that dies meanwhile is still detected at once. */
+const openTimeoutMs = 15 * 60_000
+/** Timeout of one `backup-open` RPC, whose response may be lost. A retry continues with the same snapshot. */
+const requestTimeoutMs = 30_000
+/** How long a voter may take to apply the log up to the index that a backup requests. */
+const applyWaitMs = 5_000
+
+declare module '../../core/log/reads.ts' {
+  interface VoterQueries {
+    /** Returns the index of the last applied log entry. */
+    'applied-index': object
+  }
+}
+
+type OpenedSnapshot = PeerResponseOf<'backup-open'> & { readonly voter: MemberId }
+
+type BackupContext = Context<{
+  readonly local: { readonly carts: CartTable; clusterId(): ClusterId | null }
+}> & {
+  readonly log: LogClient
+  readonly primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
+  readonly raftDriver: Pick<RaftDriver, 'appliedIndex' | 'halted'>
+  readonly snapshots: Pick<SnapshotTransfer, 'read' | 'snapshotStore'>
+  readonly catalog: Pick<CatalogService, 'waitForVersion'>
+  readonly images: Pick<ImageService, 'file'>
+  readonly pictureKeeping: Pick<ImageMaintenance, 'named'>
+  readonly imageSync: Pick<ImageSync, 'listAll'>
+}
+
+/** Takes online backups of the whole shop. Carts are exported before the database snapshot; the README explains why. */
+export class BackupService {
+  readonly #context: BackupContext
+  #isTaking = false
+
+  constructor(context: BackupContext) {
+    this.#context = context
+    const { stores, log, raftDriver, rpc } = context
+    log.reads.handleQuery('applied-index', z.object({}), () => raftDriver.appliedIndex)
+    rpc.handle({
+      'backup-carts': async (_from, asked) => readCartPage(stores.local.carts, asked),
+      'backup-open': (from, { index }) => this.#open(from, index),
+    })
+  }
+
+  /**
+   * Returns a backup file as a stream that is produced while it is read.
+   * @throws `overloaded` if this node is already taking a backup, `no-primary` if no quorum confirms the applied index.
+   */
+  async take(): Promise<AsyncIterable<Uint8Array>> {
+    this.#assertIdle()
+    await this.#readAppliedIndex()
+    return this.#stream()
+  }
+
+  #assertIdle(): void {
+    if (!this.#isTaking) return
+    throw new SoukError('overloaded', 'this node is taking a back-up already', {}, { retryAfterSeconds: 60 })
+  }
+
+  async *#stream(): AsyncGenerator<Uint8Array> {
+    this.#assertIdle()
+    this.#isTaking = true
+    try {
+      yield* encodeBackup(this.#parts())
+    } finally {
+      this.#isTaking = false
+    }
+  }
+
+  async *#parts(): AsyncGenerator<Part> {
+    const { counters, stores, clusterTime, logger, snapshots } = this.#context
+    const cartExport = new CartExport(this.#context)
+    for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
+    const { voter, snapshot, sizeBytes, index, catalogVersion, contents } = await this.#openAtVoter()
+    const atMs = clusterTime.nowMs()
+    for await (const bytes of snapshots.read(voter, snapshot, sizeBytes)) yield { kind: 'shop', bytes }
+    let images = 0
+    let missingImages = 0
+    for await (const bytes of this.#images(catalogVersion)) {
+      if (bytes === null) missingImages += 1
+      else {
+        yield { kind: 'picture', bytes }
+        images += 1
+      }
+    }
+    if (missingImages > 0) logger.warn({ missingImages }, 'a backup lacks images that no live member has')
+    const unreached = cartExport.unreached()
+    if (unreached.length > 0)
+      logger.warn({ unreached }, 'members gave no carts for a back-up; it lacks what only they have')
+    if (missingImages > 0 || unreached.length > 0) counters.add('backups_incomplete_total')
+    yield encodeSummaryPart({
+      cluster: stores.local.clusterId() as ClusterId,
+      members: this.#context.members.list().map(({ id, node, p2p }) => ({ id, node, p2p })),
+      atMs,
+      index,
+      catalogVersion,
+      carts: cartExport.users,
+      pictures: images,
+      missingImages,
+      settledIndex: Math.min(index, cartExport.settledIndex),
+      unreached,
+      ...contents,
+    })
+  }
+
+  /** Yields all images of the cluster, even unreferenced ones. Yields null for a referenced image that no member has. */
+  async *#images(version: CatalogVersion): AsyncGenerator<Uint8Array | null> {
+    const { catalog, imageSync, images, pictureKeeping } = this.#context
+    if (!(await catalog.waitForVersion(version)))
+      throw noPrimary('the catalog of this node is behind, so it cannot tell which images a backup needs')
+    const referenced = await pictureKeeping.named()
+    for (const name of referenced.union(await imageSync.listAll())) {
+      const file = await images.file(name)
+      if (file !== null || referenced.has(name)) yield file
+    }
+  }
+
+  /** Returns, by a linearizable read, an index that covers every command applied before this call. */
+  async #readAppliedIndex(): Promise<LogIndex> {
+    return z.int().parse(await this.#context.log.query({ kind: 'applied-index' }))
+  }
+
+  /** Opens a snapshot at a voter. Tries this node first and the primary last, because the primary is the busiest. */
+  async #openAtVoter(): Promise<OpenedSnapshot> {
+    const { selfId, primaryTracker, logger } = this.#context
+    const index = await this.#readAppliedIndex()
+    const primary = primaryTracker.primary()?.id
+    const rank = (voter: MemberId): number => (voter === selfId ? 0 : voter === primary ? 2 : 1)
+    const voters = primaryTracker.voters().toSorted((one, other) => rank(one) - rank(other))
+    for (const voter of voters) {
+      try {
+        return { voter, ...(await this.#openAt(voter, index)) }
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        logger.warn(
+          { voter, reason: error.message },
+          'a voter gave no copy for a back-up; the next one is asked',
+        )
+      }
+    }
+    throw noPrimary('no voter gave a copy of the orders')
+  }
+
+  async #openAt(voter: MemberId, index: LogIndex): Promise<PeerResponseOf<'backup-open'>> {
+    const { clock, rpc } = this.#context
+    const untilMs = clock.monotonicMs() + openTimeoutMs
+    for (;;) {
+      try {
+        const options = { timeoutMs: requestTimeoutMs, lane: 'bulk' } as const
+        return await rpc.request(voter, { kind: 'backup-open', index }, options)
+      } catch (error) {
+        if (!isSoukError(error) || error.code !== 'outcome-unknown' || clock.monotonicMs() > untilMs)
+          throw error
+      }
+    }
+  }
+
+  async #open(from: MemberId, index: LogIndex): Promise<PeerResponseOf<'backup-open'>> {
+    const { primaryTracker, raftDriver, log, snapshots } = this.#context
+    if (!primaryTracker.followsLog() || raftDriver.halted !== null)
+      throw noPrimary('this node does not have all orders, or has wrong ones')
+    await log.reads.waitApplied(index, applyWaitMs)
+    const { id, source } = await snapshots.snapshotStore.open('backup', from, index)
+    const { applied, catalog, contents, sizeBytes } = source
+    return { snapshot: id, sizeBytes, index: applied.index, catalogVersion: catalog.version, contents }
+  }
+}

@@ -1,0 +1,79 @@
+import { z } from 'zod'
+import type { ClusterStores } from '../../core/cluster/members-table.ts'
+import { siblingPollIntervalMs } from '../../core/cluster/timelines/siblings.ts'
+import type { SiblingDetector } from '../../core/cluster/timelines/siblings.ts'
+import type { Environment } from '../../util/environment.ts'
+import { clusterIdSchema, text } from '../../util/id-schemas.ts'
+import type { ClusterId } from '../../util/ids.ts'
+import { repeatingTask } from '../../util/timing.ts'
+
+/** A cluster's heartbeat in the backup directory. Readers watch for a new `nonce`, so no clocks are compared. */
+export const beaconSchema = z.object({
+  cluster: clusterIdSchema,
+  origin: clusterIdSchema,
+  /** Name and URL of the node that wrote the beacon, shown to the operator. */
+  description: text(),
+  nonce: text(),
+})
+/** A cluster's heartbeat in the backup directory. */
+export type Beacon = z.infer<typeof beaconSchema>
+
+/** Storage for one beacon per cluster. */
+export interface BeaconStore {
+  /** Returns the beacons of all clusters, except beacons that are still being written. */
+  readBeacons(): Promise<Beacon[]>
+  /** Replaces the stored beacon of `beacon.cluster`. */
+  writeBeacon(beacon: Beacon): Promise<void>
+}
+
+type BeaconExchangeOptions = Environment & {
+  readonly stores: ClusterStores
+  readonly siblings: Pick<SiblingDetector, 'observe'>
+  /** Null when this node has no backup directory. */
+  readonly store: BeaconStore | null
+}
+
+/**
+ * Detects sibling clusters (split brain) through a shared `--backup-to` directory, without a common secret or a network
+ * route. A restored or recovered cluster always writes its beacon; the original cluster writes only when it sees a live
+ * sibling.
+ */
+export class BeaconExchange {
+  readonly #options: BeaconExchangeOptions
+  #nonces = new Map<ClusterId, string>()
+
+  constructor(options: BeaconExchangeOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    const { store, logger } = this.#options
+    if (store === null) return
+    // Debug level suffices: scheduled backups already report an unusable directory.
+    const poll = (): Promise<void> =>
+      this.#poll(store).catch((error: unknown) =>
+        logger.debug({ reason: String(error) }, 'no beacon was exchanged in the backup directory'),
+      )
+    repeatingTask(this.#options, siblingPollIntervalMs, poll, 'the search for a second shop failed')
+  }
+
+  async #poll(store: BeaconStore): Promise<void> {
+    const { stores, siblings, nodeConfig, random } = this.#options
+    const beacons = await store.readBeacons()
+    const { timelines } = stores.shop
+    const [cluster, origin] = [stores.shop.clusterId(), timelines.origin()]
+    if (cluster === null || origin === null) return
+    const related = beacons.filter((beacon) => beacon.origin === origin && beacon.cluster !== cluster)
+    const live = related.filter(({ cluster: other, nonce }) => (this.#nonces.get(other) ?? nonce) !== nonce)
+    this.#nonces = new Map(related.map(({ cluster: other, nonce }) => [other, nonce]))
+    for (const { cluster: other, description } of live) siblings.observe(other, description)
+    if (timelines.current() === null && live.length === 0) return
+    const nonce = Buffer.from(random.bytes(8)).toString('hex')
+    await store.writeBeacon({
+      cluster,
+      origin,
+      description: `${nodeConfig.node} at ${nodeConfig.nodeUrl}`,
+      nonce,
+    })
+  }
+}

@@ -1,0 +1,152 @@
+import type { Context } from '../../core/cluster/context.ts'
+import type { CartTable } from '../carts/carts-table.ts'
+import { batches } from '../../util/batches.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { LogIndex, MemberId, NodeName, UserId } from '../../util/ids.ts'
+import { pause } from '../../util/timing.ts'
+import type { PeerRequestOf, PeerResponseOf } from '../../core/network/messages.ts'
+import type { CartCopy } from './messages.ts'
+
+/** Carts scanned per request, which takes a few milliseconds. */
+const cartsScannedMax = 200
+/** Soft limit: the last cart of a page may exceed it. */
+const pageSizeBytesMax = 1024 * 1024
+/** A reader holds one part in memory. In a large cluster the pages of all members together are too big for one part. */
+const partBounds = { countMax: Number.POSITIVE_INFINITY, sizeBytesMax: 8 * 1024 * 1024 }
+const requestTimeoutMs = 5_000
+/** An unresponsive member is retried, because its connection may only have dropped. */
+const attemptsMax = 4
+const retryDelayMs = 500
+
+type CartExportContext = Pick<Context<unknown>, 'clock' | 'logger' | 'members' | 'rpc' | 'selfId'>
+type Page = PeerResponseOf<'backup-carts'>
+type PageRequest = Omit<PeerRequestOf<'backup-carts'>, 'kind'>
+
+/**
+ * Serves one page of `backup-carts` from disk, without loading cart documents. Order outcomes that are not yet written can
+ * be replayed from the log.
+ */
+export function readCartPage(carts: CartTable, { after, until, known }: PageRequest): Page {
+  const settledIndex = carts.soldWatermark()
+  const copies: CartCopy[] = []
+  let sizeBytes = 0
+  const isKnown = new Set(known.map(({ user, hash }) => `${user} ${hash}`))
+  const users = carts.users(after, cartsScannedMax)
+  for (const user of users) {
+    if (until !== null && user > until) return { carts: copies, through: null, settledIndex }
+    if (sizeBytes >= pageSizeBytesMax)
+      return { carts: copies, through: copies.at(-1)?.user ?? null, settledIndex }
+    const head = carts.head(user)
+    if (head === null || isKnown.has(`${user} ${head.hash}`)) continue
+    const content = carts.content(user)
+    if (content === null) continue
+    const { hash, state, edits } = content
+    copies.push({
+      user,
+      hash,
+      isUnfinished: head.isUnfinished,
+      state: Buffer.from(state).toString('base64'),
+      edits: edits.map((edit) => Buffer.from(edit).toString('base64')),
+    })
+    sizeBytes += state.byteLength + edits.reduce((sum, edit) => sum + edit.byteLength, 0)
+  }
+  const isEnd = users.length < cartsScannedMax
+  return { carts: copies, through: isEnd ? null : (users.at(-1) ?? null), settledIndex }
+}
+
+/** Exports the carts of all users by merging the pages of all members. Most carts have replicas on several members. */
+export class CartExport {
+  readonly #context: CartExportContext
+  readonly #unreached = new Set<MemberId>()
+  #settledIndex: LogIndex = Number.MAX_SAFE_INTEGER
+  users = 0
+
+  constructor(context: CartExportContext) {
+    this.#context = context
+  }
+
+  /** The exported carts reflect all order outcomes up to this log index. */
+  get settledIndex(): LogIndex {
+    return this.#settledIndex
+  }
+
+  /** Returns the members that did not respond. Carts that only they store are missing from the export. */
+  unreached(): NodeName[] {
+    const { members } = this.#context
+    return [...this.#unreached].flatMap((member) => members.get(member)?.node ?? [])
+  }
+
+  /** Yields batches of carts. All distinct replicas of one user's cart are in the same batch. */
+  async *pages(): AsyncGenerator<readonly CartCopy[]> {
+    for (let after: UserId | null = null; ;) {
+      const { copies, through } = await this.#nextPage(after)
+      this.users += copies.size
+      for (const users of batches(copies.values(), partBounds, totalSizeBytes)) yield users.flat()
+      if (through === null) return
+      after = through
+    }
+  }
+
+  async #nextPage(
+    after: UserId | null,
+  ): Promise<{ copies: Map<UserId, CartCopy[]>; through: UserId | null }> {
+    const { selfId, members } = this.#context
+    const copies = new Map<UserId, CartCopy[]>()
+    const ends: (UserId | null)[] = []
+    const fetchFrom = async (sources: readonly MemberId[], until: UserId | null): Promise<void> => {
+      const known = [...copies.values()].flat().map(({ user, hash }) => ({ user, hash }))
+      const pages = await Promise.all(
+        sources.map((member) => this.#requestPage(member, { after, until, known })),
+      )
+      for (const page of pages) {
+        if (page === null) continue
+        ends.push(page.through)
+        this.#settledIndex = Math.min(this.#settledIndex, page.settledIndex)
+        for (const copy of page.carts) addCopy(copies, copy)
+      }
+    }
+    await fetchFrom([selfId], null)
+    const until = ends[0] ?? null
+    const allMembers = members.list().map(({ id }) => id)
+    await fetchFrom(
+      allMembers.filter((member) => member !== selfId),
+      until,
+    )
+    // During a hand-off a cart may leave its old member before that is read, and reach its new member after that was read.
+    if (members.placements().length > 1) await fetchFrom(allMembers, until)
+    const through = ends.reduce(minCursor, null)
+    if (through !== null) for (const user of copies.keys()) if (user > through) copies.delete(user)
+    return { copies, through }
+  }
+
+  async #requestPage(member: MemberId, range: PageRequest): Promise<Page | null> {
+    const { clock, logger, rpc } = this.#context
+    for (let attempt = 1; !this.#unreached.has(member); attempt += 1) {
+      try {
+        const request = { kind: 'backup-carts', ...range } as const
+        return await rpc.request(member, request, { timeoutMs: requestTimeoutMs, lane: 'bulk' })
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        logger.debug({ member, attempt, code: error.code }, 'a member gave no carts for a back-up')
+        if (attempt === attemptsMax) this.#unreached.add(member)
+        else await pause(clock, retryDelayMs)
+      }
+    }
+    return null
+  }
+}
+
+function totalSizeBytes(copies: readonly CartCopy[]): number {
+  return copies.flatMap(({ state, edits }) => [state, ...edits]).reduce((sum, { length }) => sum + length, 0)
+}
+
+/** Returns the lower of two page cursors. Null means the end of all carts. */
+function minCursor(one: UserId | null, other: UserId | null): UserId | null {
+  if (one === null || other === null) return one ?? other
+  return one < other ? one : other
+}
+
+function addCopy(copies: Map<UserId, CartCopy[]>, copy: CartCopy): void {
+  const known = copies.get(copy.user) ?? []
+  if (known.every(({ hash }) => hash !== copy.hash)) copies.set(copy.user, [...known, copy])
+}

@@ -1,0 +1,134 @@
+/**
+ * The backup file format, written and read sequentially.
+ *
+ * "soukbak1" then parts: kind (1 byte), length (4 bytes, big-endian), bytes
+ *
+ * The order is carts, the snapshot of `shop.db`, images, summary. The last part is the SHA-256 of all preceding bytes.
+ */
+import { createHash } from 'node:crypto'
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { z } from 'zod'
+import { formerMemberSchema } from '../../core/cluster/timelines/timelines-table.ts'
+import { SoukError } from '../../util/errors.ts'
+import { clusterIdSchema, nodeNameSchema } from '../../util/id-schemas.ts'
+import { cartCopySchema, shopContentsSchema } from './messages.ts'
+import type { CartCopy } from './messages.ts'
+
+const magic = Buffer.from('soukbak1')
+const kinds = ['digest', 'carts', 'shop', 'summary', 'picture'] as const
+const headerSizeBytes = 5
+/** Larger than any cart page or snapshot chunk. Keeps a corrupt length field from exhausting memory. */
+const partSizeBytesMax = 64 * 1024 * 1024
+
+type PartKind = (typeof kinds)[number]
+/** One length-prefixed section of a backup file. */
+export type Part = { readonly kind: PartKind; readonly bytes: Uint8Array }
+
+const count = z.int().min(0)
+
+/** Describes what a backup contains. */
+export const summarySchema = shopContentsSchema.extend({
+  /** The id of the source cluster. */
+  cluster: clusterIdSchema,
+  /** Members of the source cluster, so that a restored shop can detect that they still run. Empty in backups of 0.5. */
+  members: z.array(formerMemberSchema).default([]),
+  /** Cluster time of the database snapshot. The carts were read slightly earlier. */
+  atMs: z.number(),
+  /** Index of the last log entry included. */
+  index: count,
+  catalogVersion: count,
+  /** Number of users with a cart. */
+  carts: count,
+  pictures: count.default(0),
+  /** Number of referenced images that no member could provide. */
+  missingImages: count.default(0),
+  /** The carts reflect all order outcomes up to this log index. */
+  settledIndex: count,
+  /** Members whose carts could not be fetched. */
+  unreached: z.array(nodeNameSchema),
+})
+/** Describes what a backup contains. */
+export type Summary = z.infer<typeof summarySchema>
+
+/** Encodes carts as a part of zstd-compressed JSON. */
+export function encodeCartsPart(copies: readonly CartCopy[]): Part {
+  return { kind: 'carts', bytes: zstdCompressSync(JSON.stringify(copies)) }
+}
+
+/** Decodes and validates a part of kind `carts`. */
+export function decodeCartsPart({ bytes }: Part): CartCopy[] {
+  const text = zstdDecompressSync(bytes, { maxOutputLength: partSizeBytesMax }).toString()
+  return z.array(cartCopySchema).parse(JSON.parse(text))
+}
+
+/** Encodes the summary as a JSON part. */
+export function encodeSummaryPart(summary: Summary): Part {
+  return { kind: 'summary', bytes: Buffer.from(JSON.stringify(summary)) }
+}
+
+function encodeHeader({ kind, bytes }: Part): Buffer {
+  const head = Buffer.alloc(headerSizeBytes)
+  head.writeUInt8(kinds.indexOf(kind))
+  head.writeUInt32BE(bytes.byteLength, 1)
+  return head
+}
+
+/** Yields the bytes of a backup file: the magic number, the given parts, and the checksum. */
+export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<Uint8Array> {
+  const digest = createHash('sha256').update(magic)
+  yield magic
+  for await (const part of parts) {
+    const head = encodeHeader(part)
+    digest.update(head).update(part.bytes)
+    yield head
+    yield part.bytes
+  }
+  const end: Part = { kind: 'digest', bytes: digest.digest() }
+  yield Buffer.concat([encodeHeader(end), end.bytes])
+}
+
+function corruptBackup(reason: string): SoukError {
+  return new SoukError('invalid-request', `this is no whole back-up: ${reason}`)
+}
+
+/** Yields all parts except the checksum, which it verifies last. If it throws, discard everything it yielded. */
+function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
+  const digest = createHash('sha256')
+  const readExactly = (sizeBytes: number): Buffer => {
+    const bytes = read(sizeBytes)
+    if (bytes.byteLength < sizeBytes) throw corruptBackup('its end is missing')
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  }
+  const start = readExactly(magic.length)
+  if (!start.equals(magic)) throw corruptBackup('it does not begin as one')
+  digest.update(start)
+  for (;;) {
+    const head = readExactly(headerSizeBytes)
+    const kind = kinds[head.readUInt8()]
+    const sizeBytes = head.readUInt32BE(1)
+    if (kind === undefined || sizeBytes > partSizeBytesMax)
+      throw corruptBackup('it has a part of no known kind')
+    const bytes = readExactly(sizeBytes)
+    if (kind === 'digest') {
+      if (!digest.digest().equals(bytes)) throw corruptBackup('its digest is not that of its contents')
+      if (read(1).byteLength > 0) throw corruptBackup('something follows its end')
+      return
+    }
+    digest.update(head).update(bytes)
+    yield { kind, bytes }
+  }
+}
+
+/** Opens a file at its start and returns a read function, which returns short only at end of file. */
+export type OpenFile = () => (sizeBytes: number) => Uint8Array
+/** A backup file whose checksum has been verified. */
+export type Backup = { readonly summary: Summary; readonly parts: () => Generator<Part> }
+
+/** Reads the whole file and verifies its checksum. @throws `invalid-request` if the file is corrupt or truncated. */
+export function verifyBackup(open: OpenFile): Backup {
+  let last: Part | null = null
+  for (const part of readParts(open())) last = part
+  if (last?.kind !== 'summary') throw corruptBackup('it has no summary')
+  const summary = summarySchema.parse(JSON.parse(Buffer.from(last.bytes).toString()))
+  return { summary, parts: () => readParts(open()) }
+}

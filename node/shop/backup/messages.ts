@@ -1,0 +1,61 @@
+import { z } from 'zod'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import type { RequestTypes } from '../../core/network/messages.ts'
+
+const index = z.int().min(0)
+const base64 = text().max(6 * 1024 * 1024)
+const hash = text().max(64)
+
+/** One replica of a cart, as stored on disk. Replicas of a user's cart may differ after a partition. */
+export const cartCopySchema = z.object({
+  user: userIdSchema,
+  hash,
+  isUnfinished: z.boolean(),
+  state: base64,
+  /** Updates made since `state` was written, oldest first. */
+  edits: z.array(base64),
+})
+/** One replica of a cart, as stored on disk. */
+export type CartCopy = z.infer<typeof cartCopySchema>
+
+/** Counts that describe a snapshot of `shop.db`. */
+export const shopContentsSchema = z.object({
+  orders: index,
+  newestOrder: text().nullable(),
+  accounts: index,
+})
+
+/** The RPCs that a member sends while it takes a backup. */
+export const backupRequests = {
+  /** Makes a voter open a snapshot that includes log entry `index`. `snapshot-read` then fetches it. */
+  'backup-open': {
+    request: z.object({ index }),
+    response: z.object({
+      snapshot: text(),
+      sizeBytes: index,
+      index,
+      catalogVersion: index,
+      contents: shopContentsSchema,
+    }),
+  },
+  /** Returns a page of a member's carts, ordered by user id, in the range (`after`, `until`]. */
+  'backup-carts': {
+    request: z.object({
+      after: userIdSchema.nullable(),
+      until: userIdSchema.nullable(),
+      /** Replicas that the caller already has. */
+      known: z.array(z.object({ user: userIdSchema, hash })),
+    }),
+    response: z.object({
+      carts: z.array(cartCopySchema),
+      /** The page is complete up to this user. Null: complete up to `until`. */
+      through: userIdSchema.nullable(),
+      /** These carts reflect all order outcomes up to this log index. */
+      settledIndex: index,
+    }),
+  },
+} as const
+
+declare module '../../core/network/messages.ts' {
+  interface PeerRequests extends RequestTypes<typeof backupRequests> {}
+}

@@ -1,0 +1,119 @@
+import { CartDocument } from '../../../crdt/cart.ts'
+import type { CartRow } from '../carts/carts-table.ts'
+import { skipAhead } from '../../core/cluster/timelines/timeline-rules.ts'
+import { eraseRestored } from '../erasure/decide.ts'
+import type { Random } from '../../util/clock.ts'
+import type { ClusterId, OrderId, UserId } from '../../util/ids.ts'
+import type { Identity } from '../../core/log/store.ts'
+import { computeImageName } from '../images/file.ts'
+import type { ImageName } from '../images/image.ts'
+import { forkCatalog, forkTimeline } from '../../core/state/fork.ts'
+import { createChunkReader, decompressBlocks } from '../../core/state/snapshots/format.ts'
+import { openForRestore } from '../../core/state/restore.ts'
+import type { RestoringStores } from '../../core/state/restore.ts'
+import { decodeCartsPart } from './file.ts'
+import type { Backup, Summary } from './file.ts'
+import type { CartCopy } from './messages.ts'
+
+/** The dependencies and inputs of `restore`. */
+export type RestorePorts = {
+  readonly random: Random
+  /** Wall-clock time. */
+  readonly nowMs: number
+  readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
+  /** Accounts, guests and orders that were erased after the backup was taken. */
+  readonly erased: readonly (UserId | OrderId)[]
+  /** Writes an image to the new node's disk, synchronously. */
+  readonly keepPicture: (name: ImageName, file: Uint8Array) => void
+}
+
+/**
+ * Creates the databases of a new cluster's first node from a backup. The caller closes them. A null `directory` means in
+ * memory.
+ * @throws StoreFailure, before writing anything, if the directory is not empty.
+ */
+export function restore(backup: Backup, directory: string | null, ports: RestorePorts): RestoringStores {
+  const stores = openForRestore(
+    directory,
+    ports.identity,
+    decompressBlocks(createChunkReader(snapshotChunks(backup))),
+  )
+  try {
+    restoreCarts(stores, backup, ports.random)
+    restoreImages(backup, ports)
+    startNewTimeline(stores, backup.summary, ports)
+    return stores
+  } catch (error) {
+    stores.close(false)
+    throw error
+  }
+}
+
+function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {
+  for (const { kind, bytes } of parts()) if (kind === 'shop') yield bytes
+}
+
+function restoreCarts({ local }: RestoringStores, { summary, parts }: Backup, random: Random): void {
+  for (const part of parts()) {
+    if (part.kind !== 'carts') continue
+    const copies = Map.groupBy(decodeCartsPart(part).map(toCartRow), ({ user }) => user)
+    const rows = [...copies.values()].map((own) =>
+      own.reduce((one, other) => mergeCartRows(one, other, random)),
+    )
+    local.transaction(() => {
+      for (const row of rows) local.carts.put(row)
+    })
+  }
+  local.carts.setSoldWatermark(summary.settledIndex)
+}
+
+function restoreImages({ parts }: Backup, { keepPicture }: RestorePorts): void {
+  for (const { kind, bytes } of parts()) {
+    const name = kind === 'picture' ? computeImageName(bytes) : null
+    if (name !== null) keepPicture(name, bytes)
+  }
+}
+
+function toCartRow({ state, edits, ...copy }: CartCopy): CartRow {
+  const bytes = (text: string): Uint8Array => Buffer.from(text, 'base64')
+  return { ...copy, delivered: {}, state: bytes(state), edits: edits.map(bytes) }
+}
+
+/** Merges two replicas of a cart that diverged during a partition. */
+function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
+  const [document, added] = [one, other].map(({ state, edits = [] }) =>
+    CartDocument.load(state, { clientId: Buffer.from(random.bytes(4)).readUInt32BE(0), edits }),
+  ) as [CartDocument, CartDocument]
+  document.merge(added.encode())
+  return {
+    ...one,
+    isUnfinished: one.isUnfinished || other.isUnfinished,
+    hash: document.contentHash(),
+    state: document.encode(),
+    edits: [],
+  }
+}
+
+/** Starts the new cluster on its own timeline, independent of the source cluster and of other restores. */
+function startNewTimeline(
+  stores: RestoringStores,
+  summary: Summary,
+  { random, nowMs, erased }: RestorePorts,
+): void {
+  const { shop, local } = stores
+  const id = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
+  const beginning = skipAhead('logIndex', summary.index, id)
+  const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
+  const users = erased.filter((one): one is UserId => !one.startsWith('o'))
+  shop.transaction((tables) => {
+    // Jump to the present: cluster time would need ten days to catch up on one day.
+    tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
+    forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
+    forkCatalog(tables, id)
+    eraseRestored(tables, { users, orders }, beginning)
+  })
+  local.transaction(() => {
+    for (const user of users) local.eraseUser(user)
+  })
+  stores.begin(id, beginning)
+}

@@ -1,0 +1,149 @@
+import type { Context } from '../../core/cluster/context.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { OrderId, UserId } from '../../util/ids.ts'
+import type { Emitter } from '../../util/emitter.ts'
+import { every } from '../../util/timing.ts'
+import type { BackupService } from './backups.ts'
+import type { BeaconStore } from './beacons.ts'
+import { shouldTakeBackup, newestBackupAtMs } from './scheduler-choice.ts'
+import type { BackupCandidate, BackupStatus } from './scheduler-choice.ts'
+
+/** Matches the heartbeat interval, since heartbeats carry the backup status. */
+const pollIntervalMs = 1_000
+/** After a failure a member leaves backups to the others for this long. Disks are rarely repaired sooner. */
+const failureBackoffMs = 10 * 60_000
+
+/** Stores backup files, keyed by the cluster time at which each was started. */
+export interface BackupStorage extends BeaconStore {
+  /** Returns the times of all stored backups, newest first. */
+  times(): Promise<number[]>
+  /** Writes a backup atomically and returns its size in bytes. Leaves no file behind on failure. */
+  write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number>
+  delete(atMs: number): Promise<void>
+  /** Records the erasure of a user or order, so that restoring an older backup erases it again. */
+  noteErased(id: UserId | OrderId): Promise<void>
+}
+
+/** The configuration of scheduled backups: the interval, how many to keep, and where. */
+export type ScheduleSettings = {
+  readonly everyMs: number
+  readonly keep: number
+  readonly place: BackupStorage
+}
+
+type ScheduleContext = Context<unknown> & {
+  readonly backups: Pick<BackupService, 'take'>
+  /** Null if this node takes no scheduled backups. */
+  readonly schedule: ScheduleSettings | null
+  /** Emitted when a user or an order is erased. */
+  readonly erased: Emitter<[id: UserId | OrderId]>
+}
+
+/** Takes scheduled backups (`--backup-every`), normally on one member at a time. `shouldTakeBackup` picks the member. */
+export class BackupScheduler {
+  readonly #context: ScheduleContext
+  #isTaking = false
+  #failedUntilMs = 0
+  #newestAtMs = 0
+  /** Monotonic time at which this node first saw that a backup is due. */
+  #dueSinceMs: number | null = null
+
+  constructor(context: ScheduleContext) {
+    this.#context = context
+    const { schedule, failureDetector, erased } = context
+    if (schedule === null) return
+    failureDetector.says(() => ({ backups: this.#status() }))
+    erased.on((id) => {
+      const message =
+        'an erasure could not be noted beside the back-ups; the data would come back with an older one'
+      schedule.place.noteErased(id).catch((error: unknown) => this.#logError(error, message))
+    })
+  }
+
+  start(): void {
+    const { schedule, clock } = this.#context
+    if (schedule === null) return
+    const begin = (): void => every(clock, pollIntervalMs, () => this.#poll(schedule))
+    this.#loadNewestTime(schedule).then(begin, (error: unknown) => {
+      this.#logError(error, 'the back-ups of --backup-to can’t be read')
+      begin()
+    })
+  }
+
+  /** Returns the age of the cluster's newest backup and the interval, or null if this node takes no scheduled backups. */
+  age(): { readonly ageMs: number; readonly everyMs: number } | null {
+    const { schedule } = this.#context
+    return schedule === null ? null : { ageMs: this.#ageMs(), everyMs: schedule.everyMs }
+  }
+
+  #ageMs(): number {
+    return Math.max(0, this.#context.clusterTime.nowMs() - newestBackupAtMs(this.#candidates()))
+  }
+
+  #status(): BackupStatus {
+    const isFailed = this.#context.clock.monotonicMs() < this.#failedUntilMs
+    return { state: this.#isTaking ? 'taking' : isFailed ? 'failed' : 'ready', newestAtMs: this.#newestAtMs }
+  }
+
+  /** Returns the candidates in join order, with the primary last because it is the busiest. */
+  #candidates(): BackupCandidate[] {
+    const { members, failureDetector, log } = this.#context
+    const candidates = members.list().flatMap(({ id }) => {
+      const status = failureDetector.get(id)?.backups
+      return status === undefined ? [] : [{ ...status, id, isAlive: failureDetector.alive(id) }]
+    })
+    const primary = log.primary()?.id
+    return candidates.toSorted((one, other) => Number(one.id === primary) - Number(other.id === primary))
+  }
+
+  #poll(schedule: ScheduleSettings): void {
+    const { selfId, failureDetector, clock } = this.#context
+    // Until every member has sent a heartbeat, this node may not know of the newest backup.
+    if (this.#isTaking || !failureDetector.hasHeardAll()) return
+    const nowMs = clock.monotonicMs()
+    const isDue = this.#ageMs() >= schedule.everyMs
+    this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? nowMs) : null
+    if (this.#dueSinceMs === null) return
+    if (!shouldTakeBackup(selfId, this.#candidates(), nowMs - this.#dueSinceMs, schedule.everyMs)) return
+    this.#isTaking = true
+    this.#take(schedule)
+      .catch((error: unknown) => {
+        // A missing primary is reported elsewhere and is no failure of this node, so retry without backoff.
+        if (isSoukError(error) && error.code === 'no-primary') return
+        this.#context.counters.add('backups_failed_total')
+        this.#failedUntilMs = this.#context.clock.monotonicMs() + failureBackoffMs
+        this.#logError(
+          error,
+          'a back-up failed; another node takes it, or this one tries again in ten minutes',
+        )
+      })
+      .finally(() => {
+        this.#isTaking = false
+      })
+  }
+
+  async #take(schedule: ScheduleSettings): Promise<void> {
+    const { backups, clusterTime, clock, counters, logger } = this.#context
+    const { place, keep } = schedule
+    const beganMs = clock.monotonicMs()
+    const atMs = clusterTime.nowMs()
+    const sizeBytes = await place.write(atMs, await backups.take())
+    this.#newestAtMs = atMs
+    counters.add('backups_taken_total')
+    logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a back-up')
+    try {
+      for (const old of (await place.times()).slice(keep)) await place.delete(old)
+    } catch (error) {
+      this.#logError(error, 'an old back-up can’t be deleted')
+    }
+  }
+
+  async #loadNewestTime({ place }: ScheduleSettings): Promise<void> {
+    this.#newestAtMs = (await place.times())[0] ?? 0
+  }
+
+  #logError(error: unknown, message: string): void {
+    if (this.#context.clock.isStopped) return
+    this.#context.logger.error({ reason: error instanceof Error ? error.message : String(error) }, message)
+  }
+}

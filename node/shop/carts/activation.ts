@@ -1,0 +1,116 @@
+import type { UserId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
+import type { CartContext } from './context.ts'
+import type { Homes } from '../../core/homes/homes.ts'
+
+/** An evicted cart is activated again at its next use. */
+const activeCartsMax = 20_000
+const retriesPerTickMax = 20
+/** Activation attempts while the epoch keeps changing. After that the cart is served as incomplete. */
+const attemptsMax = 3
+
+/** Tracks the carts that this home server serves. Each is activated by a quorum read, once per assignment epoch. */
+export class CartActivation {
+  readonly #context: CartContext
+  readonly #homes: Homes
+  readonly #fetch: (user: UserId) => Promise<boolean>
+  readonly #onActivated: (user: UserId) => void
+  readonly #active = new LruMap<UserId, { complete: boolean; epoch: number | null }>(activeCartsMax)
+  readonly #activating = new Map<UserId, Promise<void>>()
+  readonly #incomplete = new Set<UserId>()
+
+  /** `fetch` performs the quorum read and returns whether it reached the quorum. */
+  constructor(
+    context: CartContext,
+    homes: Homes,
+    fetch: (user: UserId) => Promise<boolean>,
+    onActivated: (user: UserId) => void,
+  ) {
+    this.#context = context
+    this.#homes = homes
+    this.#fetch = fetch
+    this.#onActivated = onActivated
+  }
+
+  isComplete(user: UserId): boolean {
+    const opened = this.#active.peek(user)
+    return opened === undefined || (opened.complete && opened.epoch === this.#epoch(user))
+  }
+
+  #epoch(user: UserId): number | null {
+    return this.#homes.record(user)?.epoch ?? null
+  }
+
+  isActive(user: UserId): boolean {
+    return this.#active.peek(user) !== undefined
+  }
+
+  /** Activates a new user's cart without a quorum read, since no replica exists yet. */
+  activateNew(user: UserId): void {
+    const record = this.#homes.record(user)
+    if (record?.epoch === 1 && this.#homes.isHome(user)) this.#active.set(user, { complete: true, epoch: 1 })
+  }
+
+  /** Marks a cart as incomplete after local corruption, until a quorum read has repaired it. */
+  markCorrupt(user: UserId): void {
+    const opened = this.#active.peek(user)
+    if (opened === undefined) return
+    this.#active.set(user, { ...opened, complete: false })
+    this.#incomplete.add(user)
+  }
+
+  deactivate(user: UserId): void {
+    this.#active.delete(user)
+    this.#incomplete.delete(user)
+  }
+
+  deactivateAll(): void {
+    this.#active.clear()
+    this.#incomplete.clear()
+  }
+
+  /** Activates the cart unless it is already active at the current epoch. Concurrent calls share one quorum read. */
+  async activate(user: UserId): Promise<void> {
+    for (let round = 0; round < attemptsMax; round += 1) {
+      const opened = this.#active.get(user)
+      if (opened !== undefined && opened.epoch === this.#epoch(user)) return
+      await this.#activateOnce(user)
+      if (!this.#homes.isHome(user)) return
+    }
+  }
+
+  async #activateOnce(user: UserId): Promise<void> {
+    const running = this.#activating.get(user)
+    if (running !== undefined) return await running
+    const opening = this.#pull(user).finally(() => this.#activating.delete(user))
+    this.#activating.set(user, opening)
+    return await opening
+  }
+
+  async #pull(user: UserId): Promise<void> {
+    const epoch = this.#epoch(user)
+    const complete = await this.#fetch(user)
+    // The quorum read may have discovered a newer home server.
+    if (!this.#homes.isHome(user)) return
+    this.#active.set(user, { complete, epoch })
+    if (complete) this.#incomplete.delete(user)
+    else {
+      if (!this.#incomplete.has(user)) this.#context.counters.add('takeovers_incomplete_total')
+      this.#incomplete.add(user)
+    }
+    this.#onActivated(user)
+  }
+
+  /** Retries the quorum read for a batch of incomplete carts. */
+  async retryIncomplete(): Promise<void> {
+    for (const user of this.#incomplete.values().take(retriesPerTickMax).toArray()) {
+      this.#incomplete.delete(user)
+      // Deactivate, because a membership change can make this node the home server again at the same epoch.
+      if (!this.#homes.isHome(user) || !this.isActive(user)) this.deactivate(user)
+      else {
+        this.#incomplete.add(user)
+        await this.#pull(user)
+      }
+    }
+  }
+}

@@ -1,0 +1,25 @@
+/** A guest id contains its day of creation, so every node computes a guest's expiry without coordination. */
+import { dayMs, guestDay, isGuest } from '../../util/ids.ts'
+import type { UserId } from '../../util/ids.ts'
+
+/** Days between a guest's expiry and the deletion of its data. */
+const guestGraceDays = 7
+
+/** Returns whether the user is a guest older than `guestCartDays`, whose requests are rejected. */
+export function isExpiredGuest(user: UserId, logTimeMs: number, guestCartDays: number): boolean {
+  return isGuest(user) && toDay(logTimeMs) - guestDay(user) > guestCartDays
+}
+
+/** Returns whether the user is a guest past the grace period, whose data is deleted and no longer replicated. */
+export function isOverdueGuest(user: UserId, logTimeMs: number, guestCartDays: number): boolean {
+  return isExpiredGuest(user, logTimeMs, guestCartDays + guestGraceDays)
+}
+
+/** Returns the earliest creation day (days since 1970) of the guests that are retained. */
+export function firstRetainedDay(logTimeMs: number, guestCartDays: number): number {
+  return toDay(logTimeMs) - guestCartDays - guestGraceDays
+}
+
+function toDay(timeMs: number): number {
+  return Math.floor(timeMs / dayMs)
+}

@@ -1,0 +1,250 @@
+import { repeatingTask } from '../../util/timing.ts'
+import type { CartDocument } from '../../../crdt/cart.ts'
+import { firstRetainedDay } from './guest-expiry.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { isGuest } from '../../util/ids.ts'
+import type { UserId } from '../../util/ids.ts'
+import type { PeerRequestOf, PeerResponseOf } from '../../core/network/messages.ts'
+import type { CartContext } from './context.ts'
+import { LruMap } from '../../util/lru.ts'
+import type { StoredCart } from './stored-cart.ts'
+import type { CartStore } from './store.ts'
+import type { Homes } from '../../core/homes/homes.ts'
+
+const mergeTimeoutMs = 3_000
+/** Interval for merging changes that reach a guest's cart after the login. They are rare, and durable meanwhile. */
+const lateIntervalMs = 2_000
+/** Most guest carts queued for another merge. The rest are queued at their next change. */
+const lateGuestsMax = 10_000
+/** Most accounts that wait for a guest's cart that was unreachable at login. */
+const awaitingAccountsMax = 10_000
+/** After this long an account's cart is reported as complete, even if the guest's cart has not arrived. */
+const awaitTimeoutMs = 600_000
+/** Attempts to fetch a guest's cart while its home server keeps changing. */
+const fetchRoundsMax = 3
+/** Guests deleted per transaction, which blocks for about 10 ms. That is four million a day. */
+const sweepBatchSize = 500
+const sweepIntervalMs = 10_000
+
+type GuestCarts = {
+  mutate<T>(user: UserId, work: (document: CartDocument) => T): Promise<{ value: T }>
+  open(user: UserId): Promise<void>
+  /** Called after a local replica was changed other than through `mutate`. */
+  changed(user: UserId): void
+}
+
+/** Merges guests' carts into their accounts' carts, and deletes expired guests. */
+export class GuestMerger {
+  readonly #context: CartContext
+  readonly #homes: Homes
+  readonly #store: CartStore
+  readonly #carts: GuestCarts
+  /** Guests whose carts changed after they were merged into an account. */
+  readonly #late = new Set<UserId>()
+  /** Guest → the content hash that was last merged into the account. */
+  readonly #mergedHashes = new LruMap<UserId, string>(lateGuestsMax)
+  /** Account served here → guest whose cart is still to be fetched → deadline. */
+  readonly #awaited = new Map<UserId, Map<UserId, number>>()
+
+  constructor(context: CartContext, homes: Homes, store: CartStore, carts: GuestCarts) {
+    this.#context = context
+    this.#homes = homes
+    this.#store = store
+    this.#carts = carts
+    context.rpc.handle({ 'guest-merge': (_from, request) => this.#handleMerge(request) })
+  }
+
+  start(): void {
+    const errorMessage = 'work on guests’ carts failed; it is tried again'
+    const retryMerges = async (): Promise<void> => {
+      await this.#mergeLateChanges()
+      await this.#fetchAwaited()
+    }
+    repeatingTask(this.#context, lateIntervalMs, retryMerges, errorMessage)
+    repeatingTask(this.#context, sweepIntervalMs, () => this.#sweep(), errorMessage)
+  }
+
+  /** The number of merges that are still pending. */
+  get pendingCount(): number {
+    return this.#late.size + this.#awaited.size
+  }
+
+  /** Returns whether the account's cart still waits for a guest's cart. */
+  isAwaited(account: UserId): boolean {
+    return this.#awaited.has(account)
+  }
+
+  /**
+   * Merges the guest's cart into the account's. Idempotent. If it fails, the guest's cart is marked with the account, and
+   * its server set completes the merge later, even if this node crashes.
+   * @throws `no-home` if either home server is unreachable
+   */
+  async merge(guest: UserId, account: UserId): Promise<void> {
+    try {
+      await this.#mergeAtHome(guest, account)
+    } catch (error) {
+      if (isSoukError(error)) await this.#markForwarded(guest, account)
+      throw error
+    }
+  }
+
+  async #markForwarded(guest: UserId, account: UserId): Promise<void> {
+    const { changed } = await this.#store.update(guest, (cart) => cart.document.setForwardedTo(account))
+    if (changed) this.#carts.changed(guest)
+  }
+
+  async #mergeAtHome(guest: UserId, account: UserId): Promise<void> {
+    const home = await this.#homes.find(account, { mustConfirm: true })
+    if (home.home !== this.#context.selfId) {
+      await this.#requestMerge(home.home, guest, account)
+      return
+    }
+    this.#startWaiting(guest, account)
+    const bytes = await this.#fetch(guest, account)
+    if (bytes !== null) await this.#mergeState(account, bytes)
+    this.#stopWaiting(guest, account)
+  }
+
+  /** Merges an encoded guest cart. Runs on the account's home server. */
+  async #mergeState(account: UserId, bytes: Uint8Array): Promise<void> {
+    const document = this.#store.load(bytes)
+    await this.#carts.open(account)
+    await this.#carts.mutate(account, (cart) => cart.mergeGuest(document))
+  }
+
+  /** Sends this node's replica to the account's home server, since the guest's home server may lack some of it. */
+  async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<void> {
+    const { home } = await this.#homes.find(account, { mustConfirm: true })
+    if (home === this.#context.selfId) return await this.#mergeState(account, copy)
+    const request = { kind: 'guest-merge', guest, account, copy: copy.toBase64() } as const
+    const { bytes } = await this.#context.rpc.request(home, request, { timeoutMs: mergeTimeoutMs })
+    if (bytes !== null) throw new SoukError('no-home', 'the home of this account is changing')
+  }
+
+  #startWaiting(guest: UserId, account: UserId): void {
+    if (!this.#awaited.has(account) && this.#awaited.size >= awaitingAccountsMax) return
+    const guests = this.#awaited.get(account) ?? new Map<UserId, number>()
+    if (!guests.has(guest)) guests.set(guest, this.#context.clock.monotonicMs() + awaitTimeoutMs)
+    this.#awaited.set(account, guests)
+  }
+
+  #stopWaiting(guest: UserId, account: UserId): void {
+    const guests = this.#awaited.get(account)
+    guests?.delete(guest)
+    if (guests?.size === 0) this.#awaited.delete(account)
+  }
+
+  /** Retries fetching the guest carts that were unreachable at login. */
+  async #fetchAwaited(): Promise<void> {
+    const nowMs = this.#context.clock.monotonicMs()
+    const pairs = [...this.#awaited].flatMap(([account, guests]) =>
+      [...guests].map(([guest, untilMs]) => ({ account, guest, untilMs })),
+    )
+    for (const { account, guest, untilMs } of pairs) {
+      if (this.#context.clock.isStopped) return
+      if (untilMs < nowMs || !this.#homes.isHome(account)) this.#stopWaiting(guest, account)
+      else await this.#attempt(() => this.#mergeAtHome(guest, account))
+    }
+  }
+
+  /** Returns whether the merge succeeded. */
+  async #attempt(merge: () => Promise<void>): Promise<boolean> {
+    try {
+      await merge()
+      return true
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#context.logger.debug({ code: error.code }, 'a guest’s cart could not follow yet; again soon')
+      return false
+    }
+  }
+
+  async #requestMerge(
+    member: Parameters<CartContext['rpc']['request']>[0],
+    guest: UserId,
+    account: UserId,
+  ): Promise<Uint8Array | null> {
+    const request = { kind: 'guest-merge', guest, account } as const
+    const { bytes } = await this.#context.rpc.request(member, request, { timeoutMs: mergeTimeoutMs })
+    return bytes === null ? null : Buffer.from(bytes, 'base64')
+  }
+
+  async #fetch(guest: UserId, account: UserId): Promise<Uint8Array | null> {
+    for (let round = 0; round < fetchRoundsMax; round += 1) {
+      const home = await this.#homes.find(guest, { mustConfirm: true })
+      if (home.home !== this.#context.selfId) return await this.#requestMerge(home.home, guest, account)
+      await this.#carts.open(guest)
+      // Activation may have discovered a newer home server.
+      if (this.#homes.isHome(guest)) return await this.#forwardCart(guest, account)
+    }
+    throw new SoukError('no-home', 'the home of this guest is changing', {}, { retryAfterSeconds: 1 })
+  }
+
+  /**
+   * Handles `guest-merge`. The account's home server performs the merge. The guest's home server marks the cart as
+   * forwarded and returns it.
+   */
+  async #handleMerge({
+    guest,
+    account,
+    copy,
+  }: PeerRequestOf<'guest-merge'>): Promise<PeerResponseOf<'guest-merge'>> {
+    if (!isGuest(guest) || isGuest(account))
+      throw new SoukError('invalid-request', 'only a guest’s cart merges into an account’s')
+    if (this.#homes.isHome(account)) {
+      if (copy === undefined) await this.#mergeAtHome(guest, account)
+      else await this.#mergeState(account, Buffer.from(copy, 'base64'))
+      return { bytes: null }
+    }
+    if (copy !== undefined || !this.#homes.isHome(guest)) {
+      throw new SoukError('no-home', 'this node is home of neither', {}, { retryAfterSeconds: 1 })
+    }
+    return { bytes: Buffer.from(await this.#forwardCart(guest, account)).toString('base64') }
+  }
+
+  /** Marks even an empty cart, because another replica may have entries that have not arrived yet. */
+  async #forwardCart(guest: UserId, account: UserId): Promise<Uint8Array> {
+    const { value } = await this.#carts.mutate(guest, (cart) => {
+      cart.setForwardedTo(account)
+      return cart.encode()
+    })
+    return value
+  }
+
+  /** Queues a guest's cart for another merge if it changed after it was merged into an account. */
+  check({ user, document, hash }: Pick<StoredCart, 'user' | 'document' | 'hash'>): void {
+    if (!isGuest(user) || document.forwardedTo === null || this.#mergedHashes.peek(user) === hash) return
+    if (this.#late.size < lateGuestsMax) this.#late.add(user)
+  }
+
+  async #mergeLateChanges(): Promise<void> {
+    const guests = Array.from(this.#late)
+    for (const guest of guests) {
+      if (this.#context.clock.isStopped) return
+      const cart = this.#store.get(guest)
+      const account = cart?.document.forwardedTo ?? null
+      this.#late.delete(guest)
+      if (cart === null || account === null || !this.#homes.isResponsibleFor(guest)) continue
+      if (this.#context.stores.local.endedSessions.isErased(account)) continue
+      const { hash } = cart
+      const copy = cart.document.encode()
+      if (!(await this.#attempt(() => this.#pushReplica(guest, account, copy)))) {
+        this.#late.add(guest)
+        continue
+      }
+      this.#mergedHashes.set(guest, hash)
+      if (this.#store.get(guest)?.hash === hash) this.#late.delete(guest)
+    }
+  }
+
+  /** Deletes the carts and home assignments of guests past the grace period. */
+  async #sweep(): Promise<void> {
+    const { stores, clusterTime, nodeConfig, counters } = this.#context
+    const day = firstRetainedDay(clusterTime.persistedMs(), nodeConfig.guestCartDays)
+    const guests = stores.local.carts.guestsBefore(day, sweepBatchSize)
+    await Promise.all(
+      guests.flatMap((guest) => [this.#store.discard(guest), this.#homes.assignments.forget(guest)]),
+    )
+    counters.add('guests_deleted_total', guests.length)
+  }
+}

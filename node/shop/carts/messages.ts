@@ -1,0 +1,168 @@
+import { z } from 'zod'
+import { homeAssignmentSchema, homeRequestFields } from '../../core/homes/messages.ts'
+import {
+  handleSchema,
+  memberIdSchema,
+  nodeNameSchema,
+  orderIdSchema,
+  skuSchema,
+  text,
+  userIdSchema,
+} from '../../util/id-schemas.ts'
+import { batches } from '../../util/batches.ts'
+import { currencySchema } from '../../util/money.ts'
+import { frameSizeBytesMax } from '../../core/network/frames.ts'
+import type { RequestTypes } from '../../core/network/messages.ts'
+import { quantityMax } from './cart.ts'
+import type { CartChange, CartView } from './cart.ts'
+
+/** Most carts in one message, which bounds the work per event loop tick. */
+export const cartsPerMessageMax = 100
+/** Half a frame, which leaves room for the envelope and the last cart. */
+const cartsSizeBytesMax = frameSizeBytesMax / 2
+/** Larger than any server set. */
+const holdersMax = 32
+
+const index = z.int().min(0)
+const base64 = text().max(6 * 1024 * 1024)
+const hash = text().max(64)
+const keyLengthMax = 200
+/** Schema of an Idempotency-Key. */
+export const keySchema = text().min(1).max(keyLengthMax)
+const quantity = z.int().min(1).max(quantityMax)
+
+const cartChangeSchema: z.ZodType<CartChange> = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('add'), sku: skuSchema, quantity }),
+  z.object({ kind: z.literal('set'), sku: skuSchema, quantity: z.int().min(0).max(quantityMax) }),
+  z.object({ kind: z.literal('remove'), sku: skuSchema }),
+  z.object({ kind: z.literal('clear') }),
+])
+
+const amount = z.number()
+const addressSchema = z.object({ node: nodeNameSchema, url: text() })
+const linesSchema = z.array(z.object({ sku: skuSchema, quantity: z.int() }))
+
+/** Wire schema of `CartView`. */
+export const cartViewSchema = z.object({
+  user: userIdSchema,
+  items: z.array(
+    z.object({
+      sku: skuSchema,
+      // Empty when no product has the SKU any more.
+      handle: z.union([handleSchema, z.literal('')]),
+      title: text(),
+      image: text().nullable(),
+      quantity: z.int(),
+      unitPrice: amount,
+      lineTotal: amount,
+      forSale: z.boolean(),
+      previousPrice: amount.optional(),
+    }),
+  ),
+  total: amount,
+  currency: currencySchema,
+  hash: text(),
+  complete: z.boolean(),
+  ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
+  merged: linesSchema,
+  home: addressSchema,
+  epoch: z.int(),
+  catalogVersion: z.int(),
+}) as unknown as z.ZodType<CartView>
+
+/**
+ * - `visit`: a read by the shopper, which counts as activity.
+ * - `look`: a read by someone else, such as staff, which does not.
+ * - `follow`: like `look`, and subscribes to `cart-news` for a limited time.
+ */
+const viewPurposeSchema = z.enum(['visit', 'look', 'follow'])
+/** Why a cart is read: by its shopper (`visit`), by someone else (`look`), or to subscribe (`follow`). */
+export type ViewPurpose = z.infer<typeof viewPurposeSchema>
+
+const cartItemSchema = z.object({
+  user: userIdSchema,
+  record: homeAssignmentSchema.nullable(),
+  /** Content hash of the sender's whole document. */
+  hash,
+  /** The full state or a delta. Null makes the item a probe for `hash`. */
+  bytes: base64.nullable(),
+  /** The content hash that a delta applies to; null otherwise. */
+  before: hash.nullable(),
+  /** Members known to have this content. The first is the item's origin. */
+  holders: z.array(memberIdSchema).max(holdersMax),
+})
+/** One cart in a replication message: a full state, a delta, or only its hash. */
+export type CartItem = z.infer<typeof cartItemSchema>
+
+/** Splits items into batches that each fit one message. */
+export function cartBatches(items: Iterable<CartItem>): Iterable<CartItem[]> {
+  const bounds = { countMax: cartsPerMessageMax, sizeBytesMax: cartsSizeBytesMax }
+  return batches(items, bounds, ({ bytes }) => bytes?.length ?? 0)
+}
+
+const cartAckSchema = z.object({
+  user: userIdSchema,
+  member: memberIdSchema,
+  /** True if the receiver needs the full state. */
+  needFull: z.boolean(),
+})
+/** A member's acknowledgment of a `CartItem`. */
+export type CartAck = z.infer<typeof cartAckSchema>
+
+const itemsSchema = z.object({
+  items: z.array(cartItemSchema).max(cartsPerMessageMax),
+  membersVersion: index,
+})
+const acksSchema = z.object({ acks: z.array(cartAckSchema) })
+
+/** The RPCs of the carts module. */
+export const cartRequests = {
+  'cart-view': {
+    request: z.object({ ...homeRequestFields, purpose: viewPurposeSchema }),
+    response: z.object({ cart: cartViewSchema }),
+  },
+  'cart-change': {
+    request: z.object({ ...homeRequestFields, change: cartChangeSchema, key: keySchema.optional() }),
+    response: z.object({ cart: cartViewSchema, acks: z.int(), wanted: z.int() }),
+  },
+  /** An update from the home server to a subscriber. A null cart means that the home server has changed. */
+  'cart-news': {
+    request: z.object({ user: userIdSchema, cart: cartViewSchema.nullable() }),
+    response: z.object({}),
+  },
+  /** Replicates carts to a member of their server sets. Rejected items get no ack. */
+  'cart-push': {
+    request: itemsSchema,
+    response: acksSchema.extend({
+      /** Home assignments that are newer than those in the request. */
+      records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
+      membersVersion: index,
+    }),
+  },
+  'cart-pull': {
+    request: z.object({ user: userIdSchema, membersVersion: index }),
+    response: z.object({
+      record: homeAssignmentSchema.nullable(),
+      bytes: base64.nullable(),
+      hash: hash.nullable(),
+      /** Absent before release 0.4. */
+      membersVersion: index.default(0),
+    }),
+  },
+  /** Anti-entropy: asks the primary to relay the items to the other members of their server sets. */
+  'cart-sync': { request: itemsSchema, response: acksSchema },
+  /** Asks the account's home server to merge a guest's cart, or the guest's home server to return it. */
+  'guest-merge': {
+    request: z.object({
+      guest: userIdSchema,
+      account: userIdSchema,
+      /** A replica that may be ahead of the guest's home server. Older releases ignore it and fetch from there. */
+      copy: base64.optional(),
+    }),
+    response: z.object({ bytes: base64.nullable() }),
+  },
+} as const
+
+declare module '../../core/network/messages.ts' {
+  interface PeerRequests extends RequestTypes<typeof cartRequests> {}
+}

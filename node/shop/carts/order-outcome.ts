@@ -1,0 +1,46 @@
+import type { CartDocument, OrderOutcome } from '../../../crdt/cart.ts'
+import type { OrderId, Tag } from '../../util/ids.ts'
+import type { StoredCart } from './stored-cart.ts'
+
+/**
+ * Records an order's outcome in a cart. Idempotent. The home server assumes that replicas that were current stay current,
+ * since each applies the same outcome deterministically; the next anti-entropy round verifies this.
+ */
+export function applyOrderOutcome(
+  cart: StoredCart,
+  order: OrderId,
+  outcome: OrderOutcome,
+  isHome: boolean,
+): void {
+  const { document, hash: before, delivered } = cart
+  applyToDocument(document, order, outcome)
+  // Replicas can differ after a refusal: only the home server learns which orders bought its entries.
+  if (!isHome || outcome.status === 'refused') return
+  const after = document.contentHash()
+  for (const [member, hash] of Object.entries(delivered)) if (hash === before) delivered[member] = after
+}
+
+/** A refusal with `soldTags` is recorded even after one without, because it removes those entries. */
+function applyToDocument(document: CartDocument, order: OrderId, outcome: OrderOutcome): void {
+  const hasIntent = document.intents().some((intent) => intent.id === order)
+  switch (outcome.status) {
+    case 'placed':
+      if (hasIntent && document.getOutcome(order)?.status !== 'placed') document.recordOutcome(order, outcome)
+      // Even if the outcome is already recorded: an earlier delivery may have listed only some of the tags.
+      else document.markSold(order, outcome.tags)
+      return
+    case 'refused': {
+      const sold = Object.entries(outcome.soldTags ?? {}) as [Tag, OrderId][]
+      if (!hasIntent) for (const [tag, by] of sold) document.markSold(by, [tag])
+      else if (document.getOutcome(order) === null || sold.length > 0) document.recordOutcome(order, outcome)
+      return
+    }
+    case 'cancelled':
+      if (hasIntent && document.getOutcome(order) === null) document.recordOutcome(order, outcome)
+      return
+    default: {
+      const never: never = outcome
+      throw new Error(`unknown outcome ${String(never)}`)
+    }
+  }
+}

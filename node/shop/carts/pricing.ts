@@ -1,0 +1,89 @@
+import { hash as hashOnce } from 'node:crypto'
+import { orderLinesMax } from './cart.ts'
+import { priceAmountMax } from '../../util/money.ts'
+import type { SkuInfo } from '../catalog/queries.ts'
+import { SoukError } from '../../util/errors.ts'
+import type { Sku } from '../../util/ids.ts'
+
+type HashedLine = { readonly sku: string; readonly quantity: number; readonly unitPrice: number }
+
+/** Hashes what the shopper sees (SKUs, quantities, unit prices, currency) to 64 hex digits, ignoring line order. */
+export function cartHash(lines: readonly HashedLine[], currency: string): string {
+  const sorted = sortBySku(lines).map(({ sku, quantity, unitPrice }) => [sku, quantity, unitPrice])
+  return hashOnce('sha256', JSON.stringify(['cart', currency, sorted]), 'hex')
+}
+
+function sortBySku<Line extends HashedLine>(lines: readonly Line[]): Line[] {
+  return lines.toSorted((one, other) => (one.sku < other.sku ? -1 : one.sku > other.sku ? 1 : 0))
+}
+
+/**
+ * Returns the `hash` that clients see: `cartHash`, a dot, and the displayed unit prices in SKU order. The prices let
+ * checkout distinguish a price change from a cart change. They are not trusted: they must match the hash, and the state
+ * machine compares them with the catalog.
+ */
+export function encodeCartToken(lines: readonly HashedLine[], currency: string): string {
+  const hash = cartHash(lines, currency)
+  if (lines.length === 0 || lines.length > orderLinesMax) return hash
+  const bytes = sortBySku(lines).flatMap(({ unitPrice }) => varint(unitPrice))
+  return `${hash}.${Buffer.from(bytes).toString('base64url')}`
+}
+
+/** Splits a client's cart `hash` into the hash and the displayed prices in SKU order (null if absent or invalid). */
+export function decodeCartToken(shown: string): { hash: string; prices: readonly number[] | null } {
+  const [hash = '', encoded = ''] = shown.split('.', 2)
+  if (encoded === '') return { hash, prices: null }
+  const prices: number[] = []
+  let value = 0
+  let weight = 1
+  for (const byte of Buffer.from(encoded, 'base64url')) {
+    value += (byte & 0x7f) * weight
+    // Without a bound on the weight, a long run of padding bytes makes it infinite and the price NaN.
+    if (value > priceAmountMax || weight > priceAmountMax) return { hash, prices: null }
+    if (byte < 0x80) {
+      prices.push(value)
+      value = 0
+      weight = 1
+    } else weight *= 128
+  }
+  return { hash, prices }
+}
+
+/** Encodes an unsigned LEB128 integer. Most prices take two or three bytes. */
+function varint(value: number): number[] {
+  const bytes: number[] = []
+  let rest = value
+  for (; rest >= 0x80; rest = Math.floor(rest / 128)) bytes.push((rest % 128) | 0x80)
+  return [...bytes, rest]
+}
+
+/** Returns the lines with the displayed prices, sorted by SKU, or null if the number of prices does not match. */
+export function atShownPrices<Line extends HashedLine>(
+  lines: readonly Line[],
+  prices: readonly number[] | null,
+): Line[] | null {
+  if (prices?.length !== lines.length) return null
+  return sortBySku(lines).map((line, position) => ({
+    ...line,
+    unitPrice: prices[position] ?? line.unitPrice,
+  }))
+}
+
+/** Returns the total in minor units, capped at `Number.MAX_SAFE_INTEGER`. A cart at the cap can't be ordered. */
+export function cartTotal(lines: readonly HashedLine[]): number {
+  const sum = lines.reduce((total, { quantity, unitPrice }) => total + quantity * unitPrice, 0)
+  return Math.min(sum, Number.MAX_SAFE_INTEGER)
+}
+
+/** `raises` is true if the edit increases the SKU's quantity. */
+type SaleCheck = { readonly sku: Sku; readonly raises: boolean; readonly info: SkuInfo | null }
+
+/** Checks that a SKU whose quantity increases is for sale. @throws `not-found`, `not-for-sale` */
+export function checkForSale({ sku, raises, info }: SaleCheck): void {
+  if (!raises) return
+  if (info === null) throw new SoukError('not-found', `no variant has the SKU ${sku}`)
+  if (info.status === 'active') return
+  throw new SoukError('not-for-sale', `${info.title} is not for sale`, {
+    changes: [{ sku, old: info.price, new: null }],
+  })
+}

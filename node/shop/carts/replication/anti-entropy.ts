@@ -1,0 +1,342 @@
+import { backoffMs, repeatingTask, pause } from '../../../util/timing.ts'
+import { batches } from '../../../util/batches.ts'
+import { planSync, countReplicas, findStaleMembers, computeSyncRank } from './sync-plan.ts'
+import type { ReplicaState } from './sync-plan.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
+import type { MemberId, UserId } from '../../../util/ids.ts'
+import type { CartAck, CartItem } from '../messages.ts'
+import { cartBatches } from '../messages.ts'
+import type { PeerRequestOf, PeerResponseOf } from '../../../core/network/messages.ts'
+import type { CartContext } from '../context.ts'
+import type { CartReplicator } from './replicator.ts'
+import type { StoredCart } from '../stored-cart.ts'
+import { SyncBacklog } from '../sync-backlog.ts'
+import type { BacklogCounts } from '../sync-backlog.ts'
+import { HandOffTracker } from '../../../core/homes/hand-off.ts'
+import type { CartStore } from '../store.ts'
+import type { Homes } from '../../../core/homes/homes.ts'
+
+const cartsPerRoundMax = 1_000
+/** Timeout for one batch to one member. */
+const sendTimeoutMs = 2_000
+/** Longer than `sendTimeoutMs`, because the primary responds only after relaying the batch. */
+const syncTimeoutMs = 5_000
+/** Backoff cap. Retries never stop, because the failure detector can be wrong. */
+const retryDelayMaxMs = 60_000
+/** Page size and pause of a scan, chosen to use at most a quarter of one core. */
+const scanPageMax = 100
+const scanDelayMs = 10
+/** Sync intervals after which any replica proposes a pending order intent to the log. */
+const pendingIntentIntervals = 2
+/** Sync intervals within which a change reaches the whole server set if all members are up. */
+const deliveredWithinIntervals = 5
+
+type AntiEntropyHooks = {
+  /** Called whenever a loaded cart that this node is responsible for is checked. */
+  checked(cart: StoredCart): void
+  /** Reports the pending order intents in the user's cart to the orders module. */
+  reportPendingIntents(user: UserId): void
+}
+
+/** Anti-entropy for carts: periodically compares content hashes across each server set and repairs stale replicas. */
+export class CartAntiEntropy {
+  readonly #context: CartContext
+  readonly #homes: Homes
+  readonly #store: CartStore
+  readonly #replicator: CartReplicator
+  readonly #hooks: AntiEntropyHooks
+  readonly #backlog: SyncBacklog
+  /** Carts with pending order intents → monotonic time at which that was first seen. */
+  readonly #pendingIntents = new Map<UserId, number>()
+  readonly #handOff: HandOffTracker
+  readonly #isDead = (member: MemberId): boolean => this.#homes.lookup.isKnownDead(member)
+  #scans = 0
+  /** When the last full scan ended; null while one is running. */
+  #scannedAtMs: number | null = null
+  /** Members whose carts the next retry pass covers; null stands for all carts. */
+  readonly #retryMembers = new Set<MemberId | null>()
+  #isRetrying = false
+
+  constructor(
+    context: CartContext,
+    homes: Homes,
+    store: CartStore,
+    replicator: CartReplicator,
+    hooks: AntiEntropyHooks,
+  ) {
+    this.#context = context
+    this.#homes = homes
+    this.#store = store
+    this.#replicator = replicator
+    this.#hooks = hooks
+    this.#backlog = new SyncBacklog(context.clock)
+    this.#handOff = new HandOffTracker(context, {
+      hasWaitedSince: (atMs) => this.#backlog.hasWaitedSince(atMs),
+      isUnused: () => homes.assignments.isEmpty(),
+    })
+    context.rpc.handle({ 'cart-sync': (from, request) => this.#handleSync(from, request) })
+  }
+
+  start(): void {
+    const { failureDetector, log, nodeConfig } = this.#context
+    failureDetector.changed.on((member, alive) => {
+      this.#retrySoon(member)
+      // Pick up the pending orders and guest merges of a failed home server.
+      if (!alive) this.#scan('unfinished')
+    })
+    this.#homes.setsChanged.on(() => this.#scan('all'))
+    log.changed.on(() => this.#retrySoon(null))
+    this.#scan('all')
+    const errorMessage = 'carts could not be synced; it is tried again'
+    repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, () => this.runRound(), errorMessage)
+  }
+
+  counts(): BacklogCounts {
+    return this.#backlog.counts()
+  }
+
+  /**
+   * Returns whether the backlog holds more than recent changes: a full scan is still running, a cart that it found is not
+   * yet replicated, or a cart is overdue.
+   */
+  isBehind({ undelivered, oldestUndeliveredMs }: BacklogCounts): boolean {
+    const { clock, nodeConfig } = this.#context
+    if (this.#scannedAtMs === null) return true
+    const sinceScanMs = Math.floor(clock.monotonicMs() - this.#scannedAtMs)
+    const toleratedMs = Math.min(sinceScanMs, deliveredWithinIntervals * nodeConfig.cartSyncIntervalMs)
+    return undelivered > 0 && oldestUndeliveredMs >= toleratedMs
+  }
+
+  /**
+   * Updates a cart's entry in the sync backlog. `event` is `change` for new content or a new home server, `chance` if a
+   * member may have become reachable, and `answer` after an acknowledgment.
+   */
+  check(user: UserId, event: 'change' | 'chance' | 'answer'): void {
+    const cart = this.#store.get(user)
+    const known = this.#backlog.get(user)
+    const isNews = event === 'change' ? this.#homes.isHome(user) : known?.needsProbe === true
+    const isOurs = cart !== null && this.#homes.isResponsibleFor(user)
+    if (cart !== null) this.#store.pruneAcks(user, this.#homes.serverSet(user))
+    this.#checkPendingWork(user, cart, isOurs)
+    const isDone = cart === null || (this.#plan(cart) === 'nothing' && !isNews)
+    if (isDone) return this.#backlog.delete(user)
+    const { clock, nodeConfig } = this.#context
+    const nowMs = clock.monotonicMs()
+    const copy = this.#toReplicaState(cart)
+    const lacking = findStaleMembers(copy)
+    const isUnderReplicated = countReplicas(copy) < Math.min(nodeConfig.cartAcks, copy.set.length)
+    // A replica outside the server set, or one that is ahead of the home server, may be the only one with this content.
+    const mayBeOnlyReplica = !copy.set.includes(copy.self) || lacking.some((member) => member === copy.home)
+    const resetsBackoff = known === undefined || event !== 'answer'
+    const dueMs = nowMs + computeSyncRank(copy) * nodeConfig.cartSyncIntervalMs
+    this.#backlog.set(user, {
+      needsProbe: isNews,
+      isOwned: isOurs || mayBeOnlyReplica,
+      staleSinceMs: lacking.length > 0 ? (known?.staleSinceMs ?? nowMs) : null,
+      underReplicatedSinceMs: isUnderReplicated ? (known?.underReplicatedSinceMs ?? nowMs) : null,
+      attempts: resetsBackoff ? 0 : known.attempts,
+      // Keep the earlier deadline, so that frequent changes can't postpone the sync forever.
+      nextAtMs: resetsBackoff ? Math.min(known?.nextAtMs ?? Infinity, dueMs) : known.nextAtMs,
+    })
+  }
+
+  /** Tracks the cart's pending order intents and calls the `checked` hook. Loads the document only if it is unfinished. */
+  #checkPendingWork(user: UserId, cart: StoredCart | null, isOurs: boolean): void {
+    if (cart === null || !(cart.isLoaded || cart.isUnfinished)) return void this.#pendingIntents.delete(user)
+    if (cart.document.pendingIntents().length === 0) this.#pendingIntents.delete(user)
+    else if (!this.#pendingIntents.has(user))
+      this.#pendingIntents.set(user, this.#context.clock.monotonicMs())
+    if (isOurs) this.#hooks.checked(cart)
+  }
+
+  #toReplicaState({ user, hash, delivered }: StoredCart): ReplicaState {
+    const home = this.#homes.record(user)?.home ?? null
+    return { self: this.#context.selfId, set: this.#homes.serverSet(user), home, hash, delivered }
+  }
+
+  #plan(cart: StoredCart): ReturnType<typeof planSync> {
+    return planSync(this.#toReplicaState(cart), this.#context.nodeConfig.cartAcks, this.#isDead)
+  }
+
+  /** Resets the backoff of the backlogged carts that involve a member (null: of all). Concurrent calls are coalesced. */
+  #retrySoon(member: MemberId | null): void {
+    this.#retryMembers.add(member)
+    if (!this.#isRetrying) this.#inBackground(this.#runRetryPasses())
+  }
+
+  async #runRetryPasses(): Promise<void> {
+    this.#isRetrying = true
+    try {
+      while (this.#retryMembers.size > 0) {
+        const members = new Set(this.#retryMembers)
+        this.#retryMembers.clear()
+        await this.#inPages(this.#backlog.users(), (users) => {
+          for (const user of users)
+            if (members.has(null) || this.#homes.serverSet(user).some((member) => members.has(member)))
+              this.#checkOrLog(user, 'chance')
+        })
+      }
+    } finally {
+      this.#isRetrying = false
+    }
+  }
+
+  /** Calls `work` with one page of users at a time, and pauses between pages. */
+  async #inPages(users: Iterable<UserId>, work: (page: UserId[]) => Promise<void> | void): Promise<void> {
+    let isFirst = true
+    for (const page of batches(users, { countMax: scanPageMax, sizeBytesMax: Infinity }, () => 0)) {
+      if (!isFirst) await pause(this.#context.clock, scanDelayMs)
+      isFirst = false
+      await work(page)
+    }
+  }
+
+  /** Checks all stored carts, or only the unfinished ones, page by page in the background. */
+  #scan(which: 'all' | 'unfinished'): void {
+    this.#scans += which === 'all' ? 1 : 0
+    if (which === 'all') this.#scannedAtMs = null
+    const scanId = this.#scans
+    const version = this.#context.members.version()
+    const { clock, stores } = this.#context
+    const scan = async (): Promise<void> => {
+      for (let after: UserId | null = null; ; await pause(clock, scanDelayMs)) {
+        const users = stores.local.carts.users(after, scanPageMax, which)
+        for (const user of users) this.#checkOrLog(user, 'answer')
+        after = users.at(-1) ?? null
+        // A newer full scan supersedes this one.
+        if (this.#scans !== scanId) return
+        if (users.length < scanPageMax) break
+      }
+      if (which !== 'all') return
+      this.#scannedAtMs = clock.monotonicMs()
+      this.#handOff.scanned(version)
+    }
+    this.#inBackground(scan())
+  }
+
+  #inBackground(work: Promise<void>): void {
+    const { clock, logger } = this.#context
+    work.catch((error: unknown) => {
+      if (!clock.isStopped)
+        logger.error({ reason: String(error) }, 'the carts on disk could not be looked at')
+    })
+  }
+
+  #checkOrLog(user: UserId, event: 'chance' | 'answer'): void {
+    try {
+      this.check(user, event)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#context.logger.error({ code: error.code, reason: error.message }, 'a stored cart can not be read')
+    }
+  }
+
+  /** Runs one anti-entropy round: reports overdue intents, syncs the carts that are due, and stores the acks. */
+  async runRound(): Promise<void> {
+    const { clock, nodeConfig } = this.#context
+    const overdueMs = clock.monotonicMs() - pendingIntentIntervals * nodeConfig.cartSyncIntervalMs
+    await this.#inPages(this.#pendingIntents.keys(), (users) => {
+      for (const user of users)
+        if ((this.#pendingIntents.get(user) ?? Infinity) <= overdueMs) this.#hooks.reportPendingIntents(user)
+    })
+    await this.#inPages(await this.#backlog.takeDue(cartsPerRoundMax), (users) => this.#syncCarts(users))
+    await this.#store.flushAcks()
+    await this.#backlog.updateAges()
+    this.#handOff.tick()
+  }
+
+  /** Sends hashes first, since most replicas are current, then full states to the members that differ. */
+  async #syncCarts(users: readonly UserId[]): Promise<void> {
+    const isLacked = (user: UserId): boolean => {
+      const cart = this.#store.get(user)
+      return (
+        cart !== null && findStaleMembers(this.#toReplicaState(cart)).some((member) => !this.#isDead(member))
+      )
+    }
+    const toProbe = users.filter((user) => this.#backlog.get(user)?.needsProbe === true || isLacked(user))
+    await this.#sendAll(toProbe, (user) => this.#replicator.createProbe(user))
+    await this.#sendAll(users.filter(isLacked), (user) => this.#replicator.createFullItem(user))
+    // In parallel, so that all deletions share one fsync.
+    await Promise.all(users.map((user) => this.#finishAttempt(user)))
+  }
+
+  /** Drops a replica that has been handed off, or backs off if the cart is still in the backlog. */
+  async #finishAttempt(user: UserId): Promise<void> {
+    const before = this.#backlog.get(user)
+    if (before !== undefined) before.needsProbe = false
+    this.check(user, 'answer')
+    const cart = this.#store.get(user)
+    const waiting = this.#backlog.get(user)
+    if (cart === null || waiting === undefined) return
+    if (this.#plan(cart) === 'forget') {
+      if (await this.#store.deleteIfUnchanged(user, cart.hash)) await this.#homes.assignments.forget(user)
+      this.check(user, 'answer')
+      return
+    }
+    const { nodeConfig, random, clock } = this.#context
+    waiting.attempts += 1
+    const bounds = { minMs: nodeConfig.cartSyncIntervalMs, maxMs: retryDelayMaxMs }
+    waiting.nextAtMs = clock.monotonicMs() + backoffMs(waiting.attempts, random.next(), bounds)
+  }
+
+  async #sendAll(users: readonly UserId[], createItem: (user: UserId) => CartItem | null): Promise<void> {
+    // A lazy iterator, so that only one batch is in memory.
+    const items = users.values().flatMap((user) => [createItem(user)].filter((item) => item !== null))
+    for (const batch of cartBatches(items)) await this.#send(batch)
+  }
+
+  /** Sends through the primary, then directly to the members that it did not reach, or to all if there is no primary. */
+  async #send(items: CartItem[]): Promise<void> {
+    const { log, selfId } = this.#context
+    const primary = log.primary()?.id ?? selfId
+    const acks = primary === selfId ? [] : await this.#sendViaPrimary(primary, items)
+    const answered = new Set(acks.map(({ user, member }) => `${user} ${member}`))
+    await this.#distribute(items, (user, member) => member !== selfId && !answered.has(`${user} ${member}`))
+  }
+
+  async #sendViaPrimary(primary: MemberId, items: CartItem[]): Promise<readonly CartAck[]> {
+    const { members, counters, rpc } = this.#context
+    counters.add('cart_syncs_total')
+    const request = { kind: 'cart-sync', items, membersVersion: members.version() } as const
+    try {
+      const { acks } = await rpc.request(primary, request, { timeoutMs: syncTimeoutMs, lane: 'bulk' })
+      this.#replicator.recordAcks(items, acks)
+      return acks
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#homes.lookup.recordFailure('cart-sync', primary, error)
+      return []
+    }
+  }
+
+  /** On the primary: relays carts to the other members, which the sender may be unable to reach. */
+  async #handleSync(
+    from: MemberId,
+    { items, membersVersion }: PeerRequestOf<'cart-sync'>,
+  ): Promise<PeerResponseOf<'cart-sync'>> {
+    const { log } = this.#context
+    if (!log.isPrimary()) {
+      const primary = log.primary()?.id ?? null
+      throw new SoukError('no-primary', 'this node is not the primary', { primary }, { retryAfterSeconds: 1 })
+    }
+    await this.#context.members.learn(membersVersion, from)
+    return { acks: await this.#distribute(items, (_user, member) => member !== from) }
+  }
+
+  async #distribute(
+    items: readonly CartItem[],
+    isDue: (user: UserId, member: MemberId) => boolean,
+  ): Promise<CartAck[]> {
+    const byMember = new Map<MemberId, CartItem[]>()
+    for (const item of items) {
+      for (const member of this.#homes.serverSet(item.user)) {
+        const hasIt = item.bytes !== null && item.holders.includes(member)
+        if (hasIt || this.#isDead(member) || !isDue(item.user, member)) continue
+        byMember.set(member, [...(byMember.get(member) ?? []), item])
+      }
+    }
+    const options = { timeoutMs: sendTimeoutMs, lane: 'bulk' } as const
+    const acks = [...byMember].map(([member, own]) => this.#replicator.send(member, own, options))
+    return (await Promise.all(acks)).flat()
+  }
+}

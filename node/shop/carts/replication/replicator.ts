@@ -1,0 +1,286 @@
+import { isOverdueGuest } from '../guest-expiry.ts'
+import { isHigher } from '../../../core/homes/selection.ts'
+import { cartBatches } from '../messages.ts'
+import type { CartAck, CartItem } from '../messages.ts'
+import type { PeerRequestOf, PeerResponseOf } from '../../../core/network/messages.ts'
+import type { Lane } from '../../../core/network/port.ts'
+import type { CartContext } from '../context.ts'
+import type { CartLine } from '../../../../crdt/cart.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
+import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
+import type { CartStore, Change } from '../store.ts'
+import type { Homes } from '../../../core/homes/homes.ts'
+
+/** How long a change waits for acks. After that the response reports how many it got. */
+const pushTimeoutMs = 1_000
+
+const unchanged = { kind: 'merged', additions: [] } as const
+
+type ReplicatorHooks = {
+  /** Called after a peer's update changed the cart. `additions` are the newly visible lines. */
+  merged(user: UserId, additions: readonly CartLine[]): void
+  /** Called after the record of which members have the cart was updated. */
+  delivered(user: UserId): void
+}
+
+/** Replicates carts to the other members of their server sets, and merges the replicas that they send. */
+export class CartReplicator {
+  readonly #context: CartContext
+  readonly #homes: Homes
+  readonly #store: CartStore
+  readonly #hooks: ReplicatorHooks
+  /** Per member, the deltas of this event loop tick, which are sent as one batch. */
+  readonly #outgoing = new Map<MemberId, { readonly items: CartItem[]; readonly acks: Promise<CartAck[]> }>()
+
+  constructor(context: CartContext, homes: Homes, store: CartStore, hooks: ReplicatorHooks) {
+    this.#context = context
+    this.#homes = homes
+    this.#store = store
+    this.#hooks = hooks
+    context.rpc.handle({
+      'cart-push': (from, request) => this.#handlePush(from, request),
+      'cart-pull': (from, request) => this.#handlePull(from, request),
+    })
+  }
+
+  /** Returns a hash-only item that asks whether a member has this content, or null if there is no local replica. */
+  createProbe(user: UserId): CartItem | null {
+    const cart = this.#store.get(user)
+    return cart === null ? null : this.#createItem(user, { hash: cart.hash, bytes: null, before: null })
+  }
+
+  /** Returns an item with the full stored state, or null if there is no local replica. */
+  createFullItem(user: UserId): CartItem | null {
+    const stored = this.#store.readFullState(user)
+    return stored === null ? null : this.#createItem(user, { ...stored, before: null })
+  }
+
+  #createItem(
+    user: UserId,
+    { hash, bytes, before }: { hash: string; bytes: Uint8Array | null; before: string | null },
+  ): CartItem {
+    const delivered = Object.entries(this.#store.get(user)?.delivered ?? {})
+    const holders = delivered.filter(([, content]) => content === hash).map(([member]) => member as MemberId)
+    return {
+      user,
+      record: this.#homes.record(user),
+      hash,
+      bytes: bytes?.toBase64() ?? null,
+      before,
+      holders: [...new Set([this.#context.selfId, ...holders])],
+    }
+  }
+
+  /**
+   * Sends a change to the server set in parallel and returns the number of acks, counting this node. Resolves at `wanted`
+   * acks, when all live members have responded, or on timeout. If `wanted` > 1, it also waits for an ack from another zone
+   * where possible, so that an acknowledged change survives the loss of a zone.
+   */
+  async push(user: UserId, change: Change | null, wanted: number): Promise<number> {
+    const { selfId, clock, members } = this.#context
+    const isInOtherZone = (member: MemberId): boolean =>
+      members.get(member)?.zone !== members.get(selfId)?.zone
+    const waiting = new Set(
+      this.#homes.serverSet(user).filter((member) => !this.#homes.lookup.isKnownDead(member)),
+    )
+    waiting.delete(selfId)
+    return await new Promise((resolve, reject) => {
+      const acked = [selfId]
+      const cancel = clock.timer(pushTimeoutMs, () => resolve(acked.length))
+      const resolveIfDone = (): void => {
+        const awaitsOtherZone = wanted > 1 && !acked.some(isInOtherZone) && [...waiting].some(isInOtherZone)
+        if (waiting.size > 0 && (acked.length < wanted || awaitsOtherZone)) return
+        cancel()
+        resolve(acked.length)
+      }
+      resolveIfDone()
+      for (const member of waiting) {
+        this.sendTo(user, member, change).then((isStored) => {
+          waiting.delete(member)
+          if (isStored) acked.push(member)
+          resolveIfDone()
+        }, reject)
+      }
+    })
+  }
+
+  /** Sends the delta, or the full state if the member is not up to date. Returns whether the member stored it durably. */
+  async sendTo(user: UserId, member: MemberId, change: Change | null): Promise<boolean> {
+    const known = this.#store.get(user)?.delivered[member]
+    if (change !== null && change.delta !== null && known === change.before) {
+      const edit = { hash: change.after, bytes: change.delta, before: change.before }
+      const ack = await this.#sendEdit(member, this.#createItem(user, edit))
+      if (ack?.needFull !== true) return ack !== undefined
+    }
+    const fullItem = this.createFullItem(user)
+    if (fullItem === null) return false
+    const [ack] = await this.send(member, [fullItem])
+    return ack?.needFull === false
+  }
+
+  async #sendEdit(member: MemberId, item: CartItem): Promise<CartAck | undefined> {
+    let outgoing = this.#outgoing.get(member)
+    if (outgoing === undefined) {
+      const items: CartItem[] = []
+      const nextTick = new Promise<void>((resolve) => this.#context.clock.defer(resolve))
+      const acks = nextTick.then(async () => {
+        this.#outgoing.delete(member)
+        const sent = Array.from(cartBatches(items), (batch) => this.send(member, batch))
+        return (await Promise.all(sent)).flat()
+      })
+      outgoing = { items, acks }
+      this.#outgoing.set(member, outgoing)
+    }
+    outgoing.items.push(item)
+    return (await outgoing.acks).find(({ user }) => user === item.user)
+  }
+
+  /** Sends items to a member, which may be this node. Returns acks for the items it accepted; none if the RPC fails. */
+  async send(
+    member: MemberId,
+    items: readonly CartItem[],
+    { timeoutMs = pushTimeoutMs, lane = 'main' }: { timeoutMs?: number; lane?: Lane } = {},
+  ): Promise<CartAck[]> {
+    const { selfId, members, rpc } = this.#context
+    const request = { items: [...items], membersVersion: members.version() }
+    try {
+      if (member === selfId) return (await this.#handlePush(selfId, request)).acks
+      const response = await rpc.request(member, { kind: 'cart-push', ...request }, { timeoutMs, lane })
+      await Promise.all(response.records.map(({ user, record }) => this.#homes.adopt(user, record)))
+      this.recordAcks(items, response.acks)
+      await members.learn(response.membersVersion, member)
+      return response.acks
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#homes.lookup.recordFailure('cart-push', member, error)
+      return []
+    }
+  }
+
+  /** Records which members have which content. A member that has more than it acknowledged sends that on its own. */
+  recordAcks(items: readonly CartItem[], acks: readonly CartAck[]): void {
+    const hashes = new Map(items.map(({ user, hash }) => [user, hash]))
+    for (const { user, member, needFull } of acks) {
+      const hash = hashes.get(user)
+      if (hash === undefined || member === this.#context.selfId) continue
+      if (needFull) this.#store.revokeAck(user, member, hash)
+      else this.#store.recordAck(user, [member], hash)
+      this.#hooks.delivered(user)
+    }
+  }
+
+  async #handlePush(
+    from: MemberId,
+    { items, membersVersion }: { items: readonly CartItem[]; membersVersion: LogIndex },
+  ): Promise<PeerResponseOf<'cart-push'>> {
+    const isMine = ({ user }: CartItem): boolean => this.#homes.isInSet(user)
+    if (!items.every(isMine)) await this.#context.members.learn(membersVersion, from)
+    const acks = await Promise.all(items.filter(isMine).map((item) => this.#receive(from, item)))
+    const records = items.flatMap(({ user, record }) => {
+      const own = this.#homes.record(user)
+      return own !== null && isHigher(own, record) ? [{ user, record: own }] : []
+    })
+    const { members } = this.#context
+    return { acks: acks.filter((ack) => ack !== null), records, membersVersion: members.version() }
+  }
+
+  /**
+   * Merges a peer's item durably and returns the ack. Returns null for a rejected item, so the rest of the batch proceeds.
+   */
+  async #receive(from: MemberId, item: CartItem): Promise<CartAck | null> {
+    const { counters, logger, selfId } = this.#context
+    const { user, hash, record, holders } = item
+    try {
+      this.#checkMayExist(user)
+      const [, needFull] = await Promise.all([this.#homes.adopt(user, record), this.#mergeItem(item)])
+      const others = holders.filter((member) => member !== selfId)
+      this.#store.recordAck(user, others, hash)
+      // The sender may have lost data that it acknowledged earlier, so trust its current hash.
+      const [sender] = holders
+      const own = this.#store.get(user)?.hash
+      if (sender !== undefined && own !== undefined && own !== hash) this.#store.revokeAck(user, sender, own)
+      this.#hooks.delivered(user)
+      return { user, member: selfId, needFull }
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      counters.add('cart_updates_refused_total')
+      logger.debug({ from, code: error.code, reason: error.message }, 'a cart was refused')
+      return null
+    }
+  }
+
+  #checkMayExist(user: UserId): void {
+    const { nodeConfig, clusterTime, stores } = this.#context
+    if (isOverdueGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays))
+      throw new SoukError('forbidden', 'this guest’s cart has expired')
+    // A stored cart can't belong to an erased user, which saves the lookup.
+    if (this.#store.get(user) !== null) return
+    if (stores.local.endedSessions.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
+  }
+
+  /** Returns true if the item was not enough and the sender must send the full state. */
+  async #mergeItem({ user, hash, bytes, before }: CartItem): Promise<boolean> {
+    if (bytes === null) return this.#store.get(user)?.hash !== hash
+    const update = Buffer.from(bytes, 'base64')
+    // Secondaries append the delta without loading the document. The home server merges, to report added items.
+    if (before !== null && !this.#homes.isHome(user)) {
+      const change = { before, after: hash, delta: update }
+      if (await this.#store.append(user, change)) {
+        this.#hooks.merged(user, [])
+        return false
+      }
+    }
+    const { value: merge, changed } = await this.#store.update(user, ({ document }) =>
+      document.isUpToDate(hash, update) ? unchanged : document.merge(update),
+    )
+    if (merge.kind === 'need-full') return true
+    if (changed) this.#hooks.merged(user, merge.additions)
+    return false
+  }
+
+  /** Returns the local replica, but only to the user's home server or a member of the server set. */
+  async #handlePull(
+    from: MemberId,
+    { user, membersVersion }: PeerRequestOf<'cart-pull'>,
+  ): Promise<PeerResponseOf<'cart-pull'>> {
+    const isAllowed = (): boolean =>
+      this.#homes.serverSet(user).includes(from) || this.#homes.record(user)?.home === from
+    if (!isAllowed()) await this.#context.members.learn(membersVersion, from)
+    if (!isAllowed()) {
+      throw new SoukError('conflict', 'the asker is not in the user’s server set', {
+        membersVersion: this.#context.members.version(),
+      })
+    }
+    const stored = this.#store.readFullState(user)
+    return {
+      record: this.#homes.record(user),
+      bytes: stored?.bytes.toBase64() ?? null,
+      hash: stored?.hash ?? null,
+      membersVersion: this.#context.members.version(),
+    }
+  }
+
+  /** Fetches and merges a member's replica. Returns whether the response counts toward the read quorum. */
+  async pullFrom(user: UserId, member: MemberId, timeoutMs: number): Promise<boolean> {
+    const { members, rpc } = this.#context
+    try {
+      const request = { kind: 'cart-pull', user, membersVersion: members.version() } as const
+      const { record, bytes, hash, membersVersion } = await rpc.request(member, request, { timeoutMs })
+      // Under a newer member list, the latest changes may be on members outside the server set known here.
+      await members.learn(membersVersion, member)
+      const isCurrent = members.version() >= membersVersion
+      if (bytes === null || hash === null) {
+        await this.#homes.adopt(user, record)
+        return isCurrent
+      }
+      const item = { user, record, bytes, hash, before: null, holders: [member] }
+      return (await this.#receive(member, item))?.needFull === false && isCurrent
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#homes.lookup.recordFailure('cart-pull', member, error)
+      const version = error.data['membersVersion']
+      if (typeof version === 'number') await members.learn(version, member)
+      return false
+    }
+  }
+}

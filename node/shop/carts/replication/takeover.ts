@@ -1,0 +1,107 @@
+import { hasReadQuorum } from '../../../core/homes/selection.ts'
+import type { MemberId, UserId } from '../../../util/ids.ts'
+import type { CartContext } from '../context.ts'
+import type { Homes } from '../../../core/homes/homes.ts'
+
+/** Fetches and merges a member's replica. Returns whether the response counts toward the read quorum. */
+type Pull = (user: UserId, member: MemberId, timeoutMs: number) => Promise<boolean>
+
+/** Deadline of a takeover, quorum or not: orders must be accepted again within two seconds of a failure. */
+export const pullWaitMs = 1_000
+/** Extra wait for stragglers after the read quorum. Changes that only they have were never acknowledged. */
+const graceMs = 50
+const pullTimeoutMs = 500
+const retryDelayMs = 150
+/** Shorter deadline if all missing members are known to be down. Not used right after startup. */
+const deadWaitMs = 200
+
+/** The quorum read with which a new home server collects a cart's replicas before serving it. */
+export class Takeover {
+  readonly #context: CartContext
+  readonly #homes: Homes
+  readonly #pullFrom: Pull
+
+  constructor(context: CartContext, homes: Homes, pullFrom: Pull) {
+    this.#context = context
+    this.#homes = homes
+    this.#pullFrom = pullFrom
+  }
+
+  /** Merges the other replicas. Returns whether the read quorum was reached, so no acknowledged change is missing. */
+  async pull(user: UserId): Promise<boolean> {
+    const { selfId, nodeConfig, members } = this.#context
+    const isMember = (member: MemberId): boolean => members.get(member) !== null
+    const responded = new Set<MemberId>([selfId])
+    // Recomputed after each response, because membership may change meanwhile.
+    const groups = (): (readonly MemberId[])[] => [
+      this.#homes.serverSet(user),
+      ...this.#homes.earlierSets(user),
+    ]
+    const others = (): MemberId[] =>
+      [...new Set(groups().flat())].filter((member) => member !== selfId && isMember(member))
+    const isComplete = (): boolean => hasReadQuorum(groups(), responded, nodeConfig.cartAcks)
+    await this.#collect(user, others, responded, isComplete)
+    return this.#knowsMembers() && isComplete()
+  }
+
+  /** A node that was down, or is in a minority, may have missed a membership change that moved the cart to other members. */
+  #knowsMembers(): boolean {
+    const { log, members, transport } = this.#context
+    if (!members.isCurrent()) return false
+    if (log.primary() !== null) return true
+    const rpc = transport.connected().filter(({ id }) => members.get(id) !== null)
+    return 2 * (rpc.length + 1) >= members.list().length
+  }
+
+  #collect(
+    user: UserId,
+    others: () => readonly MemberId[],
+    responded: Set<MemberId>,
+    isComplete: () => boolean,
+  ): Promise<void> {
+    const { clock } = this.#context
+    return new Promise((resolve, reject) => {
+      let isOver = false
+      const end = (): void => {
+        isOver = true
+        for (const cancel of timers) cancel()
+        resolve()
+      }
+      const timers = [clock.timer(pullWaitMs, end)]
+      const requested = new Set<MemberId>()
+      const missing = (): MemberId[] => others().filter((member) => !responded.has(member))
+      const endIfDone = (): void => {
+        if (isOver) return
+        if (missing().length === 0) end()
+        else if (isComplete()) timers.push(clock.timer(this.#allDead(missing()) ? 0 : graceMs, end))
+      }
+      endIfDone()
+      timers.push(
+        clock.timer(deadWaitMs, () => {
+          if (!isOver && this.#context.failureDetector.hasHeardAll() && this.#allDead(missing())) end()
+        }),
+      )
+      const pull = (member: MemberId): void => {
+        if (isOver || this.#context.clock.isStopped) return
+        this.#pullFrom(user, member, pullTimeoutMs).then((hasResponded) => {
+          if (hasResponded) {
+            responded.add(member)
+            pullFromNewMembers()
+          } else timers.push(clock.timer(retryDelayMs, () => pull(member)))
+          endIfDone()
+        }, reject)
+      }
+      const pullFromNewMembers = (): void => {
+        for (const member of others().filter((other) => !requested.has(other))) {
+          requested.add(member)
+          pull(member)
+        }
+      }
+      pullFromNewMembers()
+    })
+  }
+
+  #allDead(members: readonly MemberId[]): boolean {
+    return members.every((member) => this.#homes.lookup.isKnownDead(member))
+  }
+}

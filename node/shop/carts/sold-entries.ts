@@ -1,0 +1,46 @@
+/**
+ * An order does not write to the other replicas of its cart, so after a takeover the cart may still contain entries that
+ * were sold. The new home server therefore checks them with the voters.
+ */
+import { z } from 'zod'
+import { isSoukError } from '../../util/errors.ts'
+import { orderIdSchema, tagSchema } from '../../util/id-schemas.ts'
+import type { Tag } from '../../util/ids.ts'
+import { noPrimary, withTimeout } from '../../util/timing.ts'
+import type { CartContext } from './context.ts'
+
+/** Long enough for an election, and bounded because carts must work without a primary. */
+const timeoutMaxMs = 500
+
+declare module '../../core/log/reads.ts' {
+  interface VoterQueries {
+    /** The orders module responds with `Sale[]`. */
+    'sold-entries': { tags: readonly Tag[] }
+  }
+}
+
+const salesSchema = z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) }))
+/** An order with the tags of all cart entries that it bought. */
+export type Sale = z.infer<typeof salesSchema>[number]
+
+/**
+ * Returns the orders that bought any of the tags, by a linearizable read. Returns none if no quorum responds within
+ * `leftMs` (at most 500 ms) or the voter runs release 0.5; the outcome puller then updates the cart later.
+ */
+export async function findSales(
+  { clock, log, logger }: CartContext,
+  tags: readonly Tag[],
+  leftMs: number,
+): Promise<Sale[]> {
+  const timeoutMs = Math.min(leftMs, timeoutMaxMs)
+  if (tags.length === 0 || timeoutMs <= 0) return []
+  try {
+    const sales = log.query({ kind: 'sold-entries', tags }, { timeoutMs })
+    const late = () => noPrimary('no voter responded in time')
+    return salesSchema.parse(await withTimeout(clock, sales, timeoutMs, late))
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    logger.debug({ code: error.code }, 'a cart is opened without checking for sold entries')
+    return []
+  }
+}

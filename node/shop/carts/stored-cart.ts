@@ -1,0 +1,83 @@
+import type { CartDocument, OrderIntent } from '../../../crdt/cart.ts'
+import type { UserId } from '../../util/ids.ts'
+import type { LruMap } from '../../util/lru.ts'
+import type { CartHead } from './carts-table.ts'
+
+/** A replica at most this many changes behind can adopt a compacted document without merging. */
+const recentHashesMax = 8
+
+/** Returns whether an intent has contact data or a note. */
+export function hasPersonalData({ contact, note }: OrderIntent): boolean {
+  return contact !== undefined || note !== undefined
+}
+
+/** The document cache and callbacks that all of a node's `StoredCart`s share. */
+export type CartSources = {
+  readonly documents: LruMap<StoredCart, CartDocument>
+  readonly read: (cart: StoredCart) => CartDocument
+  readonly writer: (user: UserId) => string
+}
+
+/** A stored cart: its metadata, and its document, which is loaded on first access. */
+export class StoredCart {
+  readonly user: UserId
+  /** The content hash on disk; empty if the cart is not stored. */
+  hash: string
+  delivered: { [member: string]: string }
+  isUnfinished: boolean
+  editsSizeBytes: number
+  /** Recent content hashes, newest first, which lagging replicas may still have. */
+  recentHashes: readonly string[]
+  #writer: string | null = null
+  readonly #sources: CartSources
+
+  constructor(head: CartHead, sources: CartSources) {
+    this.user = head.user
+    this.hash = head.hash
+    this.delivered = { ...head.delivered }
+    this.isUnfinished = head.isUnfinished
+    this.editsSizeBytes = head.editsSizeBytes
+    this.recentHashes = head.hash === '' ? [] : [head.hash]
+    this.#sources = sources
+  }
+
+  get document(): CartDocument {
+    const open = this.#sources.documents.get(this)
+    if (open !== undefined) return open
+    const read = this.#sources.read(this)
+    this.document = read
+    return read
+  }
+
+  set document(document: CartDocument) {
+    this.#sources.documents.set(this, document)
+  }
+
+  /** This node's writer id for the cart. Reused while the cart is cached, because each id enlarges the version vector. */
+  get writer(): string {
+    this.#writer ??= this.#sources.writer(this.user)
+    return this.#writer
+  }
+
+  get isLoaded(): boolean {
+    return this.#sources.documents.peek(this) !== undefined
+  }
+
+  unload(): void {
+    this.#sources.documents.delete(this)
+  }
+
+  /** Resets the metadata after corruption. Also renews the writer id, so that the dots of lost entries are not reused. */
+  resetTo(hash: string): void {
+    this.hash = hash
+    this.recentHashes = [hash]
+    this.delivered = {}
+    this.editsSizeBytes = 0
+    this.#writer = null
+  }
+
+  setHash(hash: string): void {
+    this.hash = hash
+    this.recentHashes = [hash, ...this.recentHashes].slice(0, recentHashesMax)
+  }
+}

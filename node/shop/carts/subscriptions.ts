@@ -1,0 +1,161 @@
+import { every } from '../../util/timing.ts'
+import type { CartService } from './carts.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
+import type { CartView } from './cart.ts'
+import type { CartContext } from './context.ts'
+import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
+import type { Homes } from '../../core/homes/homes.ts'
+import type { CartProxy } from './proxy.ts'
+
+/** Interval for checking whether a subscribed cart has a new home server. */
+const pollIntervalMs = 1_000
+const renewIntervalMs = 10_000
+/** Longer than two renewal intervals, so that a subscription survives one lost message. */
+const subscriptionTtlMs = 25_000
+/** Enough for the shopper event streams of several nodes. */
+const subscribedCartsMax = 20_000
+/** Limits the burst of renewals after a home server fails. */
+const renewalsPerPollMax = 500
+const notifyTimeoutMs = 1_000
+
+declare module '../../core/cluster/user-events.ts' {
+  interface UserEvents {
+    cart: CartView
+  }
+}
+
+type Subscription = {
+  home: MemberId | null
+  isRenewing: boolean
+  renewAtMs: number
+  lastFingerprint: string | null
+}
+
+/** Returns a string that changes whenever the displayed cart does. */
+function fingerprint({ hash, complete, ordering }: CartView): string {
+  return [hash, complete, ...ordering.map(({ order }) => order)].join(' ')
+}
+
+/** Subscribes to carts at their home servers, to push live updates to the shoppers connected to this node. */
+export class CartSubscriptions {
+  readonly #context: CartContext
+  readonly #homes: Homes
+  readonly #carts: CartProxy
+  /** Carts that have a listener on this node. */
+  readonly #subscriptions = new Map<UserId, Subscription>()
+  /** Cart served here → subscribed member → expiry of its subscription. */
+  readonly #subscribers = new Map<UserId, Map<MemberId, number>>()
+
+  constructor(context: CartContext, homes: Homes, carts: CartProxy, own: Pick<CartService, 'changed'>) {
+    this.#context = context
+    this.#homes = homes
+    this.#carts = carts
+    own.changed.on((user, view) => this.#onCartChanged(user, view))
+    carts.followed.on((user, follower) => this.#addSubscriber(user, follower))
+    context.rpc.handle({
+      'cart-news': async (_from, { user, cart }) => {
+        const subscription = this.#subscriptions.get(user)
+        if (cart !== null) this.#publish(cart)
+        else if (subscription !== undefined) subscription.renewAtMs = 0
+        return {}
+      },
+    })
+  }
+
+  start(): void {
+    every(this.#context.clock, pollIntervalMs, () => this.#poll())
+  }
+
+  /**
+   * Calls `listener` when the user's cart or one of their orders changes.
+   * @throws `overloaded` beyond the listener limit
+   */
+  listen(user: UserId, listener: (event: UserEvent) => void): Unsubscribe {
+    const end = this.#context.events.subscribe(user, listener)
+    if (!this.#subscriptions.has(user))
+      this.#subscribe(user, { home: null, isRenewing: false, renewAtMs: 0, lastFingerprint: null })
+    return () => {
+      end()
+      if (!this.#context.events.hasListener(user)) this.#subscriptions.delete(user)
+    }
+  }
+
+  #poll(): void {
+    const { clock, failureDetector } = this.#context
+    const nowMs = clock.monotonicMs()
+    const due = [...this.#subscriptions].filter(
+      ([user, { home, isRenewing: isAsking, renewAtMs: askAgainAtMs }]) => {
+        // A request to a failed home server can outlast the poll interval.
+        if (isAsking) return false
+        const isSame = home === this.#homes.record(user)?.home && home !== null && failureDetector.alive(home)
+        return !isSame || askAgainAtMs <= nowMs
+      },
+    )
+    for (const [user, followed] of due.slice(0, renewalsPerPollMax)) this.#subscribe(user, followed)
+    for (const [user, subscribers] of this.#subscribers) {
+      for (const [member, untilMs] of subscribers) {
+        const isHome = this.#homes.isHome(user)
+        if (!isHome) this.#send(member, user, null)
+        if (!isHome || untilMs <= nowMs) subscribers.delete(member)
+      }
+      if (subscribers.size === 0) this.#subscribers.delete(user)
+    }
+  }
+
+  #subscribe(user: UserId, subscription: Subscription): void {
+    this.#subscriptions.set(user, subscription)
+    subscription.isRenewing = true
+    subscription.home = this.#homes.record(user)?.home ?? null
+    subscription.renewAtMs = this.#context.clock.monotonicMs() + renewIntervalMs
+    this.#carts.view(user, 'follow').then(
+      (cart) => {
+        subscription.isRenewing = false
+        subscription.home = this.#homes.record(user)?.home ?? null
+        if (subscription.lastFingerprint !== fingerprint(cart)) this.#publish(cart)
+      },
+      (error: unknown) => {
+        const reason = isSoukError(error) ? error.code : String(error)
+        const { logger } = this.#context
+        if (isSoukError(error)) logger.debug({ reason }, 'a cart can’t be followed now; it is tried again')
+        else logger.error({ reason }, 'following a cart failed; it is tried again')
+        subscription.home = null
+        subscription.isRenewing = false
+      },
+    )
+  }
+
+  #publish(cart: CartView): void {
+    const subscription = this.#subscriptions.get(cart.user)
+    if (subscription === undefined) return
+    subscription.lastFingerprint = fingerprint(cart)
+    this.#context.events.emit(cart.user, { kind: 'cart', data: cart })
+  }
+
+  #addSubscriber(user: UserId, subscriber: MemberId): void {
+    if (subscriber === this.#context.selfId) return
+    const subscribers = this.#subscribers.get(user) ?? new Map<MemberId, number>()
+    if (subscribers.size === 0 && this.#subscribers.size >= subscribedCartsMax) return
+    this.#subscribers.set(
+      user,
+      subscribers.set(subscriber, this.#context.clock.monotonicMs() + subscriptionTtlMs),
+    )
+  }
+
+  #onCartChanged(user: UserId, view: () => CartView): void {
+    const subscribers = this.#subscribers.get(user)
+    if (subscribers === undefined && !this.#subscriptions.has(user)) return
+    const cart = view()
+    this.#publish(cart)
+    for (const member of subscribers?.keys() ?? []) this.#send(member, user, cart)
+  }
+
+  #send(member: MemberId, user: UserId, cart: CartView | null): void {
+    this.#context.rpc
+      .request(member, { kind: 'cart-news', user, cart }, { timeoutMs: notifyTimeoutMs })
+      .catch((error: unknown) => {
+        // A lost update is repaired when the subscriber renews.
+        if (!isSoukError(error)) throw error
+      })
+  }
+}

@@ -1,0 +1,66 @@
+import type { CatalogVersionRecord } from './product.ts'
+import type { CatalogState } from './versions-table.ts'
+import type { CatalogRows } from './rows.ts'
+import { RunningDigest } from '../../util/digest.ts'
+import { canonicalProduct } from './canonical.ts'
+
+/**
+ * What to do with a broadcast or pulled version. Raft terms are irrelevant, because a committed version is immutable.
+ * - `apply`: it is the next version, and this node does not apply the log.
+ * - `agrees`: it is the current version, with the same digest.
+ * - `stale`: it is older than the current version.
+ * - `gap`: it is ahead. The node pulls the missing versions, or waits for the log to deliver them.
+ * - `diverged`: the digests conflict, which triggers a scrub.
+ */
+export type VersionAction = 'apply' | 'stale' | 'gap' | 'agrees' | 'diverged'
+
+/** Compares a received version with the local catalog and returns the action to take. */
+export function decideFeed(input: {
+  readonly own: CatalogState
+  readonly feed: 'log' | 'broadcast'
+  readonly record: Pick<CatalogVersionRecord, 'version' | 'previousDigest' | 'digest'>
+}): VersionAction {
+  const { own, feed, record } = input
+  if (record.version < own.version) return 'stale'
+  if (record.version === own.version) return record.digest === own.digest ? 'agrees' : 'diverged'
+  if (record.version > own.version + 1) return 'gap'
+  if (record.previousDigest !== own.digest) return 'diverged'
+  return feed === 'log' ? 'gap' : 'apply'
+}
+
+/** Thrown when a version does not follow the local catalog, or applying it does not produce its digest. */
+export class CatalogDivergenceError extends Error {
+  override readonly name = 'CatalogDivergence'
+}
+
+/**
+ * Applies the next catalog version. Must run in a transaction.
+ * @throws CatalogDivergenceError, which rolls the transaction back, if the version or a digest does not match.
+ */
+export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord): void {
+  const own = tables.versions.current()
+  if (record.version !== own.version + 1 || record.previousDigest !== own.digest)
+    throw new CatalogDivergenceError(`version ${record.version} does not follow version ${own.version} here`)
+  const digest = new RunningDigest(own.digest)
+  for (const change of record.changes) {
+    if (change.product !== null && change.product.handle !== change.handle)
+      throw new CatalogDivergenceError(`version ${record.version} has a product under another handle`)
+    const before = tables.products.text(change.handle)
+    if (before !== null) digest.remove(before)
+    if (change.product === null) {
+      tables.products.delete(change.handle)
+      continue
+    }
+    const product = canonicalProduct(change.product)
+    const text = JSON.stringify(product)
+    digest.add(text)
+    tables.products.put(product, text)
+  }
+  const result = digest.toDigest()
+  if (result !== record.digest)
+    throw new CatalogDivergenceError(
+      `version ${record.version} claims digest ${record.digest}, its rows give ${result}`,
+    )
+  tables.versions.setCurrent({ version: record.version, digest: result })
+  tables.versions.append(record)
+}

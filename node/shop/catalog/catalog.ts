@@ -1,0 +1,252 @@
+import type { LogClient } from '../../core/log/client.ts'
+import type { ProductFacetCounts } from './search/facets.ts'
+import type { ProductLists } from './search/lists.ts'
+import type { ProductRanking } from './search/ranking.ts'
+import type { CatalogRows } from './rows.ts'
+import { synonyms } from './synonyms.ts'
+import type { SettingsService } from '../settings/settings.ts'
+import type { CatalogHistoryEntry, CatalogChangeResult, ProductChange } from './product.ts'
+import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
+import { z } from 'zod'
+import type { ApplyOutcome } from '../../core/log/outcome.ts'
+import { catalogHistoryEntrySchema } from './product.ts'
+import { commandVersion } from '../../core/log/commands.ts'
+import type { Command, CommandBody } from '../../core/log/commands.ts'
+import type {
+  CatalogHistoryPage,
+  CatalogHistoryQuery,
+  ProductFacets,
+  ProductPage,
+  ProductQuery,
+} from './queries.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { CommandId, Handle, NodeName } from '../../util/ids.ts'
+import type { CatalogReplicator } from './replicator.ts'
+import type { Clock } from '../../util/clock.ts'
+import type { Currency } from '../../util/currencies.ts'
+import { every } from '../../util/timing.ts'
+
+/** How long a read waits for a catalog version that this node does not have yet. */
+const behindWaitMs = 1_500
+/** Limits the requests that wait for a version, because each holds a connection. */
+const behindWaitersMax = 1_000
+/** A requested version this far beyond all known versions can't have come from this cluster. */
+const versionsAheadMax = 10_000
+/** Generous, because an import batch writes hundreds of rows on every voter. */
+const changeTimeoutMs = 15_000
+/** How long to wait for a committed change to reach the local replica. */
+const localWaitMs = 2_000
+/** Short, because an administrator is waiting and a voter normally responds in milliseconds. */
+const historyTimeoutMs = 1_500
+/** How often changed products are loaded into the in-memory columns in the background. */
+const prepareListsIntervalMs = 400
+
+/** The result of a dry run, with a diff per product. */
+export type CatalogPreview = CatalogChangeResult & { readonly history: readonly CatalogHistoryEntry[] }
+
+const historyQuerySchema = z.object({
+  handle: handleSchema.optional(),
+  limit: z.int().min(1).max(200),
+  cursor: text().max(500).optional(),
+})
+
+declare module '../../core/log/reads.ts' {
+  interface VoterQueries {
+    'catalog-history': z.infer<typeof historyQuerySchema>
+  }
+}
+
+const historyPageSchema = z.object({ items: z.array(catalogHistoryEntrySchema), next: text().nullable() })
+
+type CatalogOptions = {
+  clock: Clock
+  shop: CatalogRows & {
+    readonly lists: ProductLists
+    readonly facets: ProductFacetCounts
+    readonly ranking: ProductRanking
+  }
+  settings: SettingsService
+  feed: CatalogReplicator
+  log: Pick<LogClient, 'handleQuery' | 'freshCommandId' | 'query' | 'propose'>
+  currency: () => Currency
+  nodeConfig: { readonly node: NodeName }
+  /** Applies a command to the local rows and rolls it back. */
+  tryOut: (command: Command) => ApplyOutcome
+}
+
+/** The catalog service: serves reads from the local replica and proposes changes to the log. */
+export class CatalogService {
+  readonly #options: CatalogOptions
+  #preparing: Promise<void> | null = null
+
+  constructor(options: CatalogOptions) {
+    this.#options = options
+    options.log.handleQuery('catalog-history', historyQuerySchema, (query) =>
+      options.shop.history.page(omitUndefined(query)),
+    )
+    this.#prepareLists()
+    options.shop.replaced.on(() => this.#prepareLists())
+    // Otherwise the first list request after an import would block the event loop to load all changed products.
+    every(options.clock, prepareListsIntervalMs, () => this.#prepareLists())
+    this.#loadSynonyms()
+    options.settings.onChange(() => this.#loadSynonyms())
+  }
+
+  #loadSynonyms(): void {
+    const { shop, settings } = this.#options
+    shop.ranking.setSynonyms(settings.read(synonyms).value)
+    // Invalidates cached search results.
+    shop.products.generation += 1
+  }
+
+  /** Loads products in steps, because loading 100,000 at once would block the event loop for half a second. */
+  #prepareLists(): void {
+    const { clock, shop } = this.#options
+    if (this.#preparing !== null || !shop.lists.prepare()) return
+    this.#preparing = new Promise((resolve) => {
+      const step = (): void => {
+        if (shop.lists.prepare()) return clock.defer(step)
+        this.#preparing = null
+        resolve()
+      }
+      clock.defer(step)
+    })
+  }
+
+  /**
+   * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling `products`,
+   * `facets`, `categories` or `activeHandles`, which would load the rest synchronously.
+   */
+  preparingLists(): Promise<void> | null {
+    return this.#preparing
+  }
+
+  version(): number {
+    return this.#options.feed.state().version
+  }
+
+  digest(): string {
+    return this.#options.feed.state().digest
+  }
+
+  /** Returns a counter that increases whenever cached product, list or facet results become invalid. */
+  generation(): number {
+    return this.#options.shop.products.generation
+  }
+
+  /** Returns the shop's currency and its number of decimal digits. */
+  currency(): Currency {
+    return this.#options.currency()
+  }
+
+  productJson(handle: Handle): string | null {
+    return this.#options.shop.products.text(handle)
+  }
+
+  /**
+   * Returns the product's JSON as written by `version`. Returns null if that version deleted the product, did not change
+   * it, or is not retained on this node.
+   */
+  productAt(handle: Handle, version: number): string | null {
+    const record = this.#options.shop.versions.after(version - 1, 1)?.[0]
+    const product = record?.changes.find((change) => change.handle === handle)?.product ?? null
+    return product === null ? null : JSON.stringify(product)
+  }
+
+  products(query: ProductQuery): ProductPage {
+    return this.#options.shop.lists.page(query)
+  }
+
+  facets(query: ProductQuery): ProductFacets {
+    return this.#options.shop.facets.compute(query)
+  }
+
+  categories(): { name: string; count: number }[] {
+    return this.#options.shop.facets.categories()
+  }
+
+  /** Returns up to `count` handles of active products, starting at offset `first`, for the sitemap. */
+  activeHandles(first: number, count: number): string[] {
+    return this.#options.shop.lists.handles(first, count)
+  }
+
+  /** Iterates over the JSON of all products in handle order. */
+  allProducts(): Iterable<string> {
+    return this.#options.shop.products.texts()
+  }
+
+  /**
+   * Waits until this node has `version`. Returns false on timeout.
+   * @throws SoukError `invalid-request` if the version is implausibly far ahead.
+   */
+  async waitForVersion(version: number): Promise<boolean> {
+    if (version <= this.version()) return true
+    if (version > this.#options.feed.highestKnownVersion() + versionsAheadMax) {
+      const advice = 'it may be from before a restore or recovery, so forget it'
+      throw new SoukError(
+        'invalid-request',
+        `no node of this cluster can have shown catalog version ${version}; ${advice}`,
+      )
+    }
+    return this.#waitUntilApplied(version, behindWaitMs)
+  }
+
+  async #waitUntilApplied(version: number, waitMs: number): Promise<boolean> {
+    const own = this.#options.feed.version
+    return (
+      version <= this.version() ||
+      (own.waiterCount < behindWaitersMax && (await own.reached(version, waitMs)))
+    )
+  }
+
+  /**
+   * Commits the changes as one catalog version, then waits briefly for the local replica to apply it (or `ownVersion`, if
+   * given). A retry with the same `id` returns the original result.
+   */
+  async change(
+    changes: readonly ProductChange[],
+    by: string,
+    id?: CommandId,
+    options: { readonly ownVersion?: number } = {},
+  ): Promise<CatalogChangeResult> {
+    const { log } = this.#options
+    const commandId = id ?? log.freshCommandId()
+    const { node } = this.#options.nodeConfig
+    const body: CommandBody = { kind: 'catalog.change', changes: [...changes], by, node }
+    const value = (await log.propose(commandId, body, { timeoutMs: changeTimeoutMs })) as CatalogChangeResult
+    await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
+    return value
+  }
+
+  /** Performs a dry run of the changes on the local replica. */
+  preview(changes: readonly ProductChange[]): CatalogPreview {
+    const { shop, clock } = this.#options
+    const id = this.#options.log.freshCommandId()
+    const body: CommandBody = { kind: 'catalog.change', changes: [...changes], by: 'preview' }
+    const command: Command = {
+      v: commandVersion,
+      id,
+      atMs: clock.wallMs(),
+      logTimeMs: shop.logTimeMs(),
+      body,
+    }
+    const { result, history = [] } = this.#options.tryOut(command)
+    if (!result.ok) throw new SoukError(result.code, result.message, result.data)
+    return { ...(result.value as CatalogChangeResult), history }
+  }
+
+  /** Returns a page of the change history from a voter, newest first. @throws SoukError `no-primary`, `invalid-request` */
+  async history(query: CatalogHistoryQuery): Promise<CatalogHistoryPage> {
+    const { log } = this.#options
+    const request = { kind: 'catalog-history', ...query } as const
+    try {
+      return historyPageSchema.parse(await log.query(request, { timeoutMs: historyTimeoutMs }))
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'no-primary') throw error
+      // Without a quorum, falls back to a stale read from any voter: the history is only informational.
+      return historyPageSchema.parse(
+        await log.query(request, { current: false, timeoutMs: historyTimeoutMs }),
+      )
+    }
+  }
+}

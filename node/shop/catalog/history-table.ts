@@ -1,0 +1,45 @@
+import type { CatalogHistoryEntry } from './product.ts'
+import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+
+/** History entries retained (about 40 MB). Every voter retains the same entries. */
+export const historyEntriesMax = 200_000
+
+const cursorList = 'catalog-history'
+
+type Row = { id: number; json: string }
+
+/** The `catalog_history` table: every product change with its time and author. Only the state machine writes it. */
+export class HistoryTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  append(entries: readonly CatalogHistoryEntry[]): void {
+    const sql = 'INSERT INTO catalog_history (handle, json) VALUES (?, ?)'
+    for (const entry of entries) this.#connection.run(sql, entry.handle, JSON.stringify(entry))
+    this.#connection.run(
+      'DELETE FROM catalog_history WHERE id <= (SELECT max(id) FROM catalog_history) - ?',
+      historyEntriesMax,
+    )
+  }
+
+  /** Returns a page of entries, newest first. @throws SoukError `invalid-request` for a cursor from another list. */
+  page({ handle, limit, cursor }: CatalogHistoryQuery): CatalogHistoryPage {
+    const before =
+      cursor === undefined ? Number.MAX_SAFE_INTEGER : decodeCursor(cursorList, 'number', cursor).key
+    const where = handle === undefined ? '' : 'handle = ? AND '
+    const rows = this.#connection.all<Row>(
+      `SELECT id, json FROM catalog_history WHERE ${where}id < ? ORDER BY id DESC LIMIT ?`,
+      ...(handle === undefined ? [before, limit + 1] : [handle, before, limit + 1]),
+    )
+    const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as CatalogHistoryEntry)
+    const last = rows[limit - 1]
+    const next =
+      rows.length > limit && last !== undefined ? encodeCursor(cursorList, { key: last.id, id: '' }) : null
+    return { items, next }
+  }
+}

@@ -1,0 +1,95 @@
+import type { Members } from '../../core/cluster/members.ts'
+import type { FailureDetector } from '../../core/cluster/failure-detector.ts'
+import type { PeerRequestOf, PeerResponseOf } from '../../core/network/messages.ts'
+import type { RpcRouter } from '../../core/network/rpc.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+
+/** Short, because the admin UI polls every second. */
+const requestTimeoutMs = 2_000
+
+type FindImports = (id: string | null) => readonly object[]
+type ImportPreviewed = (id: string, by: string) => Promise<string | null>
+
+type Options = {
+  readonly selfId: MemberId
+  readonly members: Pick<Members, 'list'>
+  readonly failureDetector: Pick<FailureDetector, 'alive'>
+  readonly rpc: Pick<RpcRouter, 'handle' | 'request'>
+}
+
+/** Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all members. */
+export class ImportFinder {
+  readonly #context: Options
+  #findOwn: FindImports = () => []
+  #importOwn: ImportPreviewed = () => Promise.resolve(null)
+
+  constructor(context: Options) {
+    this.#context = context
+    context.rpc.handle({
+      imports: async (_from, { id }) => ({ imports: [...this.#findOwn(id)] }),
+      'import-kept': async (_from, { id, by }) => ({ id: await this.#importOwn(id, by) }),
+    })
+  }
+
+  /** Registers the HTTP layer's callbacks that look up local import jobs and import a previewed file. */
+  register(find: FindImports, importPreviewed: ImportPreviewed): void {
+    this.#findOwn = find
+    this.#importOwn = importPreviewed
+  }
+
+  /**
+   * Starts importing a previewed file on the node that stores it. Returns the job id, or null if no node has the file.
+   * @throws SoukError `outcome-unknown` if a node does not respond.
+   */
+  async importPreviewed(id: string, by: string): Promise<string | null> {
+    const own = await this.#importOwn(id, by)
+    if (own !== null) return own
+    const responses = await Promise.all(
+      this.#listLivePeers().map((member) => this.#tryRequest(member, { kind: 'import-kept', id, by })),
+    )
+    const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
+    // A node that did not respond may have started the import.
+    if (jobId === null && responses.includes(null))
+      throw new SoukError('outcome-unknown', 'a node did not say whether it imports the file')
+    return jobId
+  }
+
+  /** Returns the job with this id, or all jobs if `id` is null, from every member that responds. */
+  async find(id: string | null): Promise<object[]> {
+    const own = this.#findOwn(id)
+    if (id !== null && own.length > 0) return [...own]
+    const found = await Promise.all(
+      this.#listLivePeers().map((member) => this.#tryRequest(member, { kind: 'imports', id })),
+    )
+    const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
+    // A node that did not respond may have the job.
+    if (id !== null && all.length === 0 && found.includes(null))
+      throw new SoukError(
+        'overloaded',
+        'a node did not say which imports it knows',
+        {},
+        { retryAfterSeconds: 1 },
+      )
+    return all
+  }
+
+  #listLivePeers(): MemberId[] {
+    const { selfId, members, failureDetector } = this.#context
+    const ids = members.list().map(({ id }) => id)
+    return ids.filter((id) => id !== selfId && failureDetector.alive(id))
+  }
+
+  /** Returns null if the member does not respond, or its release does not support the request. */
+  async #tryRequest<K extends 'imports' | 'import-kept'>(
+    member: MemberId,
+    request: PeerRequestOf<K>,
+  ): Promise<PeerResponseOf<K> | null> {
+    try {
+      return await this.#context.rpc.request(member, request, { timeoutMs: requestTimeoutMs })
+    } catch (error) {
+      if (isSoukError(error)) return null
+      throw error
+    }
+  }
+}

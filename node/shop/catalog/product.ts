@@ -1,0 +1,160 @@
+import { z } from 'zod'
+import { errorCodes } from '../../util/errors.ts'
+import { digestSchema, handleSchema, skuSchema, text } from '../../util/id-schemas.ts'
+import type { Handle } from '../../util/ids.ts'
+import { currencySchema, priceAmountMax } from '../../util/money.ts'
+
+/** Maximum JSON size of one catalog change, well below gossipsub's 4 MiB message limit. */
+export const catalogChangeSizeBytesMax = 512 * 1024
+/** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
+export const catalogChangeItemsMax = 200
+
+const shortText = text().max(500)
+const variantSchema = z.object({
+  sku: skuSchema,
+  title: shortText,
+  options: z.record(text().max(255), text().max(255)),
+  price: z.object({ amount: z.int().min(0).max(priceAmountMax), currency: currencySchema }),
+})
+/** A purchasable variant of a product, identified by its SKU. */
+export type Variant = z.infer<typeof variantSchema>
+
+/** The publication status of a product. Only active products are visible to shoppers. */
+export const productStatusSchema = z.enum(['active', 'draft', 'archived'])
+/** The publication status of a product. */
+export type ProductStatus = z.infer<typeof productStatusSchema>
+
+/** The product fields that an administrator sets. The state machine adds `catalogVersion` and `updatedAt`. */
+export const productFieldsSchema = z.object({
+  title: text().trim().min(1).max(500),
+  description: text().max(100_000),
+  vendor: text().max(255),
+  category: text().max(255),
+  tags: z.array(text().trim().min(1).max(255)).max(250),
+  images: z.array(z.object({ src: text().max(2_000), alt: shortText })).max(250),
+  status: productStatusSchema,
+  options: z
+    .array(z.object({ name: text().min(1).max(255), values: z.array(text().max(255)).max(500) }))
+    .max(10),
+  variants: z.array(variantSchema).min(1).max(500),
+})
+/** The editable fields of a product. */
+export type ProductFields = z.infer<typeof productFieldsSchema>
+
+/** A product as it is stored and returned by the API. */
+export type Product = ProductFields & {
+  handle: Handle
+  /** The catalog version that last changed this product. It is also the ETag. */
+  catalogVersion: number
+  /** An RFC 3339 timestamp in UTC. */
+  updatedAt: string
+}
+const productSchema: z.ZodType<Product> = productFieldsSchema.extend({
+  handle: handleSchema,
+  catalogVersion: z.int().min(1),
+  updatedAt: text().max(40),
+})
+
+/** A partial variant. Omitted fields keep the values of the existing variant with that SKU. */
+const variantPatchSchema = z.object({
+  sku: skuSchema,
+  title: variantSchema.shape.title.optional(),
+  options: variantSchema.shape.options.optional(),
+  price: variantSchema.shape.price.optional(),
+})
+const productPatchSchema = productFieldsSchema
+  .omit({ variants: true })
+  .partial()
+  .extend({ variants: z.array(variantPatchSchema).min(1).max(500).optional() })
+/** A partial update of a product. */
+export type ProductPatch = z.infer<typeof productPatchSchema>
+
+/** A precondition: the expected `catalogVersion`, `'*'` (the product must exist) or `'none'` (it must not exist). */
+const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
+/** An upsert or deletion of one product. */
+export const productChangeSchema = z.discriminatedUnion('op', [
+  /** Omitted fields keep their values. A product that does not exist is created with defaults. */
+  z.object({
+    op: z.literal('merge'),
+    handle: handleSchema,
+    fields: productPatchSchema,
+    ifMatch: ifMatchSchema,
+  }),
+  z.object({
+    op: z.literal('replace'),
+    handle: handleSchema,
+    fields: productFieldsSchema,
+    ifMatch: ifMatchSchema,
+  }),
+  z.object({ op: z.literal('delete'), handle: handleSchema, ifMatch: ifMatchSchema }),
+])
+/** An upsert or deletion of one product. */
+export type ProductChange = z.infer<typeof productChangeSchema>
+
+const productOutcomeSchema = z.object({
+  handle: text(),
+  outcome: z.enum(['created', 'updated', 'unchanged', 'deleted', 'absent', 'rejected']),
+  code: z.enum(errorCodes).optional(),
+  reason: text().optional(),
+})
+/** The outcome of one product change. */
+export type ProductOutcome = z.infer<typeof productOutcomeSchema>
+/** The result of `catalog.change`: the resulting catalog version, and one outcome per change in request order. */
+export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
+
+/** Maximum number of changed fields listed in one history entry. */
+export const fieldChangesMax = 20
+/** `field` is a path such as `variants.SKU.price`. Values are truncated for display, and null if absent. */
+const fieldChangeSchema = z.object({
+  field: text(),
+  before: text().nullable(),
+  after: text().nullable(),
+})
+/** The old and new value of one product field. */
+export type FieldChange = z.infer<typeof fieldChangeSchema>
+/** A history entry: one change to one product. */
+export const catalogHistoryEntrySchema = z.object({
+  version: z.int().min(1),
+  at: text(),
+  /** `by` is the administrator's name, and `node` is the node that received the request. */
+  by: text(),
+  node: text().nullable(),
+  handle: handleSchema,
+  change: z.enum(['created', 'updated', 'deleted']),
+  fields: z.array(fieldChangeSchema).max(fieldChangesMax),
+})
+/** A history entry: one change to one product. */
+export type CatalogHistoryEntry = z.infer<typeof catalogHistoryEntrySchema>
+
+/**
+ * A committed catalog version, as broadcast and pulled. It carries whole products, so replicas can't diverge by applying
+ * it.
+ */
+export const catalogVersionSchema = z.object({
+  version: z.int().min(1),
+  previousDigest: digestSchema,
+  digest: digestSchema,
+  changes: z.array(z.object({ handle: handleSchema, product: productSchema.nullable() })).max(1_000),
+})
+/** A committed catalog version with its changed products. A null product is a deletion. */
+export type CatalogVersionRecord = z.infer<typeof catalogVersionSchema>
+
+/** Defaults for a new product. `title` and `variants` are required. */
+export const productDefaults = {
+  description: '',
+  vendor: '',
+  category: '',
+  tags: [],
+  images: [],
+  status: 'active',
+  options: [],
+} as const
+
+/** Shopify's placeholder title for a product's only variant. It is hidden from shoppers. */
+export const singleVariantTitle = 'Default Title'
+
+/** Returns the title of a cart or order line: the product title, followed by the variant title if that adds anything. */
+export function fullTitle({ title, variantTitle }: { title: string; variantTitle: string }): string {
+  const isSingle = ['', singleVariantTitle, title].includes(variantTitle)
+  return isSingle ? title : `${title} – ${variantTitle}`
+}

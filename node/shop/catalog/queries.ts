@@ -1,0 +1,65 @@
+import type { CatalogHistoryEntry } from './product.ts'
+import type { Handle, Sku } from '../../util/ids.ts'
+
+/** The sort order of a product list. `-price` is descending. */
+export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest'
+/** The search text, filters, sort order and page of a product list. */
+export type ProductQuery = {
+  /** The search text. Empty matches all products. */
+  q?: string
+  /** Falls back to near matches if no active product contains all words. */
+  nearest?: boolean
+  category?: string
+  tag?: string
+  vendor?: string
+  /** Inclusive bounds on the price of the cheapest variant, in minor units. */
+  minPrice?: number
+  maxPrice?: number
+  /** If omitted, every status matches (administrators only). */
+  status?: 'active' | 'draft' | 'archived'
+  sort: ProductSort
+  limit: number
+  cursor?: string
+}
+/** The corrected query that ran because the original matched nothing. With `some`, results match only some of its words. */
+export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' }
+/** A page of products. `items` holds their stored JSON, so the hot path does no parsing. */
+export type ProductPage = {
+  items: string[]
+  total: number
+  next: string | null
+  /** Null if the original query was used. */
+  nearest: SearchFallback | null
+}
+
+/** A facet value and its number of matching products. */
+export type FacetCount = { name: string; count: number }
+/** A price range, inclusive and in minor units, and its number of matching products. */
+export type PriceBand = { minPrice: number; maxPrice: number; count: number }
+/**
+ * The facets of a query. Each count is the `total` that the query would have with that value selected. Values are sorted by
+ * count, and the selected value is always included.
+ */
+export type ProductFacets = {
+  category: FacetCount[]
+  vendor: FacetCount[]
+  tag: FacetCount[]
+  /** Null if no product matches at any price. */
+  price: { min: number; max: number; bands: PriceBand[] } | null
+}
+
+/** The variant data that carts and orders need. `price` is in minor units. */
+export type SkuInfo = {
+  readonly sku: Sku
+  readonly handle: Handle
+  readonly title: string
+  readonly variantTitle: string
+  readonly image: string | null
+  readonly price: number
+  readonly status: 'active' | 'draft' | 'archived'
+}
+
+/** Selects a page of the catalog history, optionally for one product. */
+export type CatalogHistoryQuery = { handle?: Handle; limit: number; cursor?: string }
+/** A page of the catalog history. `next` is null on the last page. */
+export type CatalogHistoryPage = { items: CatalogHistoryEntry[]; next: string | null }

@@ -1,0 +1,330 @@
+import type { Environment } from '../../util/environment.ts'
+import type { Announcer } from '../../core/cluster/announcements.ts'
+import type { DrainTracker } from '../../core/cluster/draining.ts'
+import type { PrimaryTracker } from '../../core/cluster/primary-tracker.ts'
+import type { Readiness } from '../../core/cluster/readiness.ts'
+import type { Replication } from '../../core/cluster/replication.ts'
+import type { Members } from '../../core/cluster/members.ts'
+import type { FailureDetector } from '../../core/cluster/failure-detector.ts'
+import type { RpcRouter } from '../../core/network/rpc.ts'
+import type { CatalogRows } from './rows.ts'
+import { CatalogDivergenceError, applyVersion, decideFeed } from './apply-broadcast.ts'
+import { Watermark } from '../../util/timing.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { LagTracker } from '../../util/lag.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { RecentMax } from '../../util/recent-max.ts'
+import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
+import type { CatalogVersionRecord } from './product.ts'
+import type { GossipVerdict } from '../../core/network/messages.ts'
+import { versionsPerPullMax } from './messages.ts'
+import type { CatalogState } from './versions-table.ts'
+import type { Transport } from '../../core/network/port.ts'
+import { CatalogScrubber } from './scrubber.ts'
+import type { RaftDriver } from '../../core/log/driver.ts'
+import type { AppliedEntry } from '../../core/log/commands.ts'
+
+/** Maximum response size of one pull. */
+const pullSizeBytesMax = 2 * 1024 * 1024
+const pullTimeoutMs = 5_000
+const pullRetryDelayMs = 150
+/** Delay between an announcement and a pull, in case the cheaper broadcast is still in flight. */
+const announcedDelayMs = 60
+/** How long an announced version stays valid. Members repeat announcements every one or two seconds. */
+const announcementTtlMs = 10_000
+/** Grace period before a lagging node counts as behind. Under steady writes every node lags briefly. */
+const behindAfterMs = 2_000
+/** Maximum number of broadcast digests retained until the log delivers their versions. */
+const pendingDigestsMax = 256
+
+/** Dependencies of `CatalogReplicator`. */
+export type CatalogReplicatorOptions = Environment & {
+  transport: Pick<Transport, 'publish'>
+  rpc: Pick<RpcRouter, 'handle' | 'request' | 'subscribe'>
+  shop: CatalogRows
+  members: Pick<Members, 'get' | 'heard' | 'isRemoved' | 'list'>
+  failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'heard' | 'says'>
+  primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
+  raftDriver: Pick<RaftDriver, 'applied' | 'haltDiverged' | 'isPrimary'>
+  announcer: Pick<Announcer, 'heard' | 'soon'>
+  readiness: Readiness
+  replication: Pick<Replication, 'register'>
+  draining: Pick<DrainTracker, 'because'>
+  snapshots: {
+    /** True while a snapshot is being pulled, during which no version may be applied. */
+    holdsCatalog(): boolean
+    /** Pulls a catalog snapshot. `isRight` may reject the offered version and digest. */
+    pullCatalog(from: MemberId, isRight?: (offer: CatalogState) => Promise<boolean>): Promise<void>
+  }
+  /** Terminates the node after a storage failure. */
+  fatal: (error: unknown) => void
+}
+
+/** Keeps the local catalog up to date: voters and learners from the log, other members by broadcast and pull. */
+export class CatalogReplicator {
+  readonly #options: CatalogReplicatorOptions
+  readonly scrubber: CatalogScrubber
+  readonly #pendingDigests = new Map<CatalogVersion, Digest>()
+  readonly version: Watermark
+  /** Emitted when the local catalog's version or digest changes. */
+  readonly changed = new Emitter()
+  #state: CatalogState
+  readonly #announcedVersion: RecentMax
+  #lag: { readonly version: CatalogVersion; readonly sinceMs: number } | null = null
+  #pulling = false
+  #isPullDue = false
+
+  constructor(options: CatalogReplicatorOptions) {
+    this.#options = options
+    this.version = new Watermark(options.clock, () => this.#state.version)
+    this.#state = options.shop.versions.current()
+    this.#announcedVersion = new RecentMax(announcementTtlMs, () => options.clock.monotonicMs())
+    this.scrubber = new CatalogScrubber({
+      ...options,
+      state: () => this.#state,
+      source: () => this.#pickSource('same'),
+    })
+    options.raftDriver.applied.on((batch) => this.#onApplied(batch))
+    options.shop.replaced.on(() => this.refresh())
+    options.announcer.heard.on((said) => this.observeVersion(said.catalogVersion, said.catalogDigest))
+    options.failureDetector.heard.on((said) => this.observeVersion(said.catalogVersion, said.catalogDigest))
+    options.members.heard.on((said) => this.observeVersion(said.catalogVersion))
+    options.failureDetector.says(() => ({
+      catalogVersion: this.#state.version,
+      catalogDigest: this.#state.digest,
+    }))
+    options.readiness.add(() => this.scrubber.problem())
+    options.readiness.add(() => {
+      const highest = this.highestKnownVersion()
+      return this.#state.version < highest ? `at catalog version ${this.#state.version} of ${highest}` : null
+    })
+    options.draining.because(() => (this.#isBehind() ? 'behind' : null))
+    const lag = new LagTracker(options.clock)
+    options.replication.register('catalog', {
+      backlog: () => lag.measure(this.#state.version, this.highestKnownVersion()),
+    })
+    options.rpc.subscribe('catalog', (record, from) => this.#onBroadcast(record, from))
+    options.rpc.handle({
+      'catalog-pull': async (_from, { afterVersion, sizeBytesMax }) => {
+        const versions = options.shop.versions.after(afterVersion, sizeBytesMax)
+        const page = (versions ?? []).slice(0, versionsPerPullMax)
+        return { versions: page, ...this.#state, tooOld: versions === null }
+      },
+    })
+  }
+
+  start(): void {
+    this.scrubber.start()
+  }
+
+  /** Returns the version and digest of the local catalog. */
+  state(): CatalogState {
+    return this.#state
+  }
+
+  highestKnownVersion(): CatalogVersion {
+    return Math.max(this.#announcedVersion.value, this.#state.version)
+  }
+
+  /** Reloads the version and digest from storage, after a version was applied or a snapshot was installed. */
+  refresh(): void {
+    const state = this.#options.shop.versions.current()
+    if (state.version === this.#state.version && state.digest === this.#state.digest) return
+    this.#state = state
+    this.version.notify()
+    this.changed.emit()
+  }
+
+  /** Checks versions applied from the log against their broadcast digests. The primary also broadcasts them. */
+  #onApplied(batch: readonly AppliedEntry[]): void {
+    let changed = false
+    for (const { outcome } of batch) {
+      const record = outcome?.version
+      if (record === undefined) continue
+      changed = true
+      this.#options.counters.add('catalog_versions_applied_total')
+      this.#checkPendingDigest(record.version, record.digest)
+      if (this.#options.raftDriver.isPrimary()) {
+        this.#options.counters.add('catalog_broadcasts_total')
+        this.#options.transport.publish('catalog', record)
+        // A newly connected member may miss the broadcast. The announcement makes it pull.
+        this.#options.announcer.soon()
+      }
+    }
+    if (changed) this.refresh()
+  }
+
+  #checkPendingDigest(version: CatalogVersion, digest: Digest): void {
+    const pending = this.#pendingDigests.get(version)
+    this.#pendingDigests.delete(version)
+    if (pending !== undefined && pending !== digest) this.#reportDivergence(version, 'a broadcast')
+  }
+
+  #reportDivergence(version: CatalogVersion, against: string): void {
+    this.#options.counters.add('catalog_divergences_total')
+    this.#options.logger.error({ version, against }, 'the catalog digest does not agree')
+  }
+
+  /** Handles a broadcast version. Gossipsub penalizes a peer for `reject`, so only removed members get that verdict. */
+  #onBroadcast(record: CatalogVersionRecord, from: MemberId): GossipVerdict {
+    const { members } = this.#options
+    if (members.isRemoved(from)) return 'reject'
+    if (members.get(from) === null) return 'ignore'
+    this.#announcedVersion.observe(record.version)
+    const feed = this.#options.primaryTracker.followsLog() ? 'log' : 'broadcast'
+    const decision = decideFeed({ own: this.#state, feed, record })
+    switch (decision) {
+      case 'apply':
+        return !this.#options.snapshots.holdsCatalog() && this.#apply(record) ? 'accept' : 'ignore'
+      case 'agrees':
+        return 'accept'
+      case 'stale':
+        return 'ignore'
+      case 'gap':
+        return this.#onGap(record, feed)
+      case 'diverged':
+        this.#reportDivergence(record.version, `a broadcast from ${from}`)
+        if (feed === 'broadcast') this.scrubber.suspect()
+        return 'ignore'
+    }
+  }
+
+  #onGap(record: CatalogVersionRecord, feed: 'log' | 'broadcast'): GossipVerdict {
+    if (feed === 'broadcast') {
+      this.#schedulePull(0)
+      return 'ignore'
+    }
+    // The log will deliver this version. Retains the digest for comparison, and forwards the broadcast.
+    this.#pendingDigests.set(record.version, record.digest)
+    if (this.#pendingDigests.size > pendingDigestsMax) {
+      const oldest = this.#pendingDigests.keys().next().value
+      if (oldest !== undefined) this.#pendingDigests.delete(oldest)
+    }
+    return 'accept'
+  }
+
+  /** Handles a version announced by a peer: pulls if this node is behind, and scrubs if the digests differ. */
+  observeVersion(version: CatalogVersion, digest?: string): void {
+    this.#announcedVersion.observe(version)
+    if (version === this.#state.version && digest !== undefined && digest !== this.#state.digest)
+      this.scrubber.suspect()
+    if (version > this.#state.version && !this.#options.primaryTracker.followsLog())
+      this.#schedulePull(announcedDelayMs)
+  }
+
+  #isBehind(): boolean {
+    const nowMs = this.#options.clock.monotonicMs()
+    const [own, highest] = [this.#state.version, this.highestKnownVersion()]
+    if (own >= highest) this.#lag = null
+    else if (this.#lag === null || own >= this.#lag.version) this.#lag = { version: highest, sinceMs: nowMs }
+    return this.#lag !== null && nowMs - this.#lag.sinceMs > behindAfterMs
+  }
+
+  #apply(record: CatalogVersionRecord): boolean {
+    try {
+      // No fsync is needed: the version is durable on the voters and can be pulled again.
+      this.#options.shop.transaction((tables) => applyVersion(tables, record), { isFlushed: false })
+    } catch (error) {
+      if (error instanceof CatalogDivergenceError) {
+        this.#reportDivergence(record.version, error.message)
+        this.scrubber.suspect()
+      } else if (isSoukError(error)) {
+        // The disk is full. The transaction was rolled back, and the next announcement triggers a retry.
+        this.#options.logger.error(
+          { version: record.version, reason: error.message },
+          'a catalog version could not be stored',
+        )
+      } else {
+        this.#options.fatal(error)
+      }
+      return false
+    }
+    this.#options.counters.add('catalog_versions_applied_total')
+    this.refresh()
+    return true
+  }
+
+  #schedulePull(delayMs: number): void {
+    if (this.#pulling || this.#isPullDue) return
+    this.#isPullDue = true
+    this.#options.clock.timer(delayMs, () => {
+      this.#isPullDue = false
+      this.#pull()
+    })
+  }
+
+  #pull(): void {
+    if (this.#pulling || this.#options.primaryTracker.followsLog()) return
+    if (this.highestKnownVersion() <= this.#state.version) return
+    const source = this.#options.snapshots.holdsCatalog() ? null : this.#pickSource()
+    if (source === null) {
+      this.#schedulePull(pullRetryDelayMs)
+      return
+    }
+    this.#pulling = true
+    this.#pullFrom(source)
+      .catch((error: unknown) => {
+        this.#options.logger.debug(
+          { source, reason: String(error) },
+          'a catalog pull failed; another member is asked',
+        )
+      })
+      .finally(() => {
+        this.#pulling = false
+        if (this.highestKnownVersion() > this.#state.version) {
+          this.#schedulePull(pullRetryDelayMs * (0.5 + this.#options.random.next()))
+        }
+      })
+  }
+
+  /** Pulls until this node has caught up with `source`, using a snapshot if it is too far behind. */
+  async #pullFrom(source: MemberId): Promise<void> {
+    const { rpc, counters } = this.#options
+    for (;;) {
+      counters.add('catalog_pulls_total')
+      const afterVersion = this.#state.version
+      const request = { kind: 'catalog-pull', afterVersion, sizeBytesMax: pullSizeBytesMax } as const
+      const response = await rpc.request(source, request, { timeoutMs: pullTimeoutMs, lane: 'bulk' })
+      if (
+        this.#options.clock.isStopped ||
+        this.#options.primaryTracker.followsLog() ||
+        this.#options.snapshots.holdsCatalog()
+      )
+        return
+      if (response.tooOld) {
+        await this.#options.snapshots.pullCatalog(source)
+        // Continues with the same source, which has retained the versions that follow its snapshot.
+        if (this.#state.version > afterVersion) continue
+        return
+      }
+      for (const record of response.versions) {
+        const decision = decideFeed({ own: this.#state, feed: 'broadcast', record })
+        if (decision === 'stale') continue
+        if (decision === 'diverged') {
+          this.#reportDivergence(record.version, `a pull from ${source}`)
+          this.scrubber.suspect()
+          return
+        }
+        if (decision !== 'apply' || !this.#apply(record)) return
+      }
+      if (this.#state.version === afterVersion || this.#state.version >= response.version) return
+    }
+  }
+
+  /**
+   * Picks a random live member with a newer (`more`) or at least equal (`same`) version. The primary is the last resort.
+   */
+  #pickSource(wanted: 'more' | 'same' = 'more'): MemberId | null {
+    const { members, failureDetector, selfId } = this.#options
+    const primary = this.#options.primaryTracker.primary()?.id ?? null
+    const least = this.#state.version + (wanted === 'more' ? 1 : 0)
+    const ahead = members
+      .list()
+      .map((member) => member.id)
+      .filter((id) => id !== selfId && failureDetector.alive(id))
+      .filter((id) => id === primary || (failureDetector.get(id)?.catalogVersion ?? 0) >= least)
+    const others = ahead.filter((id) => id !== primary)
+    const candidates = others.length > 0 ? others : ahead
+    return candidates[Math.floor(this.#options.random.next() * candidates.length)] ?? null
+  }
+}

@@ -1,0 +1,275 @@
+import type { Environment } from '../../util/environment.ts'
+import { pause } from '../../util/timing.ts'
+import type { PrimaryTracker } from '../../core/cluster/primary-tracker.ts'
+import type { RaftDriver } from '../../core/log/driver.ts'
+import type { RpcRouter } from '../../core/network/rpc.ts'
+import type { CatalogRows } from './rows.ts'
+import { RunningDigest, emptyDigest } from '../../util/digest.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
+import type { CatalogState } from './versions-table.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+
+/** Delays the first scrub so that it does not compete with startup. */
+const firstDelayMs = 1_000
+/** Bit rot is slow, and hashing 100,000 products takes about 0.5 s of CPU. */
+const intervalMs = 10 * 60_000
+/** Rows hashed per event loop tick, which takes a few milliseconds. */
+const sliceRows = 500
+/** Minimum interval between scrubs triggered by a digest mismatch with a peer. */
+const suspicionPauseMs = 10_000
+/** A voter vouches for its catalog only if its last scrub is more recent than this. */
+const freshMs = 10_000
+/** Bounds of the exponential backoff between attempts. */
+const retryDelayMinMs = 1_000
+const retryDelayMaxMs = 60_000
+/** If the catalog is corrupt again this soon after a repair, the node raises an alarm instead of repairing it. */
+const repairMemoryMs = 30 * 60_000
+const requestTimeoutMs = 2_000
+/** Voters that must agree on a digest. A single voter could itself be corrupt. */
+const agreeingVotersMin = 2
+
+type DigestReport = { readonly digest: Digest | null; readonly isSound: boolean }
+
+type CatalogScrubberOptions = Environment & {
+  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  shop: CatalogRows
+  primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'voters'>
+  raftDriver: Pick<RaftDriver, 'haltDiverged'>
+  /** Returns this node's catalog version and digest. */
+  state: () => CatalogState
+  /** Returns the member to pull a snapshot from. */
+  source: () => MemberId | null
+  snapshots: {
+    /** Pulls a catalog snapshot, and installs it only if `isRight` accepts its version and digest. */
+    pullCatalog(from: MemberId, isRight: (offer: CatalogState) => Promise<boolean>): Promise<void>
+  }
+  fatal: (error: unknown) => void
+}
+
+/**
+ * Periodically rehashes all products, and replaces them with a snapshot if they don't match the catalog digest. Two other
+ * voters must first agree on the digest, so that a bug can't make every node discard its catalog.
+ */
+export class CatalogScrubber {
+  readonly #options: CatalogScrubberOptions
+  #cancel: CancelTimer | null = null
+  #isRunning = false
+  /** True if the last scrub found the rows intact. */
+  #isSound = false
+  /** True if a peer reported a different digest since the last scrub. */
+  #isSuspected = false
+  /** True if a snapshot replaced the rows while the current scrub was running. */
+  #wasReplaced = false
+  #endedAtMs = Number.NEGATIVE_INFINITY
+  #repairedAtMs = Number.NEGATIVE_INFINITY
+  #retryDelayMs = retryDelayMinMs
+  #problem: string | null = null
+  #hasAlarm = false
+  /** True if a storage check found corruption that the digest does not cover. */
+  #isDamaged = false
+
+  constructor(options: CatalogScrubberOptions) {
+    this.#options = options
+    options.shop.replaced.on(() => this.#onReplaced())
+    options.rpc.handle({
+      'catalog-digest': async (_from, { version }) => ({
+        digest: this.#digestAt(version),
+        isSound: this.#isFresh() && this.#isSound && this.#problem === null,
+      }),
+    })
+  }
+
+  start(): void {
+    this.#schedule(firstDelayMs * (1 + this.#options.random.next()))
+  }
+
+  /** Returns why the catalog may be corrupt, or null if it appears intact. */
+  problem(): string | null {
+    return this.#problem
+  }
+
+  /** Schedules a scrub because a peer has a different digest for the same catalog version. */
+  suspect(): void {
+    if (this.#hasAlarm || this.#isSuspected) return
+    this.#isSuspected = true
+    if (!this.#isRunning && this.#problem === null) {
+      const sinceMs = this.#options.clock.monotonicMs() - this.#endedAtMs
+      this.#schedule(Math.max(0, suspicionPauseMs - sinceMs))
+    }
+  }
+
+  /** Marks this non-voter's rows as corrupt, so that a snapshot replaces them even if their digest matches. */
+  damaged(reason: string): void {
+    this.#isDamaged = true
+    this.#problem ??= reason
+    this.#schedule(0)
+  }
+
+  /** Records a completed repair and scrubs the new rows. */
+  #onReplaced(): void {
+    this.#isDamaged = false
+    if (this.#problem === null) return
+    this.#repairedAtMs = this.#options.clock.monotonicMs()
+    this.#options.counters.add('catalog_repairs_total')
+    this.#wasReplaced = true
+    this.#schedule(0)
+  }
+
+  #schedule(delayMs: number): void {
+    this.#cancel?.()
+    if (this.#hasAlarm) return
+    this.#cancel = this.#options.clock.timer(delayMs, () => {
+      this.#cancel = null
+      this.#run().catch(this.#options.fatal)
+    })
+  }
+
+  async #run(): Promise<void> {
+    if (this.#isRunning) return
+    this.#isRunning = true
+    this.#wasReplaced = false
+    const wasSuspected = this.#isSuspected
+    try {
+      const rows = await this.#computeDigest()
+      this.#isSuspected = false
+      if (!this.#wasReplaced) await this.#evaluate(rows, wasSuspected)
+    } finally {
+      this.#isRunning = false
+      this.#endedAtMs = this.#options.clock.monotonicMs()
+      if (this.#wasReplaced) this.#schedule(0)
+      else if (this.#cancel === null) this.#schedule(this.#isSuspected ? suspicionPauseMs : intervalMs)
+    }
+  }
+
+  /** Hashes all products in slices. If the catalog changes, it restarts with slices twice as large, so it terminates. */
+  async #computeDigest(): Promise<Digest> {
+    const { shop, clock, state } = this.#options
+    for (let rows = sliceRows; ; rows *= 2) {
+      const { version, digest: claimed } = state()
+      const digest = new RunningDigest()
+      let count = 0
+      let isSame = true
+      for (const text of shop.products.texts()) {
+        digest.add(text)
+        count += 1
+        if (count % rows > 0) continue
+        await pause(clock, 0)
+        isSame = state().version === version && state().digest === claimed
+        if (!isSame) break
+      }
+      if (isSame) return digest.toDigest()
+    }
+  }
+
+  async #evaluate(rows: Digest, wasSuspected: boolean): Promise<void> {
+    const { state, primaryTracker, logger, counters } = this.#options
+    const { version, digest } = state()
+    const isIntact = rows === digest && !this.#isDamaged
+    this.#isSound = isIntact
+    // Voters skip the comparison with peers: the consistency check compares their digests through the log.
+    if (isIntact && (primaryTracker.followsLog() || (!wasSuspected && this.#problem === null)))
+      return this.#markHealthy()
+    if (!isIntact && this.#problem === null) {
+      counters.add('catalog_divergences_total')
+      this.#problem = `the products at catalog version ${version} are not those of its digest`
+      logger.error({ version, digest, rows }, this.#problem)
+    }
+    const agreed = await this.#findAgreedDigest(version)
+    if (this.#options.clock.isStopped || this.#wasReplaced || state().version !== version)
+      return this.#retry()
+    if (agreed === null) {
+      logger.warn({ version }, 'not enough voters have said that theirs is sound; the catalog stays as it is')
+      return this.#retry()
+    }
+    if (isIntact && agreed === digest) return this.#markHealthy()
+    if (!primaryTracker.followsLog() && isIntact)
+      this.#problem = `catalog version ${version} differs from that of the voters`
+    // A voter whose recorded digest differs from the other voters' is left to the consistency check.
+    if (primaryTracker.followsLog() && agreed !== digest) return this.#retry()
+    await this.#repair()
+  }
+
+  #markHealthy(): void {
+    if (this.#isDamaged) return this.#retry()
+    if (this.#problem !== null) this.#options.logger.info({}, 'the catalog is sound again')
+    this.#problem = null
+    this.#retryDelayMs = retryDelayMinMs
+  }
+
+  #retry(): void {
+    this.#schedule(this.#retryDelayMs * (0.5 + this.#options.random.next()))
+    this.#retryDelayMs = Math.min(this.#retryDelayMs * 2, retryDelayMaxMs)
+  }
+
+  async #repair(): Promise<void> {
+    const { clock, logger, counters, primaryTracker, raftDriver } = this.#options
+    const reason = this.#problem ?? 'the catalog is wrong'
+    const isAgain = clock.monotonicMs() - this.#repairedAtMs < repairMemoryMs
+    if (isAgain) {
+      this.#hasAlarm = true
+      counters.add('catalog_alarms_total')
+      this.#problem = `${reason}; it was replaced before and is wrong again; a restart tries once more`
+      logger.error({ alarm: true }, this.#problem)
+      if (primaryTracker.followsLog()) raftDriver.haltDiverged(this.#problem, { repair: false })
+      return
+    }
+    if (primaryTracker.followsLog())
+      raftDriver.haltDiverged(`${reason}; a snapshot replaces them`, { repair: true })
+    else await this.#pullSnapshot(reason)
+  }
+
+  async #pullSnapshot(reason: string): Promise<void> {
+    const { logger, source, snapshots } = this.#options
+    const from = source()
+    if (from === null) return this.#retry()
+    logger.warn({ from }, `${reason}; a copy from another member replaces them`)
+    try {
+      await snapshots.pullCatalog(
+        from,
+        async ({ version, digest }) => (await this.#findAgreedDigest(version)) === digest,
+      )
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.warn({ from, reason: error.message }, 'the catalog could not be replaced yet')
+      this.#retry()
+    }
+  }
+
+  /** Returns the digest at `version` on which enough freshly scrubbed voters agree, or null if there is none. */
+  async #findAgreedDigest(version: CatalogVersion): Promise<Digest | null> {
+    const { selfId, primaryTracker } = this.#options
+    const others = primaryTracker.voters().filter((id) => id !== selfId)
+    const reports = await Promise.all(others.map((voter) => this.#requestDigest(voter, version)))
+    const digests = reports.flatMap(({ digest, isSound }) => (isSound && digest !== null ? [digest] : []))
+    const [first] = digests
+    const isAgreed = digests.length >= Math.min(agreeingVotersMin, others.length)
+    return first !== undefined && isAgreed && digests.every((digest) => digest === first) ? first : null
+  }
+
+  async #requestDigest(voter: MemberId, version: CatalogVersion): Promise<DigestReport> {
+    const { rpc, logger } = this.#options
+    try {
+      return await rpc.request(voter, { kind: 'catalog-digest', version }, { timeoutMs: requestTimeoutMs })
+    } catch (error) {
+      logger.debug({ voter, reason: String(error) }, 'a voter did not say what its catalog is')
+      return { digest: null, isSound: false }
+    }
+  }
+
+  /** Returns true if the last scrub is recent. Otherwise starts a scrub, so that the peer's retry can succeed. */
+  #isFresh(): boolean {
+    if (this.#options.clock.monotonicMs() - this.#endedAtMs < freshMs) return true
+    if (!this.#isRunning && this.#problem === null) this.#schedule(0)
+    return false
+  }
+
+  #digestAt(version: CatalogVersion): Digest | null {
+    const own = this.#options.state()
+    if (version === own.version) return own.digest
+    if (version > own.version) return null
+    if (version === 0) return emptyDigest
+    const [record] = this.#options.shop.versions.after(version - 1, 1) ?? []
+    return record?.version === version ? record.digest : null
+  }
+}

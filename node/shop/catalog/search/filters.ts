@@ -1,0 +1,42 @@
+import type { ProductQuery } from '../queries.ts'
+import { statusCode } from './columns.ts'
+import type { StringPool, ProductColumns } from './columns.ts'
+
+type Filters = Pick<ProductQuery, 'category' | 'tag' | 'vendor' | 'status' | 'minPrice' | 'maxPrice'>
+
+/** One bit per filter that a product can fail. An unused id fails `status`. */
+export const filterBits = { status: 1, category: 2, vendor: 4, tag: 8, price: 16 } as const
+
+/** Returns each id's bit mask of failed filters (0 if it passes all). Scans column by column, which is fastest. */
+export function computeFilterMisses(columns: ProductColumns, filters: Filters): Uint8Array {
+  const { end, status, category, vendor, tags, price } = columns
+  const misses = new Uint8Array(end)
+  const wanted = statusCode(filters.status)
+  for (let id = 0; id < end; id += 1)
+    if (status[id] === 0 || (wanted !== 0 && status[id] !== wanted)) misses[id] = filterBits.status
+  markMismatches(misses, filterBits.category, category, findFilterCode(columns.categories, filters.category))
+  markMismatches(misses, filterBits.vendor, vendor, findFilterCode(columns.vendors, filters.vendor))
+  const tag = findFilterCode(columns.tagNames, filters.tag)
+  if (tag !== null)
+    for (let id = 0; id < end; id += 1) if (tags[id]?.includes(tag) !== true) misses[id]! |= filterBits.tag
+  const { minPrice = 0, maxPrice = Number.POSITIVE_INFINITY } = filters
+  if (filters.minPrice !== undefined || filters.maxPrice !== undefined)
+    for (let id = 0; id < end; id += 1)
+      if (price[id]! < minPrice || price[id]! > maxPrice) misses[id]! |= filterBits.price
+  return misses
+}
+
+function markMismatches(misses: Uint8Array, bit: number, column: Int32Array, wanted: number | null): void {
+  if (wanted === null) return
+  for (let id = 0; id < misses.length; id += 1) if (column[id] !== wanted) misses[id]! |= bit
+}
+
+/** Returns null if the filter is not set, and -1, which matches nothing, for an unknown value. */
+function findFilterCode(names: StringPool, text: string | undefined): number | null {
+  return text === undefined ? null : names.find(text)
+}
+
+/** Returns the cache key of a set of filters. */
+export function filtersKey({ status, category, tag, vendor, minPrice, maxPrice }: Filters): string {
+  return JSON.stringify([status, category, tag, vendor, minPrice, maxPrice])
+}

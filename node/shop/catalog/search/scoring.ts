@@ -1,0 +1,69 @@
+/** Relevance scoring. Unlike BM25, a score depends only on the product, never on how common a word is. */
+import type { StringPool, ProductColumns } from './columns.ts'
+import { matchKinds } from './term-dictionary.ts'
+import type { Term, QueryWord } from './terms.ts'
+
+/** Score per matching field. A title match outranks any other match, and a description match scores 0. */
+const fieldScores = { titleExact: 40, titlePrefix: 32, vendor: 12, category: 8, tag: 4 } as const
+/** Indexed by `matchKinds`. */
+const titleScores = [0, fieldScores.titlePrefix, fieldScores.titleExact] as const
+/** Additional terms must match but are not scored, so a total score fits in a byte below `exactMatchScore`. */
+const rankedTermsMax = 5
+
+/** The score of a product whose SKU or handle matches the query. */
+export const exactMatchScore = 255
+
+/** Scores products for one query word, using lookup tables by title term, vendor, category and tag. */
+class WordScorer {
+  readonly #columns: ProductColumns
+  readonly #title: Uint8Array
+  readonly #vendor: Uint8Array
+  readonly #category: Uint8Array
+  readonly #tag: Uint8Array
+
+  constructor(columns: ProductColumns, word: QueryWord) {
+    const matches = columns.dictionary.match(word)
+    const scoreValues = ({ words }: StringPool, value: number): Uint8Array =>
+      Uint8Array.from(words, (codes) => (codes.some((code) => matches[code] !== matchKinds.none) ? value : 0))
+    this.#columns = columns
+    this.#title = matches.map((fit) => titleScores[fit]!)
+    this.#vendor = scoreValues(columns.vendors, fieldScores.vendor)
+    this.#category = scoreValues(columns.categories, fieldScores.category)
+    this.#tag = scoreValues(columns.tagNames, fieldScores.tag)
+  }
+
+  score(id: number): number {
+    const { titleWords, vendor, category, tags } = this.#columns
+    let best = 0
+    const words = titleWords[id]!
+    for (let at = 0; at < words.length; at += 1) best = Math.max(best, this.#title[words[at]!]!)
+    if (best > 0) return best
+    best = Math.max(this.#vendor[vendor[id]!]!, this.#category[category[id]!]!)
+    if (best > 0) return best
+    for (const tag of tags[id]!) best = Math.max(best, this.#tag[tag]!)
+    return best
+  }
+}
+
+/** Writes each found product's score plus 1 into `scores`, so that 0 means no match. */
+export function scoreProducts(
+  columns: ProductColumns,
+  scores: Uint8Array,
+  found: readonly number[],
+  terms: readonly Term[],
+): void {
+  for (const id of found) scores[id] = 1
+  for (const { alternatives } of terms.slice(0, rankedTermsMax)) {
+    const ranked = alternatives.map((words) => words.map((word) => new WordScorer(columns, word)))
+    const [first] = ranked[0] ?? []
+    if (first !== undefined && ranked.length === 1 && ranked[0]?.length === 1) {
+      // Fast path for a single word without synonyms: the common case, which may match every product.
+      for (const id of found) scores[id]! += first.score(id)
+      continue
+    }
+    for (const id of found) {
+      const alternativeScores = ranked.map((words) => Math.min(...words.map((word) => word.score(id))))
+      scores[id]! += Math.max(...alternativeScores)
+    }
+  }
+}

@@ -1,0 +1,71 @@
+import { countBits, editDistance, toLetterMask, editDistanceMax } from './edit-distance.ts'
+import type { QueryWord } from './terms.ts'
+import { tokenize } from './terms.ts'
+
+/** How a dictionary word matches a query word. */
+export const matchKinds = { none: 0, prefix: 1, exact: 2 } as const
+
+/** Words with digits are model numbers or sizes, where a near miss is a different product. */
+const correctable = /^\p{L}{3,40}$/u
+
+/** Maps the words of titles, categories, vendors and tags to integer term ids. */
+export class TermDictionary {
+  readonly #codes = new Map<string, number>()
+  readonly words: string[] = []
+  /** Each word's letter mask, or 0 if the word is never offered as a correction. */
+  readonly #letterMasks: number[] = []
+
+  /** Returns the term ids of a normalized text, adding new words to the dictionary. */
+  encode(text: string): number[] {
+    return tokenize(text).map((word) => this.#intern(word))
+  }
+
+  #intern(word: string): number {
+    const known = this.#codes.get(word)
+    if (known !== undefined) return known
+    this.#codes.set(word, this.words.length)
+    this.#letterMasks.push(correctable.test(word) ? toLetterMask(word) : 0)
+    return this.words.push(word) - 1
+  }
+
+  /** Returns, for each term id, how that term matches the query word (see `matchKinds`). */
+  match({ normalized: plain, forms, isPrefix: isBeginning }: QueryWord): Uint8Array {
+    const found = new Uint8Array(this.words.length)
+    if (isBeginning)
+      for (const [code, word] of this.words.entries())
+        if (word.startsWith(plain)) found[code] = matchKinds.prefix
+    for (const form of forms) {
+      const code = this.#codes.get(form)
+      if (code !== undefined) found[code] = matchKinds.exact
+    }
+    return found
+  }
+
+  /** Returns the closest word by edit distance, or null. Ties go to the word in more products, then alphabetically. */
+  findCorrection(
+    { normalized: plain, isPrefix: isBeginning }: QueryWord,
+    productCounts: Int32Array,
+  ): string | null {
+    const edits = editDistanceMax(plain.length)
+    if (edits === 0 || !correctable.test(plain)) return null
+    const letters = toLetterMask(plain)
+    let best: { word: string; cost: number; count: number } | null = null
+    for (const [code, word] of this.words.entries()) {
+      const count = productCounts[code] ?? 0
+      const known = this.#letterMasks[code] ?? 0
+      if (count === 0 || known === 0) continue
+      // A cheap lower bound on the edit distance. The query may be a prefix, so only letters missing from `word` count.
+      if (countBits(letters & ~known) > edits || plain.length > word.length + edits) continue
+      const { whole, prefix: begun } = editDistance(plain, word)
+      if ((isBeginning ? begun : whole) > edits) continue
+      // Typos in the first letter are rare, so they cost more.
+      const cost =
+        Math.min(2 * whole, isBeginning ? 2 * begun + 1 : Infinity) + (plain[0] === word[0] ? 0 : 1)
+      if (best !== null && cost > best.cost) continue
+      const isBetter =
+        best === null || cost < best.cost || count > best.count || (count === best.count && word < best.word)
+      if (isBetter) best = { word, cost, count }
+    }
+    return best?.word ?? null
+  }
+}

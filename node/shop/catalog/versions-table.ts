@@ -1,0 +1,115 @@
+import type { CatalogVersion, Digest } from '../../util/ids.ts'
+import { emptyDigest } from '../../util/digest.ts'
+import type { CatalogVersionRecord } from './product.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Meta } from '../../core/sqlite/meta.ts'
+
+/** Versions retained for lagging members. A member that is further behind catches up faster from a snapshot. */
+const versionsMax = 2_000
+/** Total size of the retained versions, about that of a large catalog's snapshot. */
+const versionsSizeBytesMax = 64 * 1024 * 1024
+/** The higher limit while a member downloads a snapshot and needs later versions. Beyond it, the member must start over. */
+const versionsHeldSizeBytesMax = 256 * 1024 * 1024
+
+type Row = { version: number; size_bytes: number }
+
+/** Identifies the contents of a catalog replica. */
+export type CatalogState = { readonly version: CatalogVersion; readonly digest: Digest }
+const noCatalog: CatalogState = { version: 0, digest: emptyDigest }
+
+/** Stores the current catalog version, and recent versions (`catalog_versions`) for members to pull. */
+export class VersionTable {
+  readonly #connection: Connection
+  readonly #meta: Meta
+  /** Cached total size of the retained versions. Null if it must be recomputed. */
+  #sizeBytes: number | null = null
+  /** Returns the version of the oldest snapshot being downloaded, whose successors must be retained, or null. */
+  oldestNeeded: () => CatalogVersion | null = () => null
+
+  constructor(connection: Connection, meta: Meta) {
+    this.#connection = connection
+    this.#meta = meta
+    connection.onReset(() => (this.#sizeBytes = null))
+  }
+
+  current(): CatalogState {
+    return this.#meta.get('catalog', noCatalog)
+  }
+
+  setCurrent({ version, digest }: CatalogState): void {
+    this.#meta.set('catalog', { version, digest })
+  }
+
+  /** Advances the version number without changing products. Drops retained versions, because no pull can cross the gap. */
+  skipTo(version: CatalogVersion): void {
+    this.setCurrent({ ...this.current(), version })
+    this.#connection.run('DELETE FROM catalog_versions')
+    this.#sizeBytes = null
+  }
+
+  append(record: CatalogVersionRecord): void {
+    const json = JSON.stringify(record)
+    const sizeBytes = Buffer.byteLength(json)
+    const before = this.#size()
+    // A version should never be appended twice. If it is, the row is replaced and the cached size is invalidated.
+    const replaced = this.#connection.run('DELETE FROM catalog_versions WHERE version = ?', record.version)
+    this.#connection.run(
+      'INSERT INTO catalog_versions (version, size_bytes, json) VALUES (?, ?, ?)',
+      record.version,
+      sizeBytes,
+      json,
+    )
+    this.#sizeBytes = replaced > 0 ? null : before + sizeBytes
+    this.#dropOldest(record.version)
+  }
+
+  #dropOldest(newest: CatalogVersion): void {
+    const needed = this.oldestNeeded() ?? newest
+    for (;;) {
+      const oldest = this.#connection.one<Row>(
+        'SELECT version, size_bytes FROM catalog_versions ORDER BY version LIMIT 1',
+      )
+      if (oldest === undefined || oldest.version >= newest) return
+      const sizeBytes = this.#size()
+      const isTooMuch = oldest.version <= newest - versionsMax || sizeBytes > versionsSizeBytesMax
+      const isHeld = oldest.version > needed && sizeBytes <= versionsHeldSizeBytesMax
+      if (!isTooMuch || isHeld) return
+      this.#connection.run('DELETE FROM catalog_versions WHERE version = ?', oldest.version)
+      this.#sizeBytes = sizeBytes - oldest.size_bytes
+    }
+  }
+
+  /**
+   * Returns the versions after `afterVersion`, oldest first, up to `sizeBytesMax` but at least one if any exist. Returns
+   * null if the next version is no longer retained.
+   */
+  after(afterVersion: CatalogVersion, sizeBytesMax: number): CatalogVersionRecord[] | null {
+    const current = this.current().version
+    if (afterVersion >= current) return []
+    const records: CatalogVersionRecord[] = []
+    let sizeBytes = 0
+    for (let version = afterVersion + 1; version <= current; version += 1) {
+      const row = this.#connection.one<Row & { json: string }>(
+        'SELECT * FROM catalog_versions WHERE version = ?',
+        version,
+      )
+      if (row === undefined) return records.length === 0 ? null : records
+      sizeBytes += row.size_bytes
+      if (records.length > 0 && sizeBytes > sizeBytesMax) break
+      records.push(JSON.parse(row.json) as CatalogVersionRecord)
+    }
+    return records
+  }
+
+  /** Returns the JSON of a version, or null if this node does not have it. */
+  text(version: CatalogVersion): string | null {
+    const sql = 'SELECT json FROM catalog_versions WHERE version = ?'
+    return this.#connection.one<{ json: string }>(sql, version)?.json ?? null
+  }
+
+  #size(): number {
+    const sql = 'SELECT sum(size_bytes) AS size FROM catalog_versions'
+    this.#sizeBytes ??= this.#connection.one<{ size: number | null }>(sql)?.size ?? 0
+    return this.#sizeBytes
+  }
+}

@@ -1,0 +1,96 @@
+/** Applies erasure commands. They identify people only by random ids, and each does a bounded amount of work. */
+import { checkAccount, deleteAccount } from '../accounts/apply.ts'
+import type { Erasure, ErasureJob } from '../accounts/erasures-table.ts'
+import { isGuest } from '../../util/ids.ts'
+import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import type { Commands } from '../../core/log/commands.ts'
+import { succeeded } from '../../core/log/outcome.ts'
+import type { ApplyOutcome } from '../../core/log/outcome.ts'
+import { isClosed } from '../orders/order.ts'
+import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
+import { ordersPerCommandMax } from './erasure.ts'
+
+function eraseOrder(tables: OrderRows, order: OrderHead): void {
+  if (isClosed(order)) tables.orders.erasePersonalData(order.id)
+  else tables.orders.markErasurePending(order.id)
+}
+
+/** Erases the next batch of orders of the job's account and its linked guests. Returns the guests visited. */
+function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
+  const { account } = job
+  let { user, afterIndex } = job
+  const guests: UserId[] = []
+  for (let budget = ordersPerCommandMax; budget > 0;) {
+    const orders = tables.orders.headsAfter(user, afterIndex, budget)
+    for (const order of orders) eraseOrder(tables, order)
+    if (orders.length === budget) {
+      afterIndex = orders.at(-1)?.index ?? afterIndex
+      break
+    }
+    budget -= orders.length + 1
+    const guest = tables.belongings.guestAfter(account, user === account ? null : user)
+    if (guest === null) {
+      tables.erasures.deleteJob(account)
+      return guests
+    }
+    guests.push(guest)
+    user = guest
+    afterIndex = 0
+  }
+  tables.erasures.putJob({ account, user, afterIndex })
+  return guests
+}
+
+function recordErasure(tables: OrderRows, erasure: Erasure, value: unknown = null): ApplyOutcome {
+  tables.erasures.append(erasure)
+  return succeeded(value, { sessionsEnded: true })
+}
+
+/** Erases an account and the first batch of its orders. The result is `{user, sessionsSince}`. */
+export function applyAccountErase(
+  tables: OrderRows,
+  { user, previousHash }: Commands['account.erase'],
+  index: LogIndex,
+): ApplyOutcome {
+  const hash = previousHash ?? tables.accounts.get(user)?.passwordHash ?? ''
+  const account = checkAccount(tables, { user, previousHash: hash })
+  if ('result' in account) return account
+  deleteAccount(tables, account, index)
+  const guests = advanceJob(tables, { account: user, user, afterIndex: 0 })
+  return recordErasure(tables, { index, guests, orders: [] }, { user, sessionsSince: index })
+}
+
+/** Erases the next batch of orders of an unfinished account erasure, if there is any. */
+export function applyErasureContinue(tables: OrderRows, index: LogIndex): ApplyOutcome {
+  const job = tables.erasures.nextJob()
+  return job === null
+    ? succeeded(null)
+    : recordErasure(tables, { index, guests: advanceJob(tables, job), orders: [] })
+}
+
+/** Erases orders, and the guests who placed them unless they are linked to an account. Skips unknown ids. */
+export function applyOrdersErase(tables: OrderRows, ids: readonly OrderId[], index: LogIndex): ApplyOutcome {
+  const orders = ids.flatMap((id) => tables.orders.getHead(id) ?? [])
+  for (const order of orders) eraseOrder(tables, order)
+  const users = new Set(orders.map(({ user }) => user))
+  const guests = [...users].filter((user) => isGuest(tables.belongings.findOwner(user)))
+  return recordErasure(tables, { index, guests, orders: orders.map(({ id }) => id) })
+}
+
+/** Erases users and orders from a restored backup in one pass, and completes the backup's unfinished erasures. */
+export function eraseRestored(
+  tables: OrderRows,
+  { users, orders }: { readonly users: readonly UserId[]; readonly orders: readonly OrderId[] },
+  index: LogIndex,
+): void {
+  for (const user of users) {
+    const account = tables.accounts.get(user)
+    if (account !== null) deleteAccount(tables, account, index)
+    // Also runs without an account: the user may have registered after the backup was taken.
+    tables.erasures.putJob({ account: user, user, afterIndex: 0 })
+  }
+  for (let job = tables.erasures.nextJob(); job !== null; job = tables.erasures.nextJob())
+    advanceJob(tables, job)
+  for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
+  if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
+}

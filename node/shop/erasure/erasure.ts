@@ -1,0 +1,27 @@
+import { z } from 'zod'
+import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import type { UserId } from '../../util/ids.ts'
+
+/** Maximum orders erased by one command. An order can be as large as 100 kB. */
+export const ordersPerCommandMax = 200
+/** Maximum open orders listed in a report. */
+export const openOrdersListedMax = 100
+
+/** An order that contains personal data of the person being erased. */
+export const foundOrderSchema = z.object({
+  id: orderIdSchema,
+  number: text().nullable(),
+  isClosed: z.boolean(),
+})
+
+/** The data that the shop stores about a person, which an erasure removes. */
+export type ErasureReport = {
+  /** The account with the e-mail address, if any. */
+  account: UserId | null
+  /** The number of orders that are erased immediately. */
+  closedOrders: number
+  /** The number of orders that are erased once they are closed. */
+  openOrders: number
+  /** The oldest open orders, at most `openOrdersListedMax`. */
+  pending: Pick<z.infer<typeof foundOrderSchema>, 'id' | 'number'>[]
+}

@@ -1,0 +1,129 @@
+import { z } from 'zod'
+import { accountRecordSchema } from '../accounts/account.ts'
+import { erasureLevel } from '../accounts/commands.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { normalizeEmail } from '../../util/ids.ts'
+import type { UserId } from '../../util/ids.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import { commonFeatureLevel } from '../../core/log/commands.ts'
+import type { OrderContext } from '../orders/context.ts'
+import { isClosed } from '../orders/order.ts'
+import { foundOrderSchema, openOrdersListedMax, ordersPerCommandMax } from './erasure.ts'
+import type { ErasureReport } from './erasure.ts'
+
+/** Contacts scanned per query (about 10 ms). An index would duplicate every e-mail address and slow down every order. */
+const contactsPerQueryMax = 2_000
+const continueIntervalMs = 2_000
+
+const querySchema = z.object({
+  email: text().max(254),
+  account: userIdSchema.nullable(),
+  afterIndex: z.int().min(0),
+})
+const pageSchema = z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() })
+type Query = z.infer<typeof querySchema>
+type Page = z.infer<typeof pageSchema>
+
+declare module '../../core/log/reads.ts' {
+  interface VoterQueries {
+    'orders-of-person': Query
+  }
+}
+
+/**
+ * Erases a person's data by e-mail address (GDPR Article 17), and completes unfinished account erasures in the background.
+ */
+export class ErasureService {
+  readonly #context: OrderContext
+
+  constructor(context: OrderContext) {
+    this.#context = context
+    context.log.handleQuery('orders-of-person', querySchema, (query) => this.#findOrders(query))
+  }
+
+  start(): void {
+    repeatingTask(this.#context, continueIntervalMs, () => this.#continue(), 'an erasure could not go on yet')
+  }
+
+  /**
+   * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked guests, and every
+   * order with this contact e-mail. Case and surrounding whitespace are ignored.
+   * @throws SoukError `no-primary`, or `conflict` while a member runs an older release.
+   */
+  async preview(email: string): Promise<ErasureReport> {
+    return await this.#visit(email, async () => undefined)
+  }
+
+  /**
+   * Erases what `preview` reports. It is not atomic, but a retry after a failure erases the rest.
+   * @throws SoukError `outcome-unknown`, and the errors of `preview`.
+   */
+  async erase(email: string): Promise<ErasureReport> {
+    const { log } = this.#context
+    const report = await this.#visit(email, async (found) => {
+      await log.propose(log.freshCommandId(), { kind: 'orders.erase', orders: found.map(({ id }) => id) })
+    })
+    // The account is erased last, because a retry needs it to find the remaining orders.
+    if (report.account !== null) await this.#eraseAccount(report.account)
+    return report
+  }
+
+  async #eraseAccount(user: UserId): Promise<void> {
+    const { log } = this.#context
+    try {
+      await log.propose(log.freshCommandId(), { kind: 'account.erase', user }, { waitLocal: true })
+    } catch (error) {
+      // `not-found` means that a concurrent request has already erased the account.
+      if (!isSoukError(error) || error.code !== 'not-found') throw error
+    }
+  }
+
+  async #visit(email: string, visit: (orders: Page['orders']) => Promise<void>): Promise<ErasureReport> {
+    const { log, members } = this.#context
+    if (commonFeatureLevel(members.list()) < erasureLevel)
+      throw new SoukError('conflict', 'staff can erase a person once every member runs Souk 0.6')
+    const found = await log.query({ kind: 'account-by-email', email })
+    const account = accountRecordSchema.nullable().parse(found ?? null)?.id ?? null
+    const report: ErasureReport = { account, closedOrders: 0, openOrders: 0, pending: [] }
+    for (let afterIndex: number | null = 0; afterIndex !== null;) {
+      const page = await log.query({ kind: 'orders-of-person', email, account, afterIndex })
+      const { orders, next }: Page = pageSchema.parse(page)
+      if (orders.length > 0) await visit(orders)
+      const open = orders.filter((order) => !order.isClosed).map(({ id, number }) => ({ id, number }))
+      report.closedOrders += orders.length - open.length
+      report.openOrders += open.length
+      report.pending = [...report.pending, ...open].slice(0, openOrdersListedMax)
+      afterIndex = next
+    }
+    return report
+  }
+
+  #findOrders({ email, account, afterIndex }: Query): Page {
+    const table = this.#context.stores.shop.orders
+    const key = normalizeEmail(email)
+    const contacts = table.contactsAfter(afterIndex, contactsPerQueryMax)
+    const found = contacts
+      .filter(
+        (contact) =>
+          contact.owner === account || (contact.email !== null && normalizeEmail(contact.email) === key),
+      )
+      .slice(0, ordersPerCommandMax)
+    const last = found[ordersPerCommandMax - 1] ?? contacts[contactsPerQueryMax - 1]
+    const orders = found
+      .flatMap(({ id }) => table.getHead(id) ?? [])
+      .map((order) => ({ id: order.id, number: order.number, isClosed: isClosed(order) }))
+    return { orders, next: last?.index ?? null }
+  }
+
+  async #continue(): Promise<void> {
+    const { log, stores, logger } = this.#context
+    try {
+      while (log.isPrimary() && stores.shop.erasures.nextJob() !== null)
+        await log.propose(log.freshCommandId(), { kind: 'erasure.continue' }, { waitLocal: true })
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.debug({ code: error.code }, 'an erasure goes on later')
+    }
+  }
+}

@@ -1,0 +1,65 @@
+/** The types of events that the shop publishes to integrations. */
+import { z } from 'zod'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { orderRecordSchema } from '../orders/order.ts'
+
+export const eventTypes = [
+  'order.placed',
+  'order.refused',
+  'order.paid',
+  'order.shipped',
+  'order.cancelled',
+  'order.refunded',
+  'order.changed',
+  'account.created',
+  'account.password-changed',
+  'account.password-forgotten',
+  'account.deleted',
+  'product.created',
+  'product.updated',
+  'product.deleted',
+  'shop.opened',
+  'shop.restored',
+] as const
+/** A type of shop event. */
+export type EventType = (typeof eventTypes)[number]
+
+/** An event of the feed, as sent between nodes. */
+export const shopEventSchema = z.object({
+  /** Increasing. A restore or recovery skips ahead, so a number is never reused for a different event. */
+  number: z.int().min(1),
+  /** One of `eventTypes`, or a type added by a later release. */
+  type: text().max(60),
+  at: text(),
+  /** The order id, account id or product handle. */
+  subject: text(),
+  /** The order with its status at the time of the event, but its current personal data. */
+  order: orderRecordSchema.optional(),
+  /** The account's current state. Absent if it was deleted. */
+  account: z.object({ id: userIdSchema, email: text(), name: text().optional() }).optional(),
+  /** For a password reset: the account's `sessionsSince` at the time. Absent if its sessions were revoked since then. */
+  sessionsSince: z.int().min(0).optional(),
+  /** The product's current JSON. Absent if it was deleted. */
+  product: text().optional(),
+  /** For `shop.restored`: the number of the last event that survived, if any. */
+  fork: z.int().min(1).optional(),
+})
+/** An event of the feed. */
+export type ShopEvent = z.infer<typeof shopEventSchema>
+
+/** Returns true if `type` matches the filter. `order` matches every `order.*` type, and an empty filter matches all. */
+export function matchesTypeFilter(types: readonly string[], type: string): boolean {
+  return types.length === 0 || types.some((wanted) => type === wanted || type.startsWith(`${wanted}.`))
+}
+
+/** Selects a page of the event feed. */
+export type FeedQuery = {
+  /** The cursor: an event number, null for the oldest event, or `latest` to get only the current end of the feed. */
+  readonly after: number | 'latest' | null
+  readonly types: readonly string[]
+  readonly limit: number
+  /** True (the default) for a linearizable read. A stale read may lack the newest events, but never returns wrong ones. */
+  readonly isCurrent?: boolean
+}
+/** A page of events. `next` is the cursor for the following page, and `isEnd` means that no later event exists yet. */
+export type FeedPage = { readonly events: ShopEvent[]; readonly next: number; readonly isEnd: boolean }

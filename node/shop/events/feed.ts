@@ -1,0 +1,186 @@
+import { z } from 'zod'
+import type { Context } from '../../core/cluster/context.ts'
+import { findFork } from '../../core/cluster/timelines/timeline-rules.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import { SoukError } from '../../util/errors.ts'
+import { text } from '../../util/id-schemas.ts'
+import type { CommandId, Handle, OrderId, UserId } from '../../util/ids.ts'
+import { commonFeatureLevel } from '../../core/log/commands.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import { feedLevel } from './commands.ts'
+import type { FeedRows } from './commands.ts'
+import { getOrderAtRevision } from '../orders/apply.ts'
+import { pickPersonalData } from '../orders/order.ts'
+import type { OrderRecord } from '../orders/order.ts'
+import { matchesTypeFilter, shopEventSchema } from './event.ts'
+import type { FeedPage, FeedQuery, ShopEvent } from './event.ts'
+import type { EventRow } from './events-table.ts'
+
+/** Rows scanned per page, including those that the filter skips. Takes a few milliseconds. */
+const rowsMax = 2_000
+/** A page ends at this size, so that it fits in one network frame. */
+const pageSizeBytesMax = 1024 * 1024
+/** Poll interval for subscribers, needed on nodes that do not apply the log. */
+const pollIntervalMs = 1_000
+
+const querySchema = z.object({
+  after: z.union([z.int().min(0), z.literal('latest')]).nullable(),
+  types: z.array(text().max(60)).max(100),
+  limit: z.int().min(1).max(rowsMax),
+  isCurrent: z.boolean().optional(),
+})
+/** Cursor errors are returned as `problem`, because a thrown error would make the caller retry on another voter. */
+const responseSchema = z.union([
+  z.object({ events: z.array(shopEventSchema), next: z.int(), isEnd: z.boolean() }),
+  z.object({
+    problem: z.enum(['too-old', 'not-begun']),
+    newest: z.int(),
+    /** Present if the cursor is from another timeline. Release 0.5 ignores it and reports `too-old`. */
+    fork: z.int().nullable().optional(),
+  }),
+])
+type FeedRequest = z.infer<typeof querySchema>
+type FeedResponse = z.infer<typeof responseSchema>
+
+declare module '../../core/log/reads.ts' {
+  interface VoterQueries {
+    feed: FeedRequest
+  }
+}
+
+/** Serves the shop's events in a total order, without gaps or duplicates, from any voter. */
+export class EventFeed {
+  readonly #context: Context<{ readonly shop: FeedRows }>
+  readonly #listeners = new Set<() => void>()
+  #cancel: CancelTimer = () => undefined
+  #isStarting = false
+
+  constructor(context: Context<{ readonly shop: FeedRows }>) {
+    this.#context = context
+    context.log.handleQuery('feed', querySchema, (query) => this.#readLocal(query))
+    context.raftDriver.applied.on(() => {
+      this.#startIfSupported()
+      this.#notify()
+    })
+  }
+
+  /**
+   * Returns the events after a cursor, oldest first.
+   * @throws SoukError `too-old` if the cursor has expired, `other-timeline` (with `fork`) if it was lost in a restore,
+   * `conflict` while a member's release has no feed, or `no-primary`.
+   */
+  async read({ isCurrent = true, ...query }: FeedQuery): Promise<FeedPage> {
+    const request = { ...query, types: [...query.types], isCurrent }
+    const response = await this.#context.log.query({ kind: 'feed', ...request }, { current: isCurrent })
+    const page = responseSchema.parse(response)
+    if (!('problem' in page)) return page as FeedPage
+    const { problem, newest, fork } = page
+    if (fork !== undefined) {
+      const message = 'this event was lost in a restore or recovery, or is from another shop'
+      throw new SoukError('other-timeline', message, { newest, fork })
+    }
+    if (problem === 'too-old')
+      throw new SoukError('too-old', 'the feed no longer has all events since then', { newest })
+    throw new SoukError(
+      'conflict',
+      'the feed begins once every member runs Souk 0.4',
+      {},
+      { retryAfterSeconds: 1 },
+    )
+  }
+
+  /** Calls `listener` when there may be new events, and at least once per second. Returns the unsubscribe function. */
+  follow(listener: () => void): () => void {
+    if (this.#listeners.size === 0) this.#schedulePoll()
+    this.#listeners.add(listener)
+    return () => {
+      this.#listeners.delete(listener)
+      if (this.#listeners.size === 0) this.#cancel()
+    }
+  }
+
+  #schedulePoll(): void {
+    this.#cancel = this.#context.clock.timer(pollIntervalMs, () => {
+      this.#schedulePoll()
+      this.#notify()
+    })
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener()
+  }
+
+  /** On the primary, proposes `feed.begin` once all members support it. Called after every applied batch, so it retries. */
+  #startIfSupported(): void {
+    const { stores, log, members, logger } = this.#context
+    if (this.#isStarting || stores.shop.events.isStarted() || !log.isPrimary()) return
+    if (members.list().length === 0 || commonFeatureLevel(members.list()) < feedLevel) return
+    this.#isStarting = true
+    log
+      .propose('feed.begin' as CommandId, { kind: 'feed.begin' })
+      .catch((error: unknown) => logger.info({ reason: String(error) }, 'the feed could not begin yet'))
+      .finally(() => {
+        this.#isStarting = false
+      })
+  }
+
+  #readLocal({ after, types, limit, isCurrent }: FeedRequest): FeedResponse {
+    const { events: table, timelines } = this.#context.stores.shop
+    const newest = table.newest()
+    if (!table.isStarted()) return { problem: 'not-begun', newest }
+    if (after === 'latest') return { events: [], next: newest, isEnd: true }
+    const cursor = after ?? table.oldest() - 1
+    if (cursor < table.oldest() - 1) return { problem: 'too-old', newest }
+    const mayBeBehind = isCurrent !== true && cursor > newest
+    if (!mayBeBehind && !table.hasCursor(cursor))
+      return { problem: 'too-old', newest, fork: findFork(timelines.all(), cursor) }
+    const events: ShopEvent[] = []
+    let next = cursor
+    let sizeBytes = 0
+    for (const row of table.after(cursor, rowsMax)) {
+      if (events.length >= limit || sizeBytes >= pageSizeBytesMax) break
+      next = row.number
+      if (!matchesTypeFilter(types, row.type)) continue
+      const event = this.eventOf(row)
+      sizeBytes += estimateSize(event)
+      events.push(event)
+    }
+    return { events, next, isEnd: next >= newest }
+  }
+
+  /** Builds an event from its row and the current state of its subject. */
+  eventOf({ number, at_ms: atMs, type, subject, statuses }: EventRow): ShopEvent {
+    const { orders, accounts, products, timelines } = this.#context.stores.shop
+    const event = { number, at: formatInstant(atMs), type, subject }
+    if (type.startsWith('order.')) {
+      const order = orders.get(subject as OrderId)
+      return order === null
+        ? event
+        : { ...event, order: toHistoricalOrder(order, statuses ?? order.history.length) }
+    }
+    if (type.startsWith('account.')) {
+      const account = accounts.get(subject as UserId)
+      if (account === null) return event
+      const { id, email, name, sessionsSince = 0 } = account
+      const accountEvent = { ...event, account: name === undefined ? { id, email } : { id, email, name } }
+      const isResetValid = type === 'account.password-forgotten' && statuses === sessionsSince
+      return isResetValid ? { ...accountEvent, sessionsSince } : accountEvent
+    }
+    if (type === 'shop.restored') {
+      const fork = timelines.all().find(({ firstEvent }) => firstEvent === number)?.forkEvent ?? 0
+      return fork === 0 ? event : { ...event, fork }
+    }
+    const product = type.startsWith('product.') ? products.text(subject as Handle) : null
+    return product === null ? event : { ...event, product }
+  }
+}
+
+function toHistoricalOrder(order: OrderRecord, statuses: number): OrderRecord {
+  return { ...getOrderAtRevision(order, statuses), ...pickPersonalData(order) }
+}
+
+/** Estimates the JSON size of an event, in bytes. */
+function estimateSize({ order, product }: ShopEvent): number {
+  const lines = order?.lines ?? []
+  return 1_000 + (product?.length ?? 0) + lines.reduce((sum, { title }) => sum + title.length + 400, 0)
+}

@@ -1,0 +1,101 @@
+/**
+ * The file format that holds all sizes of an image: header length (4 bytes, big-endian), JSON header, then the sizes.
+ * The header lists each size's SHA-256, and the image's name is the header's hash, so a partial read can be verified.
+ */
+import { createHash } from 'node:crypto'
+import { z } from 'zod'
+import { text } from '../../util/id-schemas.ts'
+import type { ImageName, ImageSize } from './image.ts'
+import { imageSizeBytesMax } from './image.ts'
+
+const lengthSizeBytes = 4
+/** Each size takes about 90 bytes of header. */
+const headerSizeBytesMax = 1_020
+
+const positive = z.int().min(1)
+const headerSchema = z
+  .array(z.object({ width: positive, height: positive, sizeBytes: positive, hash: text().length(64) }))
+  .min(1)
+type Header = z.infer<typeof headerSchema>
+
+/** Reads a byte range, which is shorter at the end of the file. Returns null if the file does not exist. */
+export type ReadRange = (start: number, sizeBytes: number) => Promise<Uint8Array | null>
+
+function sha256Hex(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex')
+}
+
+/** Returns the content-addressed name of an image file, or null if the file is invalid. */
+export function computeImageName(file: Uint8Array): ImageName | null {
+  if (file.byteLength < lengthSizeBytes) return null
+  const endsAt = lengthSizeBytes + new DataView(file.buffer, file.byteOffset).getUint32(0)
+  const name = hashHeader(file.subarray(lengthSizeBytes, endsAt))
+  return isValidImageFile(name, file) ? name : null
+}
+
+function hashHeader(header: Uint8Array): ImageName {
+  return sha256Hex(header).slice(0, 32) as ImageName
+}
+
+/** Encodes an image's sizes, smallest first, as one file. The output is deterministic. */
+export function encodeImageFile(sizes: readonly ImageSize[]): { name: ImageName; file: Uint8Array } {
+  const parts: Header = sizes.map(({ width, height, bytes }) => ({
+    width,
+    height,
+    sizeBytes: bytes.byteLength,
+    hash: sha256Hex(bytes),
+  }))
+  const header = Buffer.from(JSON.stringify(parts))
+  const length = Buffer.alloc(lengthSizeBytes)
+  length.writeUInt32BE(header.byteLength)
+  return {
+    name: hashHeader(header),
+    file: Buffer.concat([length, header, ...sizes.map(({ bytes }) => bytes)]),
+  }
+}
+
+/** A matching hash does not imply valid JSON: a peer can name arbitrary bytes by their hash. */
+function parseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(bytes).toString())
+  } catch {
+    return null
+  }
+}
+
+/** Parses the header. Returns null if it is malformed or does not hash to `name`. */
+function readHeader(name: ImageName, start: Uint8Array): { head: Header; endsAt: number } | null {
+  if (start.byteLength < lengthSizeBytes) return null
+  const endsAt = lengthSizeBytes + new DataView(start.buffer, start.byteOffset).getUint32(0)
+  const head = start.subarray(lengthSizeBytes, endsAt)
+  if (endsAt > start.byteLength || hashHeader(head) !== name) return null
+  const parsed = headerSchema.safeParse(parseJson(head))
+  return parsed.success ? { head: parsed.data, endsAt } : null
+}
+
+/** Reads the smallest size that is at least `width` wide, or else the largest. Returns null if it is missing or corrupt. */
+export async function readSize(name: ImageName, width: number, read: ReadRange): Promise<ImageSize | null> {
+  const start = await read(0, lengthSizeBytes + headerSizeBytesMax)
+  const found = start === null ? null : readHeader(name, start)
+  if (found === null) return null
+  const { head, endsAt } = found
+  const wide = head.findIndex((part) => part.width >= width)
+  const index = wide === -1 ? head.length - 1 : wide
+  const part = head[index] as Header[number]
+  const from = head.slice(0, index).reduce((sum, { sizeBytes }) => sum + sizeBytes, endsAt)
+  const bytes = await read(from, part.sizeBytes)
+  return bytes === null || sha256Hex(bytes) !== part.hash ? null : { ...part, bytes }
+}
+
+/** Returns true if `file` is exactly the image `name`, with all hashes intact. */
+export function isValidImageFile(name: ImageName, file: Uint8Array): boolean {
+  if (file.byteLength > imageSizeBytesMax) return false
+  const found = readHeader(name, file)
+  if (found === null) return false
+  let { endsAt } = found
+  for (const { sizeBytes, hash } of found.head) {
+    if (sha256Hex(file.subarray(endsAt, endsAt + sizeBytes)) !== hash) return false
+    endsAt += sizeBytes
+  }
+  return endsAt === file.byteLength
+}

@@ -1,0 +1,196 @@
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { noPrimary } from '../../util/timing.ts'
+import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { ImageContext } from './context.ts'
+import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
+import type { ImageInventory } from './inventory.ts'
+import { imageSizeBytesMax } from './image.ts'
+import type { ImageName, ImageSize } from './image.ts'
+
+/** Enough to send 4 MB over a slow link between data centers. */
+const sendTimeoutMs = 10_000
+/** Overall deadline of an upload or fetch, for which a client is waiting. */
+const operationTimeoutMs = 15_000
+/** Applies even with `--cart-acks 1`, because a removed member hands off its carts but not its images. */
+const replicasMin = 2
+/** Limits concurrent on-demand fetches. Each takes about 10 MB, and any visitor can trigger them with unknown names. */
+const fetchesMax = 16
+
+/** The result of an upload. `acks` is the number of durable copies, and `wanted` is `--cart-acks`. */
+export type ImageUploadResult = { readonly name: ImageName; readonly acks: number; readonly wanted: number }
+
+/** The result of a fetch. `isAbsent` means that every live member reported having no intact copy. */
+export type FetchResult = { readonly file: Uint8Array | null; readonly isAbsent: boolean }
+
+/** Stores, replicates and serves images. An image that is missing locally is fetched from a peer on demand. */
+export class ImageService {
+  readonly #context: ImageContext
+  readonly #inventory: ImageInventory
+  /** In-flight fetches, so that concurrent requests for one image share a transfer. */
+  readonly #fetches = new Map<ImageName, Promise<FetchResult>>()
+  readonly #onDemandFetches = new Set<ImageName>()
+
+  constructor(context: ImageContext, inventory: ImageInventory) {
+    this.#context = context
+    this.#inventory = inventory
+    context.rpc.handle({
+      'picture-keep': async (_from, { picture, file }) => {
+        await this.#storeReplica(picture, Buffer.from(file, 'base64'), context.clusterTime.nowMs())
+        return {}
+      },
+      'picture-get': async (_from, { picture }) => {
+        const file = await this.readOwn(picture)
+        return { file: file === null ? null : Buffer.from(file).toString('base64') }
+      },
+    })
+  }
+
+  /**
+   * Stores an image (sizes smallest first) and replicates it to `--cart-acks` nodes, at least two. It succeeds with fewer
+   * copies if the other members are down or full.
+   * @throws SoukError `too-large`, `disk-full`, or `no-primary` if this node may have been removed from the cluster.
+   */
+  async add(sizes: readonly ImageSize[]): Promise<ImageUploadResult> {
+    const { clusterTime, members, selfId } = this.#context
+    if (members.isRemoved(selfId)) throw noPrimary('this node was removed from the cluster')
+    const { name, file } = encodeImageFile(sizes)
+    if (file.byteLength > imageSizeBytesMax)
+      throw new SoukError('too-large', `all sizes of a picture may have ${imageSizeBytesMax} bytes together`)
+    await this.#inventory.write(name, file, clusterTime.nowMs())
+    return { name, ...(await this.#replicate(name, file)) }
+  }
+
+  async #replicate(name: ImageName, file: Uint8Array): Promise<Omit<ImageUploadResult, 'name'>> {
+    const { clock, logger, members, rpc, failureDetector, selfId, nodeConfig } = this.#context
+    const wanted = nodeConfig.cartAcks
+    const request = {
+      kind: 'picture-keep',
+      picture: name,
+      file: Buffer.from(file).toString('base64'),
+    } as const
+    const endMs = clock.monotonicMs() + operationTimeoutMs
+    const others = this.#rankPeers()
+    const failed: MemberId[] = []
+    let acks = 1
+    // Sequential, so that no more members than necessary receive the file now. Anti-entropy does the rest.
+    while (acks < Math.max(replicasMin, wanted) && others.length > 0 && clock.monotonicMs() < endMs) {
+      const member = others.shift() as MemberId
+      try {
+        await rpc.request(member, request, { timeoutMs: sendTimeoutMs, lane: 'bulk' })
+        acks += 1
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        if (error.code !== 'disk-full') failed.push(member)
+        logger.debug({ member, reason: error.message }, 'a member did not take a new picture')
+      }
+    }
+    // This node may have been removed without knowing it yet. Peers would then never fetch its only copy.
+    if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
+      throw noPrimary('no other member took the image; upload it again')
+    if (acks < wanted) logger.warn({ picture: name, acks, wanted }, 'a new picture is on too few disks')
+    return { acks, wanted }
+  }
+
+  /**
+   * Returns the smallest size that is at least `width` wide, or else the largest. Returns null if no member has the image.
+   */
+  async size(name: ImageName, width: number): Promise<ImageSize | null> {
+    const { imageStorage } = this.#context
+    const own = await readSize(name, width, (start, sizeBytes) => imageStorage.read(name, start, sizeBytes))
+    if (own !== null) return own
+    const fetches = this.#onDemandFetches
+    if (fetches.size >= fetchesMax && !fetches.has(name))
+      throw new SoukError('overloaded', 'too many pictures are being fetched', {}, { retryAfterSeconds: 1 })
+    fetches.add(name)
+    const file = await this.file(name).finally(() => fetches.delete(name))
+    if (file === null) return null
+    return await readSize(name, width, async (start, sizeBytes) => file.subarray(start, start + sizeBytes))
+  }
+
+  /** Returns the image file from the local disk or a peer, or null if no member provides it. */
+  async file(name: ImageName): Promise<Uint8Array | null> {
+    return (await this.readOwn(name)) ?? (await this.fetch(name, this.#context.clusterTime.nowMs())).file
+  }
+
+  /** Reads and verifies the local file. If it is missing, corrupt or unreadable, schedules a new fetch and returns null. */
+  async readOwn(name: ImageName): Promise<Uint8Array | null> {
+    const { logger, imageStorage } = this.#context
+    const wasHeld = this.#inventory.has(name)
+    let reason: string
+    try {
+      const file = await imageStorage.read(name, 0, imageSizeBytesMax)
+      if (file !== null && isValidImageFile(name, file)) return file
+      reason = file === null ? 'missing' : 'damaged'
+    } catch (error) {
+      reason = String(error)
+    }
+    if (!wasHeld) return null
+    logger.warn({ picture: name, reason }, 'an image file is unusable; fetching it again')
+    this.#inventory.discard(name)
+    return null
+  }
+
+  /** Fetches an image from the first live member that has it, and stores it if there is disk space. */
+  async fetch(name: ImageName, neededAtMs: number): Promise<FetchResult> {
+    const known = this.#fetches.get(name)
+    if (known !== undefined) return await known
+    const fetching = this.#fetchFromPeers(name, neededAtMs).finally(() => this.#fetches.delete(name))
+    this.#fetches.set(name, fetching)
+    return await fetching
+  }
+
+  async #fetchFromPeers(name: ImageName, neededAtMs: number): Promise<FetchResult> {
+    const { clock, logger } = this.#context
+    const endMs = clock.monotonicMs() + operationTimeoutMs
+    const denied = new Set<MemberId>()
+    for (const member of this.#rankPeers()) {
+      if (clock.monotonicMs() > endMs) break
+      const response = await this.#requestImage(member, name)
+      if (response === null) continue
+      const file = Buffer.from(response.file ?? '', 'base64')
+      if (!isValidImageFile(name, file)) {
+        if (response.file !== null) logger.warn({ member, picture: name }, 'a member sent a damaged image')
+        denied.add(member)
+        continue
+      }
+      // The image can still be served if the local disk is full.
+      await this.#inventory.write(name, file, neededAtMs).catch((error: unknown) => {
+        logger.warn({ picture: name, reason: String(error) }, 'a picture of a member was not kept')
+      })
+      return { file, isAbsent: false }
+    }
+    return { file: null, isAbsent: this.#rankPeers().every((member) => denied.has(member)) }
+  }
+
+  /** Returns null if the member does not respond. */
+  async #requestImage(member: MemberId, picture: ImageName): Promise<PeerResponseOf<'picture-get'> | null> {
+    const { logger, rpc } = this.#context
+    try {
+      const options = { timeoutMs: sendTimeoutMs, lane: 'bulk' } as const
+      return await rpc.request(member, { kind: 'picture-get', picture }, options)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.debug({ member, picture, reason: error.message }, 'a member gave no answer about a picture')
+      return null
+    }
+  }
+
+  /** Returns the live peers in random order, those in other zones first. */
+  #rankPeers(): MemberId[] {
+    const { members, failureDetector, random, selfId } = this.#context
+    const zone = members.get(selfId)?.zone
+    const ranked = members
+      .list()
+      .filter(({ id }) => id !== selfId && failureDetector.alive(id))
+      .map((member) => ({ id: member.id, rank: random.next() + (member.zone === zone ? 1 : 0) }))
+    return ranked.toSorted((one, other) => one.rank - other.rank).map(({ id }) => id)
+  }
+
+  /** Verifies and stores an image sent by a peer. @throws SoukError `invalid-request` if it does not match its name. */
+  async #storeReplica(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {
+    if (!isValidImageFile(name, file))
+      throw new SoukError('invalid-request', 'the bytes are not those of the picture')
+    await this.#inventory.write(name, file, neededAtMs)
+  }
+}

@@ -1,0 +1,69 @@
+import { dayMs } from '../../util/ids.ts'
+import { repeatingTask, pause } from '../../util/timing.ts'
+import type { ImageContext } from './context.ts'
+import type { ImageInventory } from './inventory.ts'
+import type { ImageName } from './image.ts'
+import type { ImageService } from './images.ts'
+import { findReferences } from './references.ts'
+
+/** Retention of an unreferenced image, in case an administrator undoes a change or has not saved the product yet. */
+export const unreferencedRetentionMs = 90 * dayMs
+/** Pause after each scrubbed file, which limits reads to about 10 MB/s. */
+const scrubPauseMs = 50
+
+/** Runs two daily jobs: a scrubber that detects corrupt image files, and garbage collection of unreferenced images. */
+export class ImageMaintenance {
+  readonly #context: ImageContext
+  readonly #inventory: ImageInventory
+  readonly #images: Pick<ImageService, 'readOwn'>
+
+  constructor(context: ImageContext, inventory: ImageInventory, images: Pick<ImageService, 'readOwn'>) {
+    this.#context = context
+    this.#inventory = inventory
+    this.#images = images
+  }
+
+  start(): void {
+    const { clock, logger } = this.#context
+    const scrub = (): void => {
+      this.#scrub()
+        .catch((error: unknown) => logger.error({ error: String(error) }, 'images could not be scrubbed'))
+        .finally(() => clock.timer(dayMs, scrub))
+    }
+    scrub()
+    // No garbage collection on the first day: a node that has just started may have a stale catalog.
+    repeatingTask(this.#context, dayMs, () => this.collectGarbage(), 'old pictures could not be deleted')
+  }
+
+  async #scrub(): Promise<void> {
+    await this.#inventory.load()
+    for (const { name } of this.#inventory.all().take(this.#inventory.count)) {
+      await this.#images.readOwn(name)
+      await pause(this.#context.clock, scrubPauseMs)
+    }
+  }
+
+  /** Returns all images that products and settings currently reference. */
+  async named(): Promise<Set<ImageName>> {
+    const names = new Set<ImageName>()
+    for await (const { name } of findReferences(this.#context)) names.add(name)
+    return names
+  }
+
+  /** Deletes images that have been unreferenced for longer than the retention period. */
+  async collectGarbage(): Promise<void> {
+    const { clusterTime, logger } = this.#context
+    await this.#inventory.load()
+    const referenced = await this.named()
+    const nowMs = clusterTime.persistedMs()
+    let deleted = 0
+    for (const { name, neededAtMs } of this.#inventory.all()) {
+      if (referenced.has(name)) await this.#inventory.markNeeded(name, nowMs)
+      else if (neededAtMs < nowMs - unreferencedRetentionMs) {
+        await this.#inventory.delete(name)
+        deleted += 1
+      }
+    }
+    if (deleted > 0) logger.info({ deleted }, 'deleted pictures that no product has named for long')
+  }
+}

@@ -1,0 +1,25 @@
+import type { ImageContext } from './context.ts'
+import { findImageNames } from './image.ts'
+import type { ImageName } from './image.ts'
+
+/** Products read per event loop tick. */
+const productsPerTick = 200
+
+/** A reference to an image. `readOwner` returns the product's handle or the setting's name. */
+export type ImageReference = { readonly name: ImageName; readonly readOwner: () => string }
+
+/** Yields every image reference in the settings and the catalog, without blocking the event loop. */
+export async function* findReferences({
+  clock,
+  stores: { shop },
+}: Pick<ImageContext, 'clock' | 'stores'>): AsyncGenerator<ImageReference> {
+  for (const setting of shop.settings.since(0, Number.MAX_SAFE_INTEGER))
+    for (const name of findImageNames(setting.json)) yield { name, readOwner: () => setting.name }
+  let count = 0
+  for (const text of shop.products.texts()) {
+    const readOwner = (): string => (JSON.parse(text) as { handle: string }).handle
+    for (const name of findImageNames(text)) yield { name, readOwner }
+    count += 1
+    if (count % productsPerTick === 0) await new Promise<void>((resolve) => clock.defer(resolve))
+  }
+}

@@ -1,0 +1,312 @@
+import type { Backlog } from '../../core/cluster/backlog.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { CatalogVersion, MemberId } from '../../util/ids.ts'
+import { CoalescedTask, Watermark, every, repeatingTask, yieldToEventLoop } from '../../util/timing.ts'
+import type { ImageContext } from './context.ts'
+import type { StoredImage } from './storage.ts'
+import { nextWindow } from './fetch-window.ts'
+import type { Transfer } from './fetch-window.ts'
+import type { ImageInventory } from './inventory.ts'
+import { unreferencedRetentionMs } from './maintenance.ts'
+import { findImageNames } from './image.ts'
+import type { ImageName } from './image.ts'
+import type { ImageService } from './images.ts'
+import { findReferences } from './references.ts'
+
+/** Retry interval after a failed request or write. Other work is triggered by events. */
+const retryIntervalMs = 2_000
+/** Absent images are retried, because an operator may restore a file, and older releases don't announce theirs. */
+const retryAbsentIntervalMs = 600_000
+const listTimeoutMs = 2_000
+/** How long a comparison waits for newly found images. Shorter than the timeout of the member removal that requests it. */
+const catchUpTimeoutMs = 1_000
+const checkFilesIntervalMs = 30_000
+/** Minimum interval between reviews of absent images, because each scans the whole catalog. */
+const reviewIntervalMs = 5_000
+const productsLoggedMax = 20
+
+/** The cursor reached in a peer's image list, and the cursor that its heartbeat announced when the listing started. */
+type Listing = { readonly cursor: string | null; readonly announced: string | undefined }
+
+/**
+ * Anti-entropy for images: fetches every image that a peer lists or the shop references, and reports the remaining backlog.
+ */
+export class ImageSync {
+  readonly #context: ImageContext
+  readonly #inventory: ImageInventory
+  readonly #images: Pick<ImageService, 'fetch' | 'readOwn'>
+  readonly #rounds: CoalescedTask
+  readonly #listings = new Map<MemberId, Listing>()
+  /** The fetch queue. Wanting an image again replaces its entry object, which an in-flight fetch detects. */
+  readonly #wanted = new Map<ImageName, StoredImage>()
+  /** Images that every live member has reported missing. */
+  readonly #absent = new Map<ImageName, StoredImage>()
+  /** The catalog version up to which references were collected. Null if a full scan is needed. */
+  #scanned: CatalogVersion | null = null
+  /** Counts snapshot installations, to detect one that invalidates a running scan. */
+  #replacements = 0
+  /** The catalog version at the last review of `#absent`. Null if `#absent` has grown since. */
+  #reviewed: CatalogVersion | null = null
+  #reviewedAtMs = Number.NEGATIVE_INFINITY
+  /** Counts the rounds that ended with an empty backlog. */
+  #completeRounds = 0
+  readonly #caughtUp: Watermark
+  #loggedCount = 0
+  #window = 1
+  #isReportedBehind = false
+
+  constructor(
+    context: ImageContext,
+    inventory: ImageInventory,
+    images: Pick<ImageService, 'fetch' | 'readOwn'>,
+  ) {
+    this.#context = context
+    this.#inventory = inventory
+    this.#images = images
+    this.#rounds = new CoalescedTask(context.clock, () => this.#runRound())
+    this.#caughtUp = new Watermark(context.clock, () => this.#completeRounds)
+    context.failureDetector.says(() => {
+      this.#isReportedBehind = this.#isBehind()
+      const imageCursor = inventory.cursor()
+      return imageCursor === null ? {} : { imageCursor }
+    })
+    context.replication.register('images', {
+      backlog: () => this.#backlog(),
+      compareWith: (member) => this.#compareWith(member),
+    })
+    context.rpc.handle({
+      'image-list': async (_from, { after }) => {
+        await inventory.load()
+        return inventory.page(after)
+      },
+    })
+  }
+
+  start(): void {
+    const { catalogFeed, clock, members, failureDetector, stores } = this.#context
+    const wake = (): void => {
+      if (this.#isBehind() || this.#isReviewDue()) this.#rounds.schedule()
+    }
+    stores.shop.replaced.on(() => {
+      this.#scanned = null
+      this.#replacements += 1
+      wake()
+    })
+    this.#inventory.lost.on((image) => {
+      this.#want(image)
+      wake()
+    })
+    this.#inventory.added.on((name) => this.#absent.delete(name))
+    failureDetector.changed.on((_member, isAlive) => {
+      if (isAlive) this.#retryAbsent()
+      wake()
+    })
+    members.changed.on(() => {
+      for (const id of this.#listings.keys()) if (members.get(id) === null) this.#listings.delete(id)
+      this.#retryAbsent()
+      wake()
+    })
+    catalogFeed.changed.on(() => {
+      // Scans synchronously, so that a change without new images never makes this node report a backlog.
+      if (this.#scanned === catalogFeed.state().version - 1) this.#scanVersion(this.#scanned + 1)
+      wake()
+    })
+    failureDetector.heard.on((_message, from) => {
+      if (this.#hasNewImages(from) || (this.#isReportedBehind && !this.#isBehind())) this.#rounds.schedule()
+    })
+    every(clock, retryIntervalMs, wake)
+    every(clock, retryAbsentIntervalMs, () => this.#retryAbsent())
+    const checkFiles = (): Promise<void> => this.#inventory.checkFiles()
+    repeatingTask(this.#context, checkFilesIntervalMs, checkFiles, 'the image directory could not be read')
+    wake()
+  }
+
+  /** Returns all images on this node or any live member, referenced or not, for a backup. */
+  async listAll(): Promise<Set<ImageName>> {
+    await this.#inventory.load()
+    await this.#listPeers(this.#livePeers())
+    const names = new Set(this.#wanted.keys())
+    for (const { name } of this.#inventory.all()) names.add(name)
+    return names
+  }
+
+  #backlog(): Omit<Backlog, 'kind'> {
+    const isReviewed = this.#reviewed !== null
+    const pending = this.#wanted.size + (isReviewed ? 0 : this.#absent.size)
+    const total = this.#inventory.count + this.#wanted.size + this.#absent.size
+    return { pending, total, unavailable: isReviewed ? this.#absent.size : 0, isBehind: this.#isBehind() }
+  }
+
+  #isBehind(): boolean {
+    return (
+      this.#scanned !== this.#context.catalogFeed.state().version ||
+      this.#wanted.size > 0 ||
+      (this.#absent.size > 0 && this.#reviewed === null) ||
+      this.#livePeers().some((id) => this.#context.failureDetector.get(id) === null || this.#hasNewImages(id))
+    )
+  }
+
+  #livePeers(): MemberId[] {
+    const { members, failureDetector, selfId } = this.#context
+    return members.list().flatMap(({ id }) => (id !== selfId && failureDetector.alive(id) ? [id] : []))
+  }
+
+  #hasNewImages(member: MemberId): boolean {
+    const announced = this.#context.failureDetector.get(member)?.imageCursor
+    const listing = this.#listings.get(member)
+    return announced !== undefined && announced !== listing?.announced && announced !== listing?.cursor
+  }
+
+  #want(image: StoredImage): void {
+    this.#absent.delete(image.name)
+    if (!this.#inventory.has(image.name)) this.#wanted.set(image.name, { ...image })
+  }
+
+  #retryAbsent(): void {
+    for (const image of this.#absent.values()) this.#want(image)
+  }
+
+  async #compareWith(member: MemberId): Promise<void> {
+    if (!this.#context.failureDetector.alive(member))
+      throw new SoukError('conflict', 'the member is out of reach')
+    await this.#inventory.checkFiles()
+    try {
+      await this.#list(member)
+    } catch (error) {
+      // Older releases don't support `image-list`. Their referenced images are found through the catalog.
+      if (!isSoukError(error) || error.code !== 'invalid-request') throw error
+    }
+    // Waits for a round: under steady uploads every listing finds new images, so an immediate report would never be clean.
+    this.#rounds.schedule()
+    await this.#caughtUp.reached(this.#completeRounds + 1, catchUpTimeoutMs)
+  }
+
+  async #runRound(): Promise<void> {
+    const { clock, logger, failureDetector } = this.#context
+    try {
+      await this.#inventory.load()
+      await this.#listPeers(this.#livePeers().filter((id) => this.#hasNewImages(id)))
+      await this.#scanCatalog()
+      if (await this.#fetchWindow()) return this.#rounds.schedule()
+      if (this.#isReviewDue()) await this.#review()
+      if (clock.isStopped || this.#isBehind()) return
+      this.#completeRounds += 1
+      this.#caughtUp.notify()
+      if (this.#isReportedBehind) failureDetector.announce()
+    } catch (error) {
+      if (!clock.isStopped) logger.error({ error: String(error) }, 'images could not be synchronized')
+    }
+  }
+
+  async #listPeers(rpc: readonly MemberId[]): Promise<void> {
+    const lists = rpc.map((member) =>
+      this.#list(member).catch((error: unknown) => {
+        if (!isSoukError(error)) throw error
+        this.#context.logger.debug({ member, reason: error.message }, 'a member did not list its images')
+      }),
+    )
+    await Promise.all(lists)
+  }
+
+  async #list(member: MemberId): Promise<void> {
+    const { clusterTime, rpc, failureDetector } = this.#context
+    const announced = failureDetector.get(member)?.imageCursor
+    for (let isLast = false; !isLast;) {
+      const before = this.#listings.get(member)
+      const request = { kind: 'image-list', after: before?.cursor ?? null } as const
+      const page = await rpc.request(member, request, { timeoutMs: listTimeoutMs, lane: 'bulk' })
+      // Skips expired images, so that a member that has not collected its garbage yet can't resurrect them.
+      const expiredBeforeMs = clusterTime.persistedMs() - unreferencedRetentionMs
+      for (const image of page.images)
+        if (image.neededAtMs >= expiredBeforeMs || this.#absent.has(image.name)) this.#want(image)
+      isLast = page.isLast
+      this.#listings.set(member, { cursor: page.cursor, announced: isLast ? announced : before?.announced })
+    }
+  }
+
+  /** Queues the images that one catalog version references. Falls back to a full scan if the version is not retained. */
+  #scanVersion(version: CatalogVersion): void {
+    const { clusterTime, stores } = this.#context
+    const text = stores.shop.versions.text(version)
+    for (const name of findImageNames(text ?? '')) this.#want({ name, neededAtMs: clusterTime.nowMs() })
+    this.#scanned = text === null ? null : version
+  }
+
+  async #scanCatalog(): Promise<void> {
+    const { catalogFeed, clock, clusterTime } = this.#context
+    while (this.#scanned !== null && this.#scanned < catalogFeed.state().version) {
+      this.#scanVersion(this.#scanned + 1)
+      await yieldToEventLoop(clock)
+    }
+    const { version } = catalogFeed.state()
+    if (this.#scanned === version) return
+    const replacements = this.#replacements
+    for await (const { name } of findReferences(this.#context))
+      this.#want({ name, neededAtMs: clusterTime.nowMs() })
+    if (replacements === this.#replacements) this.#scanned = version
+  }
+
+  /** Fetches the next window of images concurrently. Returns true if at least one was stored or found to be absent. */
+  async #fetchWindow(): Promise<boolean> {
+    const { clock } = this.#context
+    const images = [...this.#wanted.values().take(this.#window)]
+    if (images.length === 0) return false
+    const startedAtMs = clock.monotonicMs()
+    const attempts = images.map(async (image): Promise<Transfer[]> => {
+      const sizeBytes = await this.#fetch(image)
+      return sizeBytes === null ? [] : [{ sizeBytes, durationMs: clock.monotonicMs() - startedAtMs }]
+    })
+    const transfers = (await Promise.all(attempts)).flat()
+    this.#window = nextWindow(transfers)
+    return transfers.length > 0
+  }
+
+  /** Returns the number of bytes transferred. On failure, moves the image to the back of the queue and returns null. */
+  async #fetch(image: StoredImage): Promise<number | null> {
+    const { name, neededAtMs } = image
+    if (!this.#inventory.has(name) && (await this.#images.readOwn(name)) !== null) this.#inventory.adopt(name)
+    const result = this.#inventory.has(name) ? null : await this.#images.fetch(name, neededAtMs)
+    const latest = this.#wanted.get(name) ?? image
+    this.#wanted.delete(name)
+    if (this.#inventory.has(name)) return result?.file?.byteLength ?? 0
+    if (result?.isAbsent === true && latest === image) {
+      this.#absent.set(name, image)
+      this.#reviewed = null
+      return 0
+    }
+    this.#wanted.set(name, latest)
+    return result?.isAbsent === true ? 0 : null
+  }
+
+  #isReviewDue(): boolean {
+    const { catalogFeed, clock } = this.#context
+    if (this.#absent.size === 0) return false
+    if (this.#reviewed === null) return true
+    const hasChanged = this.#reviewed !== catalogFeed.state().version
+    return hasChanged && clock.monotonicMs() - this.#reviewedAtMs >= reviewIntervalMs
+  }
+
+  /** Drops absent images that are unreferenced, unless a member that is down may have them. Logs the referenced ones. */
+  async #review(): Promise<void> {
+    const { catalogFeed, clock, logger, members } = this.#context
+    const { version } = catalogFeed.state()
+    const referenced = new Set<ImageName>()
+    const products = new Set<string>()
+    for await (const { name, readOwner } of findReferences(this.#context)) {
+      if (!this.#absent.has(name)) continue
+      referenced.add(name)
+      if (products.size < productsLoggedMax) products.add(readOwner())
+    }
+    const areAllAlive = this.#livePeers().length >= members.list().length - 1
+    for (const name of this.#absent.keys())
+      if (areAllAlive && !referenced.has(name)) this.#absent.delete(name)
+    this.#reviewed = version
+    this.#reviewedAtMs = clock.monotonicMs()
+    if (areAllAlive && referenced.size > 0 && referenced.size !== this.#loggedCount)
+      logger.warn(
+        { images: referenced.size, products: [...products] },
+        'no member has some images that are in use',
+      )
+    if (areAllAlive) this.#loggedCount = referenced.size
+  }
+}

@@ -1,0 +1,189 @@
+import type { OrderRows } from './orders-table.ts'
+import { hash as hashOnce } from 'node:crypto'
+import type { CartDocument, CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../../crdt/cart.ts'
+import { titleLengthMax } from '../../../crdt/cart.ts'
+import { fullTitle } from '../catalog/product.ts'
+import { toLegacyContact, orderIntentSchema, pickPersonalData } from './order.ts'
+import type { OrderRecord, OrderRequest, PersonalData } from './order.ts'
+import { findEvidence, stripIntent } from './refusals.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import { atShownPrices, cartHash, cartTotal, decodeCartToken } from '../carts/pricing.ts'
+import { SoukError, assert } from '../../util/errors.ts'
+import { compiled } from '../../util/id-schemas.ts'
+import type { OrderId, Tag, UserId } from '../../util/ids.ts'
+
+/** 128 bits, so that the ids of different keys never collide. */
+const orderIdDigits = 32
+
+function hashParts(parts: readonly unknown[]): string {
+  return hashOnce('sha256', JSON.stringify(parts), 'hex')
+}
+
+/** Derives the order id from the user and the idempotency key, so every retry on any node names the same order. */
+export function computeOrderId(user: UserId, key: string): OrderId {
+  return `o${hashParts(['order', user, key]).slice(0, orderIdDigits)}` as OrderId
+}
+
+/** Hashes a checkout request, to detect a reused key. The hash must stay the same across releases. */
+function requestHash({ hash, contact, note }: OrderRequest): string {
+  const { name, email, address } = toLegacyContact(contact ?? {})
+  return hashParts(['order-request', hash, [name ?? null, email ?? null, address ?? null], note ?? null])
+}
+
+/** Returns whether the request matches `bodyHash`. An order cancelled before placement has none and matches any. */
+export function isSameRequest(bodyHash: string, request: OrderRequest): boolean {
+  return bodyHash === '' || bodyHash === requestHash(request)
+}
+
+/** Creates the error for an Idempotency-Key that was used with a different request. */
+export function keyReused(): SoukError {
+  return new SoukError('key-reused', 'this Idempotency-Key was used for another order')
+}
+
+type CheckoutInput = {
+  readonly user: UserId
+  readonly id: OrderId
+  readonly request: OrderRequest
+  readonly complete: boolean
+  readonly catalog: Pick<OrderRows, 'products' | 'versions'>
+  readonly currency: string
+  readonly nowMs: number
+}
+
+/** An intent to propose. `evidence` is the part for which this node expects a refusal, or null. */
+export type Proposal = { readonly intent: OrderIntent; readonly evidence: OrderIntent | null }
+
+type CheckoutResult =
+  /** `isRefusal`: the log is expected to refuse the intent, unless it already has this order. */
+  | ({ readonly kind: 'intent'; readonly isRefusal: boolean } & Proposal)
+  /** The cart differs from what was shown, but this replica may be missing entries, so no verdict is possible. */
+  | { readonly kind: 'incomplete' }
+
+type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'lines' | 'tags' | 'dots' | 'verdict'>
+type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesShown: boolean }
+
+/** Adds the titles and current prices from this node's catalog. */
+function priceLines(lines: readonly CartLine[], catalog: CheckoutInput['catalog']): IntentLine[] {
+  return lines.map(({ sku, quantity }) => {
+    const info = catalog.products.sku(sku)
+    const title = info === null ? sku : fullTitle(info)
+    return {
+      sku,
+      quantity,
+      unitPrice: info?.price ?? 0,
+      title: title.slice(0, titleLengthMax).toWellFormed(),
+    }
+  })
+}
+
+/** Prices the lines as the shopper saw them if only prices have changed since, and otherwise at current prices. */
+function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }: CheckoutInput): PricedCart {
+  const current = priceLines(lines, catalog)
+  const shown = decodeCartToken(request.hash)
+  const atShown = atShownPrices(current, shown.prices)
+  // Stale prices pass here; the state machine refuses them and reports the old and new price.
+  const priced = atShown !== null && cartHash(atShown, currency) === shown.hash ? atShown : current
+  const seenHash = cartHash(priced, currency)
+  return { cartHash: seenHash, lines: priced, matchesShown: priced.length > 0 && seenHash === shown.hash }
+}
+
+function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
+  const { lines, tags, dots } = document.checkout()
+  const { matchesShown: isShown, ...seen } = priceAsShown(lines, input)
+  if (isShown || (lines.length > 0 && input.request.hash === '*'))
+    return { ...seen, tags, dots, verdict: 'agreed' }
+  return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
+}
+
+/** Finds an earlier order of exactly the shown cart, so that the log can refuse this one as `already-sold`. */
+function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
+  for (const { lines, tags, dots } of document.ordered()) {
+    const { matchesShown: isShown, ...seen } = priceAsShown(lines, input)
+    if (isShown) return { ...seen, tags, dots, verdict: 'agreed' }
+  }
+  return null
+}
+
+/** Creates the order intent for a cart, without changing the cart. @throws `too-large` if it exceeds an order's limits */
+export function createIntent(document: CartDocument, input: CheckoutInput): CheckoutResult {
+  const { user, id, request, catalog, currency, nowMs } = input
+  const now = snapshotCart(document, input)
+  const sold = now.verdict === 'agreed' ? null : findSoldCart(document, input)
+  if (now.verdict !== 'agreed' && sold === null && !input.complete) return { kind: 'incomplete' }
+  const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
+  if (verdict === 'agreed' && cartTotal(lines) === Number.MAX_SAFE_INTEGER)
+    throw new SoukError('too-large', 'the total of this cart is more than can be counted exactly')
+  const intent = compiled(orderIntentSchema).safeParse({
+    id,
+    user,
+    bodyHash: requestHash(request),
+    cartHash: seenHash,
+    currency,
+    lines,
+    tags,
+    dots,
+    ...pickPersonalData(request),
+    catalogVersion: catalog.versions.current().version,
+    verdict,
+    createdAtMs: Math.floor(nowMs),
+  })
+  // Validate before proposing: a log entry that does not parse would stop every voter.
+  if (!intent.success) throw new SoukError('too-large', 'this cart is too large for one order')
+  const whole = intent.data as OrderIntent
+  if (verdict !== 'agreed')
+    return { kind: 'intent', intent: stripIntent(whole), evidence: null, isRefusal: true }
+  const evidence = findEvidence(whole, catalog.products, sold !== null)
+  return { kind: 'intent', intent: whole, evidence, isRefusal: sold !== null }
+}
+
+/** Validates an intent that was read from a cart. Returns null if it must not be proposed. */
+export function validateIntent(intent: OrderIntent): OrderIntent | null {
+  const parsed = compiled(orderIntentSchema).safeParse(intent)
+  return parsed.success ? (parsed.data as OrderIntent) : null
+}
+
+/** Returns the `pending` order that the shopper sees until the intent is committed. */
+export function pendingOrder(intent: OrderIntent): OrderRecord {
+  const createdAt = formatInstant(intent.createdAtMs)
+  const lines = intent.lines.map(({ sku, title, quantity, unitPrice }) => ({
+    sku,
+    title: title ?? sku,
+    quantity,
+    unitPrice,
+  }))
+  const total = lines.reduce((sum, line) => sum + line.quantity * line.unitPrice, 0)
+  return {
+    id: intent.id,
+    number: null,
+    user: intent.user,
+    status: 'pending',
+    bodyHash: intent.bodyHash,
+    currency: intent.currency,
+    lines,
+    total: Number.isSafeInteger(total) ? total : 0,
+    catalogVersion: intent.catalogVersion,
+    createdAt,
+    history: [{ status: 'pending', at: createdAt, by: 'user' }],
+    ...pickPersonalData(intent),
+  }
+}
+
+/** Adds personal data that the caller knows to a command result, which omits it. */
+export function withContact(order: OrderRecord, known: PersonalData): OrderRecord {
+  return { ...pickPersonalData(known), ...order }
+}
+
+/** Converts a committed order to the outcome that carts record. `tags` must be the order's, not a local intent's. */
+export function toOrderOutcome(
+  {
+    status,
+    reason,
+    soldTags,
+  }: Pick<OrderRecord, 'status' | 'soldTags'> & { reason?: string | null | undefined },
+  tags: readonly Tag[],
+): OrderOutcome {
+  assert(status !== 'pending', 'the log answers only with what it decided')
+  if (status === 'refused') return { status, reason: reason ?? 'cart-changed', soldTags: soldTags ?? {} }
+  // An order with tags was placed; its entries stay sold even if it was cancelled later.
+  return tags.length > 0 ? { status: 'placed', tags } : { status: 'cancelled' }
+}

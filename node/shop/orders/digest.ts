@@ -1,0 +1,17 @@
+import type { OrderRecord } from './order.ts'
+
+/** Returns the digest input for an order. It omits contact and note, which can be erased. */
+export function orderText(order: OrderRecord): string {
+  return JSON.stringify([
+    order.id,
+    order.number,
+    order.user,
+    order.status,
+    order.currency,
+    order.lines.map((line) => [line.sku, line.title, line.quantity, line.unitPrice]),
+    order.total,
+    order.reason ?? null,
+    // Omitted when absent, so that the digest matches that of release 0.3, which has no payments.
+    ...(order.payment === undefined ? [] : [order.payment]),
+  ])
+}

@@ -1,0 +1,51 @@
+import { z } from 'zod'
+import { shownCartLengthMax } from '../carts/cart.ts'
+import { cartViewSchema, keySchema } from '../carts/messages.ts'
+import { homeRequestFields } from '../../core/homes/messages.ts'
+import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import type { RequestTypes } from '../../core/network/messages.ts'
+import { contactSchema, noteLengthMax, orderRecordSchema, orderStatusSchema } from './order.ts'
+import type { OrderRequest } from './order.ts'
+
+const index = z.int().min(0)
+
+const orderRequestSchema = z.object({
+  key: keySchema,
+  hash: text().max(shownCartLengthMax),
+  contact: contactSchema.optional(),
+  note: text().max(noteLengthMax).optional(),
+}) as z.ZodType<OrderRequest>
+
+/** The RPCs of the orders module. */
+export const orderRequests = {
+  'order-place': {
+    request: z.object({ ...homeRequestFields, request: orderRequestSchema }),
+    response: z.object({ order: orderRecordSchema, cart: cartViewSchema.optional() }),
+  },
+  /** Returns the user's pending orders as far as the receiver knows them. */
+  'pending-orders': {
+    request: z.object({ user: userIdSchema }),
+    response: z.object({ orders: z.array(z.unknown()) }),
+  },
+  /** Returns order outcomes after a watermark, in log order. */
+  'sold-since': {
+    request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
+    response: z.object({
+      items: z.array(
+        z.object({
+          index,
+          user: userIdSchema,
+          order: orderIdSchema,
+          status: orderStatusSchema.exclude(['pending']),
+          reason: text().nullable(),
+          tags: z.array(tagSchema),
+        }),
+      ),
+      throughIndex: index,
+    }),
+  },
+} as const
+
+declare module '../../core/network/messages.ts' {
+  interface PeerRequests extends RequestTypes<typeof orderRequests> {}
+}

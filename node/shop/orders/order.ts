@@ -1,0 +1,280 @@
+import { z } from 'zod'
+import type { OrderIntent } from '../../../crdt/cart.ts'
+import { addressLengthMax, addressSchema } from '../accounts/account.ts'
+import { orderLinesMax } from '../carts/cart.ts'
+import type { CartView } from '../carts/cart.ts'
+import {
+  orderIdSchema,
+  skuSchema,
+  tagSchema,
+  text,
+  userIdSchema,
+  omitUndefined,
+} from '../../util/id-schemas.ts'
+import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
+import { currencySchema, priceAmountMax } from '../../util/money.ts'
+
+/** Schema of an order's contact: a shipping address and an e-mail. */
+export const contactSchema = addressSchema.extend({ email: text().max(254).optional() })
+/** The recipient, shipping address and e-mail of an order. */
+export type Contact = z.infer<typeof contactSchema>
+/** The feature level that introduced contact fields besides name, e-mail and address. */
+export const contactLevel = 7
+
+/** Converts a contact to the format of release 0.2, where the whole postal address is one text. */
+export function toLegacyContact(contact: Contact): Contact {
+  const { name, email, address, postalCode, city, region, country, phone } = contact
+  const place = [postalCode, city].filter((text) => text !== undefined).join(' ')
+  const lines = [address, place, region, country, phone].filter((text) => text !== undefined && text !== '')
+  const text = lines.join('\n').slice(0, addressLengthMax).toWellFormed()
+  return omitUndefined({ name, email, address: text === '' ? address : text })
+}
+/** Longest order note, in characters. */
+export const noteLengthMax = 2_000
+
+/** Schema of a shipment. `carrier` is free text; the pages recognize some names. */
+export const shipmentSchema = z.object({
+  carrier: text().max(100).optional(),
+  tracking: text().max(100).optional(),
+})
+/** The carrier and tracking number of a shipped order. */
+export type Shipment = z.infer<typeof shipmentSchema>
+
+/** Schema of an order intent, as stored in the outbox, the cart document and `order.place`. */
+export const orderIntentSchema: z.ZodType<OrderIntent> = z.object({
+  id: orderIdSchema,
+  user: userIdSchema,
+  /** Hash of the request, to detect a reused idempotency key. */
+  bodyHash: text().max(64),
+  /** Hash of the cart as the home server computed it at checkout. */
+  cartHash: text().max(64),
+  currency: currencySchema,
+  lines: z
+    .array(
+      z.object({
+        sku: skuSchema,
+        quantity: z.int().min(1).max(1_000_000),
+        unitPrice: z.int().min(0).max(priceAmountMax),
+        title: text().max(1_100).optional(),
+      }),
+    )
+    .max(orderLinesMax),
+  tags: z.array(tagSchema).max(5_000),
+  dots: z.array(text().max(200)).max(5_000),
+  contact: contactSchema.optional(),
+  note: text().max(noteLengthMax).optional(),
+  catalogVersion: z.int().min(0),
+  /** The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order. */
+  verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
+  createdAtMs: z.number().min(0),
+})
+
+/** Schema of an order's status. Release 0.3 does not know `paid` and `refunded`. */
+export const orderStatusSchema = z.enum([
+  'pending',
+  'placed',
+  'paid',
+  'shipped',
+  'cancelled',
+  'refunded',
+  'refused',
+])
+/** The status of an order. `pending` means that it is not committed yet. */
+export type OrderStatus = z.infer<typeof orderStatusSchema>
+/** Schema of the transitions that an order can take after it was placed. */
+export const orderStepSchema = orderStatusSchema.extract(['paid', 'shipped', 'cancelled', 'refunded'])
+/** A transition of a placed order, named by its target status. */
+export type OrderStep = z.infer<typeof orderStepSchema>
+/** Schema of an order's payment state. `refund-due` means that the shop owes the shopper money. */
+export const orderPaymentSchema = z.enum(['paid', 'refund-due', 'refunded'])
+/** The payment state of an order. */
+export type OrderPayment = z.infer<typeof orderPaymentSchema>
+/** The feature level that introduced payments and `order.change`. */
+export const paymentLevel = 8
+/** The feature level of `order.refuse`. */
+export const refusalLevel = 9
+/** Longest payment or refund reference from a provider or bank. */
+export const referenceLengthMax = 200
+/** Longest name of a staff member or API key. */
+export const staffNameLengthMax = 60
+/** Schema of the reasons for refusing an order. Each is also an HTTP problem code. */
+export const refusalReasonSchema = z.enum([
+  'price-changed',
+  'not-for-sale',
+  'cart-changed',
+  'empty-cart',
+  'already-sold',
+])
+/** Why an order was refused. */
+export type RefusalReason = z.infer<typeof refusalReasonSchema>
+
+/** Schema of the filter on open (placed or paid) orders: all, those that await payment, or the rest. */
+export const openOrdersSchema = z.enum(['any', 'unpaid', 'paid'])
+/** A filter on open orders by whether they await payment. */
+export type OpenOrders = z.infer<typeof openOrdersSchema>
+
+/** Schema of a stored order. Amounts are in minor units of `currency`. */
+export const orderRecordSchema = z.object({
+  id: orderIdSchema,
+  /** The sequential order number; null if the order was never placed. */
+  number: text().nullable(),
+  user: userIdSchema,
+  status: orderStatusSchema,
+  bodyHash: text(),
+  currency: currencySchema,
+  lines: z.array(z.object({ sku: skuSchema, title: text(), quantity: z.int(), unitPrice: z.int() })),
+  total: z.int(),
+  catalogVersion: z.int(),
+  createdAt: text(),
+  placedAt: text().optional(),
+  reason: refusalReasonSchema.optional(),
+  /** For `price-changed` and `not-for-sale`: the old and new unit price per SKU (`new` is null if not for sale). */
+  changes: z.array(z.object({ sku: text(), old: z.int(), new: z.int().nullable() })).optional(),
+  /** For `already-sold`: an order that bought some of the cart entries. `soldTags` has the order for each entry. */
+  soldTo: orderIdSchema.optional(),
+  soldTags: z.record(text(), orderIdSchema).optional(),
+  /** Absent until a payment is recorded. */
+  payment: orderPaymentSchema.optional(),
+  /** The order's transitions, each with its target status. The length is the order's revision. */
+  history: z.array(
+    z.object({
+      status: orderStatusSchema,
+      at: text(),
+      by: z.enum(['system', 'user', 'admin']),
+      /** The name of the administrator or API key. */
+      name: text().optional(),
+      reference: text().optional(),
+    }),
+  ),
+  contact: contactSchema.optional(),
+  note: text().optional(),
+  shipment: shipmentSchema.optional(),
+  /** Set if the customer was erased. The personal data is deleted when the order closes. */
+  erasure: z.literal('pending').optional(),
+})
+/** An order with its lines, status history and personal data. */
+export type OrderRecord = z.infer<typeof orderRecordSchema>
+
+/** A transition that an administrator or an integration requests. */
+export type OrderChange = {
+  to: OrderStep
+  /** The name of the administrator or API key. */
+  by?: string
+  /** The payment or refund reference, required for those transitions. It also makes them idempotent. */
+  reference?: string
+  /** Precondition: the order's current revision (optimistic concurrency). */
+  revision?: number
+  /** Only with `shipped`. Correcting the shipment of a shipped order requires `revision`. */
+  shipment?: Shipment
+}
+
+/** Returns whether payment is outstanding, which includes orders that were shipped first but not free ones. */
+export function isUnpaid({
+  status,
+  payment,
+  total,
+}: Pick<OrderRecord, 'status' | 'payment' | 'total'>): boolean {
+  return payment === undefined && total > 0 && (status === 'placed' || status === 'shipped')
+}
+
+/** Returns whether the shop owes neither goods nor money for the order, so its contact data may be erased. */
+export function isClosed({
+  status,
+  payment,
+}: {
+  status: OrderStatus
+  payment?: OrderPayment | null | undefined
+}): boolean {
+  return status !== 'placed' && status !== 'paid' && payment !== 'refund-due'
+}
+
+/** A checkout request. `key` is its idempotency key. */
+export type OrderRequest = {
+  key: string
+  /** The `hash` of the cart that the shopper agreed to, or `*` for any cart. */
+  hash: string
+  contact?: Contact
+  note?: string
+}
+
+/**
+ * The result of a checkout. The order is `pending` if it did not commit within `--order-wait`. A refusal is a result, not
+ * an error; the HTTP layer turns it into a 409. `cart` is set for `cart-changed`.
+ */
+export type PlaceOrderResult = { order: OrderRecord; cart?: CartView }
+
+/** The result of reading an order. `stale` means that no quorum confirmed it. */
+export type OrderReadResult = { order: OrderRecord; stale: boolean }
+/** A page of orders. `next` is the cursor of the next page, and `stale` means that no quorum confirmed the read. */
+export type OrderPage = { items: OrderRecord[]; next: string | null; stale: boolean }
+
+/** Filters are combined with AND. */
+type OrderFilter = {
+  user?: UserId
+  status?: OrderStatus
+  payment?: OrderPayment
+  open?: OpenOrders
+  /** Exact match on the order number. */
+  number?: string
+  /** Case-insensitive substring of the number, a title, a SKU, the contact or the note. */
+  q?: string
+  /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
+  from?: string
+  to?: string
+  /** Sorts oldest first. */
+  oldest?: true
+}
+/**
+ * A query for orders, newest first by log index, or by `createdAt` if `from` or `to` is set. A page may be shorter than
+ * `limit` and still have a `next`.
+ */
+export type OrderPageQuery = OrderFilter & { limit: number; cursor?: string }
+
+/** Sales per UTC hour of `createdAt`, such as `2026-12-24T08`, without cancelled and refunded orders. */
+const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
+/** Schema of the sales summary on the admin dashboard. */
+export const orderSummarySchema = z.object({
+  /** Open orders that await payment, up to `countedMax`. The name dates from release 0.3, which had no payments. */
+  toShip: z.int(),
+  /** Open orders with nothing left to pay; `refundDue` counts those that await a refund. */
+  paid: z.int().default(0),
+  refundDue: z.int().default(0),
+  hours: z.array(orderHourSchema),
+  /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
+  best: z.array(z.object({ sku: skuSchema, title: text(), quantity: z.int(), total: z.int() })),
+  lookedAt: z.int(),
+})
+/** Sales per hour, best sellers, and counts of the orders that need attention. */
+export type OrderSummary = z.infer<typeof orderSummarySchema>
+/** Cap on the order counts in a summary. */
+export const countedMax = 10_000
+
+/** An order's latest status and the tags that it bought, as of log index `index`. Members pull these to update carts. */
+export type OrderUpdate = {
+  index: LogIndex
+  user: UserId
+  order: OrderId
+  status: Exclude<OrderStatus, 'pending'>
+  reason: string | null
+  tags: Tag[]
+}
+
+/** Stored apart from the order and kept out of command results and digests, so that it can be erased. */
+const personalFields = ['contact', 'note', 'shipment', 'erasure'] as const
+/** The fields of an order that an erasure deletes. */
+export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>
+
+/** Returns only the personal fields that are set. */
+export function pickPersonalData(data: PersonalData): PersonalData {
+  const personal: { [field: string]: unknown } = {}
+  for (const field of personalFields) if (data[field] !== undefined) personal[field] = data[field]
+  return personal
+}
+
+/** Returns the order without its personal fields. */
+export function omitPersonalData(order: OrderRecord): OrderRecord {
+  const core: { [field: string]: unknown } = {}
+  for (const [field, value] of Object.entries(order))
+    if (!(personalFields as readonly string[]).includes(field)) core[field] = value
+  return core as OrderRecord
+}

@@ -1,0 +1,253 @@
+import { countedMax, pickPersonalData, omitPersonalData } from './order.ts'
+import type { AccountRows } from '../accounts/accounts-table.ts'
+import type { TimelineTable } from '../../core/cluster/timelines/timelines-table.ts'
+import { emptyDigest } from '../../util/digest.ts'
+import type { Digest, LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Meta } from '../../core/sqlite/meta.ts'
+import { countOrders, readPage, toOrder } from './order-pages.ts'
+import type { OrderRow } from './order-pages.ts'
+import type { OrderPageQuery, OrderPayment, OrderRecord, OrderSummary, OrderUpdate } from './order.ts'
+
+/** The tables of `shop.db` that order commands read and write. */
+export type OrderRows = AccountRows & { readonly orders: OrderTable }
+
+/** An order's status without its lines. `index` is that of the log entry that created it. */
+export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> & {
+  readonly index: LogIndex
+  readonly payment: OrderPayment | null
+}
+/** An order that has personal data. `owner` is its user, or the account that its guest is linked to. */
+type ContactRow = { index: LogIndex; id: OrderId; owner: UserId; email: string | null }
+
+const selectHead = `SELECT decided_index AS "index", id, user, status, json ->> '$.number' AS number,
+  json ->> '$.payment' AS payment FROM orders`
+const ofOrder = 'decided_index = (SELECT decided_index FROM orders WHERE id = ?)'
+
+const numberDigits = 6
+
+type UpdateRow = { json: string; changed_index: number; tags: string }
+
+const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
+  LEFT JOIN order_contacts c USING (decided_index)`
+
+/** Subquery for a user and the guests linked to that user. */
+const userAndGuests = '(SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?)'
+
+/** Formats an order number, like `S-000123`. */
+export function formatOrderNumber(count: number): string {
+  return `S-${String(count).padStart(numberDigits, '0')}`
+}
+
+/** About two months. */
+const hoursMax = 1_500
+const bestSellerSampleSize = 300
+const bestSellersMax = 8
+
+function findBestSellers(orders: readonly OrderRecord[]): OrderSummary['best'] {
+  const sold = new Map<string, OrderSummary['best'][number]>()
+  for (const { sku, title, quantity, unitPrice } of orders.flatMap(({ lines }) => lines)) {
+    const before = sold.get(sku) ?? { sku, title, quantity: 0, total: 0 }
+    const total = before.total + quantity * unitPrice
+    sold.set(sku, { ...before, quantity: before.quantity + quantity, total })
+  }
+  return [...sold.values()].toSorted((one, other) => other.total - one.total).slice(0, bestSellersMax)
+}
+
+type OrdersState = { readonly count: number; readonly digest: Digest }
+const noOrders: OrdersState = { count: 0, digest: emptyDigest }
+
+/** Tables `orders`, `order_contacts` and `sold`. SQL triggers maintain `order_hours`. */
+export class OrderTable {
+  readonly #connection: Connection
+  readonly #meta: Meta
+  readonly #timelines: TimelineTable
+  /** Caches the last summary until an order changes. */
+  #summary: { readonly key: string; readonly value: OrderSummary } | null = null
+
+  constructor(connection: Connection, meta: Meta, timelines: TimelineTable) {
+    this.#connection = connection
+    this.#meta = meta
+    this.#timelines = timelines
+  }
+
+  state(): OrdersState {
+    return this.#meta.get('orders_digest', noOrders)
+  }
+
+  setState({ count, digest }: OrdersState): void {
+    this.#meta.set('orders_digest', { count, digest })
+  }
+
+  nextNumber(): string {
+    const count = this.numberCount() + 1
+    this.skipTo(count)
+    return formatOrderNumber(count)
+  }
+
+  /** Returns the latest order number, or null if no order was placed. */
+  newestNumber(): string | null {
+    const count = this.numberCount()
+    return count === 0 ? null : formatOrderNumber(count)
+  }
+
+  /** Returns how many order numbers were assigned or skipped. */
+  numberCount(): number {
+    return this.#meta.get('order_number', 0)
+  }
+
+  /** Sets the counter, so that the next order gets number `count + 1`. */
+  skipTo(count: number): void {
+    this.#meta.set('order_number', count)
+  }
+
+  get(id: OrderId): OrderRecord | null {
+    const row = this.#connection.one<OrderRow>(`${selectOrder} WHERE o.id = ?`, id)
+    return row === undefined ? null : toOrder(row)
+  }
+
+  insert(order: OrderRecord, index: LogIndex, tags: readonly Tag[]): void {
+    this.#connection.run(
+      'INSERT INTO orders (decided_index, id, user, status, changed_index, tags, json) VALUES (?, ?, ?, ?, ?, ?, ?)',
+      index,
+      order.id,
+      order.user,
+      order.status,
+      index,
+      JSON.stringify(tags),
+      JSON.stringify(omitPersonalData(order)),
+    )
+    if (Object.keys(pickPersonalData(order)).length === 0) return
+    this.#connection.run(
+      'INSERT INTO order_contacts (decided_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',
+      index,
+      order.contact === undefined ? null : JSON.stringify(order.contact),
+      order.note ?? null,
+      order.erasure === undefined ? null : 1,
+    )
+  }
+
+  setShipment({ id, shipment }: OrderRecord): void {
+    const sql = `INSERT INTO order_contacts (decided_index, shipment)
+      SELECT decided_index, ? FROM orders WHERE id = ?
+      ON CONFLICT (decided_index) DO UPDATE SET shipment = excluded.shipment`
+    this.#connection.run(sql, shipment === undefined ? null : JSON.stringify(shipment), id)
+  }
+
+  update(order: OrderRecord, index: LogIndex): void {
+    const sql = 'UPDATE orders SET status = ?, changed_index = ?, json = ? WHERE id = ?'
+    this.#connection.run(sql, order.status, index, JSON.stringify(omitPersonalData(order)), order.id)
+  }
+
+  eraseContacts(user: UserId): void {
+    const sql = `DELETE FROM order_contacts WHERE decided_index IN
+      (SELECT decided_index FROM orders WHERE user IN ${userAndGuests})`
+    this.#connection.run(sql, user, user)
+  }
+
+  erasePersonalData(id: OrderId): void {
+    this.#connection.run(`DELETE FROM order_contacts WHERE ${ofOrder}`, id)
+  }
+
+  /** Marks an open order for erasure of its personal data when it closes. */
+  markErasurePending(id: OrderId): void {
+    this.#connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
+  }
+
+  getHead(id: OrderId): OrderHead | null {
+    return this.#connection.one<OrderHead>(`${selectHead} WHERE id = ?`, id) ?? null
+  }
+
+  /** Returns a page of the user's own orders, without those of linked guests, in log order. */
+  headsAfter(user: UserId, afterIndex: LogIndex, limit: number): OrderHead[] {
+    const sql = `${selectHead} INDEXED BY orders_by_user WHERE user = ? AND decided_index > ?
+      ORDER BY decided_index LIMIT ?`
+    return this.#connection.all<OrderHead>(sql, user, afterIndex, limit)
+  }
+
+  /** Returns the next orders that have personal data, in log order. */
+  contactsAfter(afterIndex: LogIndex, limit: number): ContactRow[] {
+    const sql = `SELECT c.decided_index AS "index", o.id, ifnull(g.account, o.user) AS owner,
+        c.contact ->> '$.email' AS email
+      FROM order_contacts c CROSS JOIN orders o USING (decided_index)
+      LEFT JOIN adopted_guests g ON g.guest = o.user
+      WHERE c.decided_index > ? ORDER BY c.decided_index LIMIT ?`
+    return this.#connection.all<ContactRow>(sql, afterIndex, limit)
+  }
+
+  /** Returns the order that bought a cart entry, or null. Tags are unique across users, and survive a guest merge. */
+  soldTo(tag: Tag): OrderId | null {
+    const sql = 'SELECT o.id FROM sold JOIN orders o USING (decided_index) WHERE tag = ?'
+    return this.#connection.one<{ id: OrderId }>(sql, tag)?.id ?? null
+  }
+
+  /** Returns the tags of the cart entries that an order bought. */
+  getSoldTags(id: OrderId): Tag[] {
+    const row = this.#connection.one<{ tags: string }>('SELECT tags FROM orders WHERE id = ?', id)
+    return row === undefined ? [] : (JSON.parse(row.tags) as Tag[])
+  }
+
+  /** Marks a tag as sold to the order created at log index `index`. */
+  insertSold(tag: Tag, index: LogIndex): void {
+    this.#connection.run('INSERT INTO sold (tag, decided_index) VALUES (?, ?)', tag, index)
+  }
+
+  /** Reads one page with bounded work; see `readPage`. */
+  page(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
+    return readPage(this.#connection, { ...query, timeline: this.#timelines.current() })
+  }
+
+  /** Returns the sales summary since the hour `from`. Reads a bounded number of rows. */
+  summary(from: string): OrderSummary {
+    const key = `${from} ${this.newestIndex()}`
+    if (this.#summary?.key !== key) this.#summary = { key, value: this.#summarize(from) }
+    return this.#summary.value
+  }
+
+  #summarize(from: string): OrderSummary {
+    const hours = this.#connection.all<OrderSummary['hours'][number]>(
+      'SELECT hour, placed, refused, total FROM order_hours WHERE hour >= ? ORDER BY hour LIMIT ?',
+      from,
+      hoursMax,
+    )
+    const newest = this.#connection
+      .all<{ json: string }>(
+        'SELECT json FROM orders ORDER BY decided_index DESC LIMIT ?',
+        bestSellerSampleSize,
+      )
+      .map(({ json }) => JSON.parse(json) as OrderRecord)
+      .filter(({ status, createdAt: at }) => ['placed', 'paid', 'shipped'].includes(status) && at >= from)
+    return {
+      toShip: countOrders(this.#connection, { open: 'unpaid' }, countedMax),
+      paid: countOrders(this.#connection, { open: 'paid' }, countedMax),
+      refundDue: countOrders(this.#connection, { payment: 'refund-due' }, countedMax),
+      hours,
+      best: findBestSellers(newest),
+      lookedAt: newest.length,
+    }
+  }
+
+  updatesSince(afterIndex: LogIndex, limit: number): OrderUpdate[] {
+    const sql =
+      'SELECT json, changed_index, tags FROM orders WHERE changed_index > ? ORDER BY changed_index LIMIT ?'
+    return this.#connection.all<UpdateRow>(sql, afterIndex, limit).map((row) => {
+      const order = JSON.parse(row.json) as OrderRecord
+      return {
+        index: row.changed_index,
+        user: order.user,
+        order: order.id,
+        status: order.status as OrderUpdate['status'],
+        reason: order.reason ?? null,
+        tags: JSON.parse(row.tags) as Tag[],
+      }
+    })
+  }
+
+  /** Returns the log index of the latest change to any order. */
+  newestIndex(): LogIndex {
+    return (
+      this.#connection.one<{ newest: number | null }>('SELECT max(changed_index) AS newest FROM orders')
+        ?.newest ?? 0
+    )
+  }
+}

@@ -1,0 +1,57 @@
+import type { OrderId } from '../../util/ids.ts'
+
+/** Most concurrent proposals: enough to fill the log's batches, few enough for one stream. */
+export const sendsInFlightMax = 256
+
+/** The scheduling state of an order in the outbox. */
+export type OutboxEntry = {
+  readonly order: OrderId
+  /**
+   * - `open`: waiting to be proposed or retried
+   * - `under-way`: being proposed
+   * - `decided`: committed; the cart is still to be updated and the row deleted
+   * - `settling`: the cart is being updated
+   */
+  readonly stage: 'open' | 'under-way' | 'decided' | 'settling'
+  /** Monotonic time of the next attempt. */
+  readonly dueAtMs: number
+  /** True while a shopper's request waits for the result. */
+  readonly urgent: boolean
+}
+
+type OutboxPlan = {
+  readonly send: readonly OrderId[]
+  readonly settle: readonly OrderId[]
+  /** When to plan again at the latest; null if no entry is backing off. */
+  readonly wakeAtMs: number | null
+}
+
+/** Chooses the orders to propose and to finish now. Urgent orders go first, then the oldest. */
+export function planOutbox(entries: Iterable<OutboxEntry>, nowMs: number): OutboxPlan {
+  const ready: OutboxEntry[] = []
+  const settle: OrderId[] = []
+  let inFlight = 0
+  let wakeAtMs: number | null = null
+  for (const entry of entries) {
+    switch (entry.stage) {
+      case 'settling':
+        break
+      case 'under-way':
+        inFlight += 1
+        break
+      case 'open':
+      case 'decided':
+        if (entry.dueAtMs > nowMs) wakeAtMs = Math.min(wakeAtMs ?? entry.dueAtMs, entry.dueAtMs)
+        else if (entry.stage === 'open') ready.push(entry)
+        else settle.push(entry.order)
+        break
+      default: {
+        const never: never = entry.stage
+        throw new Error(`unknown stage ${String(never)}`)
+      }
+    }
+  }
+  const first = [...ready.filter(({ urgent }) => urgent), ...ready.filter(({ urgent }) => !urgent)]
+  const freeSlots = Math.max(0, sendsInFlightMax - inFlight)
+  return { send: first.slice(0, freeSlots).map(({ order }) => order), settle, wakeAtMs }
+}

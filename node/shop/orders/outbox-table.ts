@@ -1,0 +1,60 @@
+import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderId, UserId } from '../../util/ids.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+
+/** A durable order intent that is not known to be committed. */
+export type OutboxRow = {
+  order: OrderId
+  user: UserId
+  intent: OrderIntent
+  createdAtMs: number
+}
+
+type Row = { order: string; user: string; intent: string; created_at_ms: number }
+
+function toOutboxRow(row: Row): OutboxRow {
+  return {
+    order: row.order as OrderId,
+    user: row.user as UserId,
+    intent: JSON.parse(row.intent) as OrderIntent,
+    createdAtMs: row.created_at_ms,
+  }
+}
+
+/** Table `outbox`: order intents that are waiting to be committed. */
+export class OutboxTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  all(): OutboxRow[] {
+    return this.#connection.all<Row>('SELECT * FROM outbox ORDER BY created_at_ms, "order"').map(toOutboxRow)
+  }
+
+  /** Returns the number of rows and the creation time of the oldest (null if there are none). */
+  summary(): { count: number; oldestAtMs: number | null } {
+    const sql = 'SELECT count(*) AS count, min(created_at_ms) AS oldestAtMs FROM outbox'
+    return (
+      this.#connection.one<{ count: number; oldestAtMs: number | null }>(sql) ?? {
+        count: 0,
+        oldestAtMs: null,
+      }
+    )
+  }
+
+  get(order: OrderId): OutboxRow | null {
+    const row = this.#connection.one<Row>('SELECT * FROM outbox WHERE "order" = ?', order)
+    return row === undefined ? null : toOutboxRow(row)
+  }
+
+  put(row: OutboxRow): void {
+    const sql = 'INSERT OR REPLACE INTO outbox ("order", user, intent, created_at_ms) VALUES (?, ?, ?, ?)'
+    this.#connection.run(sql, row.order, row.user, JSON.stringify(row.intent), row.createdAtMs)
+  }
+
+  delete(order: OrderId): void {
+    this.#connection.run('DELETE FROM outbox WHERE "order" = ?', order)
+  }
+}

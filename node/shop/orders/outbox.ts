@@ -1,0 +1,249 @@
+import type { CartService } from '../carts/carts.ts'
+import type { OrderRecord } from './order.ts'
+import type { OrderContext } from './context.ts'
+import { planOutbox } from './outbox-plan.ts'
+import type { OutboxEntry } from './outbox-plan.ts'
+import { SoukError, assert, isSoukError } from '../../util/errors.ts'
+import type { OrderId, UserId } from '../../util/ids.ts'
+import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
+import { proposeOrder } from './propose.ts'
+import type { OrderResult } from './propose.ts'
+import { validateIntent, toOrderOutcome, withContact } from './checkout.ts'
+import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import { backoffMs } from '../../util/timing.ts'
+
+const attemptTimeoutMs = 5_000
+/** Most orders tracked in memory. Further intents wait in their carts. */
+const trackedOrdersMax = 10_000
+
+/** Longer than an election takes. An older pending order marks the outbox as behind in the status. */
+const overdueAfterMs = 5_000
+
+type Task = {
+  -readonly [Name in keyof OutboxEntry]: OutboxEntry[Name]
+} & {
+  readonly user: UserId
+  /** All known intents for this order id, by request hash. The first one that the log applies wins. */
+  readonly intents: Map<string, OrderIntent>
+  failures: number
+  result: OrderResult | null
+  readonly waiters: Set<Waiter>
+}
+type Waiter = (order: OrderRecord | null) => void
+
+type OutboxHooks = {
+  /** Called once the order is committed and the local carts have its outcome. */
+  completed(order: OrderRecord): void
+}
+
+/** A transactional outbox: proposes each pending order, with backoff, until it commits, then updates its cart. */
+export class Outbox {
+  readonly #context: OrderContext
+  readonly #carts: Pick<CartService, 'settle'>
+  readonly #commit: Pick<GroupCommit, 'writeLater'>
+  readonly #hooks: OutboxHooks
+  readonly #tasks = new Map<OrderId, Task>()
+  #isScheduled = false
+  #cancelWake: CancelTimer = () => undefined
+
+  constructor(
+    context: OrderContext,
+    carts: Pick<CartService, 'settle'>,
+    commit: Pick<GroupCommit, 'writeLater'>,
+    hooks: OutboxHooks,
+  ) {
+    this.#context = context
+    this.#carts = carts
+    this.#commit = commit
+    this.#hooks = hooks
+    context.replication.register('order-intents', {
+      backlog: () => {
+        const { count, oldestAtMs } = context.stores.local.outbox.summary()
+        return {
+          pending: count,
+          isBehind: oldestAtMs !== null && context.clock.wallMs() - oldestAtMs > overdueAfterMs,
+        }
+      },
+    })
+  }
+
+  /** Resumes the orders that were in the outbox when the node stopped. */
+  start(): void {
+    this.#context.log.changed.on(() => this.#retryAll())
+    for (const { order, intent } of this.#context.stores.local.outbox.all()) {
+      const checked = validateIntent(intent)
+      if (checked !== null) this.track(checked)
+      else this.#context.logger.error({ order }, 'a row of the outbox can’t be an order; it is left alone')
+    }
+  }
+
+  stop(): void {
+    for (const { waiters, result: decision } of this.#tasks.values())
+      for (const wake of waiters) wake(decision?.order ?? null)
+    this.#tasks.clear()
+  }
+
+  /** Returns the intents of a tracked order, or null if it is not tracked. */
+  getIntents(order: OrderId): OrderIntent[] | null {
+    const task = this.#tasks.get(order)
+    return task === undefined ? null : [...task.intents.values()]
+  }
+
+  /** Returns the user's intents that have no result yet, one per order. */
+  pendingIntents(user: UserId): OrderIntent[] {
+    const open = [...this.#tasks.values()].filter((task) => task.user === user && task.result === null)
+    return open.flatMap(({ intents }) => [...intents.values()].slice(0, 1))
+  }
+
+  /** @throws `overloaded` if the outbox is full */
+  checkCapacity(): void {
+    if (this.#tasks.size < trackedOrdersMax) return
+    throw new SoukError('overloaded', 'too many orders wait for a decision', {}, { retryAfterSeconds: 2 })
+  }
+
+  /** Tracks an intent found in a cart, unless the outbox is full; anti-entropy will report it again. */
+  trackIfRoom(intent: OrderIntent): void {
+    if (this.#context.clock.isStopped) return
+    if (this.#tasks.has(intent.id) || this.#tasks.size < trackedOrdersMax) this.track(intent)
+  }
+
+  /** Tracks an intent that is recorded in a cart, until its order is committed. */
+  track(intent: OrderIntent): void {
+    const task = this.#tasks.get(intent.id) ?? newTask(intent.id, intent.user)
+    this.#tasks.set(intent.id, task)
+    task.intents.set(intent.bodyHash, intent)
+    this.#schedule()
+  }
+
+  /** Waits for the result of a tracked order. Returns null on timeout. */
+  async wait(order: OrderId, timeoutMs: number): Promise<OrderRecord | null> {
+    const task = this.#tasks.get(order)
+    assert(task !== undefined, 'only an order that is followed can be waited for')
+    if (task.result !== null) return task.result.order
+    task.urgent = true
+    this.#schedule()
+    return await new Promise((resolve) => {
+      const wake: Waiter = (decided) => {
+        cancel()
+        task.waiters.delete(wake)
+        task.urgent = task.waiters.size > 0
+        resolve(decided)
+      }
+      const cancel = this.#context.clock.timer(timeoutMs, () => wake(null))
+      task.waiters.add(wake)
+    })
+  }
+
+  /** Takes the result of an order that this node has just applied from the log. */
+  applied(order: OrderRecord): void {
+    const task = this.#tasks.get(order.id)
+    if (task === undefined || task.result !== null) return
+    this.#setResult(task, { order, tags: this.#context.stores.shop.orders.getSoldTags(order.id) })
+  }
+
+  /** Skips the backoff of an order whose result should now be available. */
+  retryNow(order: OrderId): void {
+    const task = this.#tasks.get(order)
+    if (task?.stage !== 'open') return
+    task.dueAtMs = 0
+    this.#schedule()
+  }
+
+  /** Resets all backoffs, because the primary has changed. */
+  #retryAll(): void {
+    for (const task of this.#tasks.values()) if (task.stage === 'open') task.dueAtMs = 0
+    this.#schedule()
+  }
+
+  /** Coalesces calls into one pass per event loop tick. */
+  #schedule(): void {
+    if (this.#isScheduled || this.#context.clock.isStopped) return
+    this.#isScheduled = true
+    this.#context.clock.defer(() => {
+      this.#isScheduled = false
+      this.#runPlan()
+    })
+  }
+
+  #runPlan(): void {
+    if (this.#context.clock.isStopped) return
+    const { clock } = this.#context
+    const nowMs = clock.monotonicMs()
+    const plan = planOutbox(this.#tasks.values(), nowMs)
+    for (const order of plan.send) this.#inBackground(order, 'under-way', (task) => this.#send(task))
+    for (const order of plan.settle) this.#inBackground(order, 'settling', (task) => this.#complete(task))
+    this.#cancelWake()
+    if (plan.wakeAtMs !== null)
+      this.#cancelWake = clock.timer(Math.max(1, plan.wakeAtMs - nowMs), () => this.#runPlan())
+  }
+
+  #inBackground(order: OrderId, stage: 'under-way' | 'settling', work: (task: Task) => Promise<void>): void {
+    const task = this.#tasks.get(order)
+    assert(task !== undefined, 'the plan is made from these very tasks')
+    task.stage = stage
+    work(task).then(
+      () => this.#schedule(),
+      (error: unknown) => this.#onFailure(task, stage, error),
+    )
+  }
+
+  async #send(task: Task): Promise<void> {
+    const intent = task.intents.values().next().value
+    assert(intent !== undefined, 'an order that is open has an intent')
+    const result = await proposeOrder(this.#context, intent, attemptTimeoutMs)
+    if (task.result === null) this.#setResult(task, result)
+  }
+
+  #setResult(task: Task, { order, tags }: OrderResult): void {
+    const intent = task.intents.get(order.bodyHash)
+    task.result = { order: intent === undefined ? order : withContact(order, intent), tags }
+    task.failures = 0
+    task.dueAtMs = 0
+    task.stage = 'decided'
+    this.#schedule()
+  }
+
+  async #complete(task: Task): Promise<void> {
+    const { result: decision, order } = task
+    assert(decision !== null, 'only what is decided is settled')
+    try {
+      await this.#carts.settle(task.user, order, toOrderOutcome(decision.order, decision.tags))
+    } finally {
+      // The order is committed even if updating the cart failed.
+      for (const wake of task.waiters) wake(decision.order)
+    }
+    const { outbox } = this.#context.stores.local
+    if (outbox.get(order) !== null) await this.#commit.writeLater(() => outbox.delete(order))
+    if (this.#context.clock.isStopped) return
+    this.#tasks.delete(order)
+    this.#hooks.completed(decision.order)
+  }
+
+  #onFailure(task: Task, stage: 'under-way' | 'settling', error: unknown): void {
+    // The stage has moved on if the result arrived through the log during this attempt.
+    if (this.#context.clock.isStopped || task.stage !== stage) return
+    const { clock, random, logger } = this.#context
+    const { order } = task
+    if (isSoukError(error)) logger.debug({ order, code: error.code }, 'an order has no decision yet')
+    else logger.error({ order, reason: String(error) }, 'following an order failed; it is tried again')
+    task.stage = stage === 'settling' ? 'decided' : 'open'
+    task.failures += 1
+    task.dueAtMs = clock.monotonicMs() + backoffMs(task.failures, random.next())
+    this.#schedule()
+  }
+}
+
+function newTask(order: OrderId, user: UserId): Task {
+  return {
+    order,
+    user,
+    stage: 'open',
+    dueAtMs: 0,
+    urgent: false,
+    intents: new Map(),
+    failures: 0,
+    result: null,
+    waiters: new Set(),
+  }
+}

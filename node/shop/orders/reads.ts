@@ -1,0 +1,266 @@
+import type { Homes } from '../../core/homes/homes.ts'
+import {
+  openOrdersSchema,
+  paymentLevel,
+  orderPaymentSchema,
+  orderStatusSchema,
+  orderRecordSchema,
+  orderSummarySchema,
+} from './order.ts'
+import { orderIdSchema, userIdSchema, omitUndefined, text } from '../../util/id-schemas.ts'
+import { z } from 'zod'
+import type { OrderRecord, OrderReadResult, OrderPage, OrderPageQuery, OrderSummary } from './order.ts'
+import { commonFeatureLevel } from '../../core/log/commands.ts'
+import type { VoterQuery } from '../../core/log/reads.ts'
+import type { OrderContext } from './context.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
+import { toLegacyQuery } from './legacy.ts'
+import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
+import { yieldToEventLoop } from '../../util/timing.ts'
+import { pendingOrder } from './checkout.ts'
+import type { OrderIntent } from '../../../crdt/cart.ts'
+
+/** Timeout of a linearizable read, after which a stale read is tried. */
+const linearizableTimeoutMs = 2_000
+const staleTimeoutMs = 1_000
+/** Short, so that an unresponsive member does not delay a list. */
+const pendingTimeoutMs = 700
+const pendingOrdersMax = 100
+/** The most orders examined for one page: with a text search, and with other filters. */
+const searchedOrdersMax = 5_000
+const filteredOrdersMax = 1_000_000
+
+type CommittedPage = Omit<OrderPage, 'stale'>
+
+const pageQuerySchema = z.object({
+  user: userIdSchema.optional(),
+  status: orderStatusSchema.optional(),
+  payment: orderPaymentSchema.optional(),
+  open: openOrdersSchema.optional(),
+  number: text().max(40).optional(),
+  q: text().max(200).optional(),
+  from: text().max(40).optional(),
+  to: text().max(40).optional(),
+  oldest: z.literal(true).optional(),
+  limit: z.int().min(1).max(200),
+  cursor: text().max(500).optional(),
+})
+
+declare module '../../core/log/reads.ts' {
+  interface VoterQueries {
+    order: { order: OrderId; user?: UserId | undefined }
+    orders: z.infer<typeof pageQuerySchema>
+    'order-summary': { from: string }
+  }
+}
+
+const orderPageSchema = z.object({ items: z.array(orderRecordSchema), next: text().nullable() })
+
+/** Reads committed orders from a voter, and pending ones from the user's server set. */
+export class OrderReads {
+  readonly #context: OrderContext
+  readonly #homes: Pick<Homes, 'record' | 'serverSet'>
+  /** Returns the user's pending intents on this node, one per order. */
+  readonly #pendingIntents: (user: UserId) => OrderIntent[]
+
+  constructor(
+    context: OrderContext,
+    homes: Pick<Homes, 'record' | 'serverSet'>,
+    pendingIntents: (user: UserId) => OrderIntent[],
+  ) {
+    this.#context = context
+    this.#homes = homes
+    this.#pendingIntents = pendingIntents
+    const orderQuery = z.object({ order: orderIdSchema, user: userIdSchema.optional() })
+    context.log.handleQuery('order', orderQuery, ({ order, user }) => this.#getLocal(order, user))
+    context.log.handleQuery('orders', pageQuerySchema, (query) => this.listLocal(omitUndefined(query)))
+    context.log.handleQuery('order-summary', z.object({ from: text().max(40) }), ({ from }) =>
+      context.stores.shop.orders.summary(from),
+    )
+    context.rpc.handle({
+      'pending-orders': async (_from, { user }) => ({ orders: this.localPending(user) }),
+    })
+  }
+
+  /** Returns the committed order by a linearizable read, or null. @throws `no-primary`, `overloaded` */
+  async getCommitted(id: OrderId): Promise<OrderRecord | null> {
+    return parseOrder(
+      await this.#context.log.query({ kind: 'order', order: id }, { timeoutMs: linearizableTimeoutMs }),
+    )
+  }
+
+  /** Returns the order, or null. Falls back to a stale read. With `user`, it also finds pending orders. */
+  async find(id: OrderId, user?: UserId): Promise<OrderReadResult | null> {
+    const query = { kind: 'order', order: id, user } as const
+    const committed = await this.#catchNoPrimary(this.#read(query, () => this.#getLocal(id, user)))
+    if ('value' in committed) {
+      const order = parseOrder(committed.value)
+      if (order !== null) return { order, stale: committed.stale }
+    }
+    const pending = user === undefined ? [] : await this.pending(user)
+    const found = pending.find((order) => order.id === id)
+    // Without a quorum, the order may have been committed meanwhile.
+    if (found !== undefined) return { order: found, stale: 'fault' in committed }
+    if ('fault' in committed) throw committed.fault
+    return null
+  }
+
+  async list(original: OrderPageQuery): Promise<OrderPage> {
+    const knowPayments = commonFeatureLevel(this.#context.stores.shop.members.all()) >= paymentLevel
+    const query = knowPayments ? original : toLegacyQuery(original)
+    if (query === null) return { items: [], next: null, stale: false }
+    const { user, status, payment, open: which, limit, cursor, number, q, from, to } = query
+    const isPlain = [payment, which, cursor, number, q, from, to].every((given) => given === undefined)
+    const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
+    const pending = wantsPending ? await this.pending(user) : []
+    // Pending orders are not in the log.
+    if (status === 'pending') {
+      const { orders, stale } = await this.#stillPending(pending)
+      return { items: orders.slice(0, limit), next: null, stale }
+    }
+    const committed = await this.#catchNoPrimary(this.#readPage(query))
+    if ('fault' in committed) {
+      if (pending.length === 0) throw committed.fault
+      return { items: pending.slice(0, limit), next: null, stale: true }
+    }
+    const page = committed.value
+    const isOnPage = new Set(page.items.map(({ id }) => id))
+    const others = pending.filter(({ id }) => !isOnPage.has(id))
+    // An order may have committed since the server set was asked, and then belongs on a later page.
+    const open = page.next === null ? others : (await this.#stillPending(others)).orders
+    return { items: [...open, ...page.items], next: page.next, stale: committed.stale }
+  }
+
+  /** Fills a page from several bounded reads, yielding to the event loop between them. */
+  async #readPage(query: OrderPageQuery): Promise<{ value: CommittedPage; stale: boolean }> {
+    const readsMax = (query.q === undefined ? filteredOrdersMax : searchedOrdersMax) / ordersExaminedMax
+    const items: OrderRecord[] = []
+    let sizeBytes = 0
+    for (let rest = query, reads = 1; ; reads += 1) {
+      const read = await this.#read({ kind: 'orders', ...rest }, () => this.listLocal(rest))
+      const { items: found, next } = orderPageSchema.parse(read.value) as CommittedPage
+      items.push(...found)
+      const page = { value: { items, next }, stale: read.stale }
+      if (next === null || items.length >= query.limit || reads >= readsMax) return page
+      sizeBytes += Buffer.byteLength(JSON.stringify(found))
+      // Stop after a stale read, because each further read would first wait for its timeout.
+      if (sizeBytes > pageSizeBytesMax || read.stale) return page
+      rest = { ...query, cursor: next, limit: query.limit - items.length }
+      await yieldToEventLoop(this.#context.clock)
+    }
+  }
+
+  /** Returns the sales summary by a stale read from a voter. */
+  async summary(from: string): Promise<OrderSummary> {
+    const query = { kind: 'order-summary', from } as const
+    const options = { current: false, timeoutMs: linearizableTimeoutMs }
+    return orderSummarySchema.parse(await this.#context.log.query(query, options))
+  }
+
+  listLocal(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
+    const { items, next } = this.#context.stores.shop.orders.page(query)
+    return { items: items.map((order) => this.#asOwned(order, query.user)), next }
+  }
+
+  #getLocal(id: OrderId, user: UserId | undefined): OrderRecord | null {
+    const order = this.#context.stores.shop.orders.get(id)
+    return order === null ? null : this.#asOwned(order, user)
+  }
+
+  /** Presents the orders of a linked guest as the account's own. */
+  #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
+    if (user === undefined || order.user === user) return order
+    return this.#context.stores.shop.belongings.findOwner(order.user) === user ? { ...order, user } : order
+  }
+
+  /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */
+  async #read(query: VoterQuery, own: () => unknown): Promise<{ value: unknown; stale: boolean }> {
+    const { log, logger } = this.#context
+    try {
+      return { value: await log.query(query, { timeoutMs: linearizableTimeoutMs }), stale: false }
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      if (error.code !== 'no-primary') throw error
+      logger.debug({ query: query.kind }, 'no majority confirmed a read; the newest known copy is read')
+      const staleValue = await this.#readStale(query, own, error)
+      // A stale read can't prove that the order does not exist.
+      if (staleValue === null) throw error
+      return { value: staleValue, stale: true }
+    }
+  }
+
+  async #readStale(query: VoterQuery, own: () => unknown, unconfirmed: SoukError): Promise<unknown> {
+    const { log, stores } = this.#context
+    try {
+      return await log.query(query, { current: false, timeoutMs: staleTimeoutMs })
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      if (stores.shop.replicationMode() !== 'log') throw unconfirmed
+      return own()
+    }
+  }
+
+  async #catchNoPrimary<T>(work: Promise<T>): Promise<T | { fault: SoukError }> {
+    try {
+      return await work
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'no-primary') throw error
+      return { fault: error }
+    }
+  }
+
+  /** Filters out the orders that have committed. The result is stale if any check lacked a quorum. */
+  async #stillPending(orders: readonly OrderRecord[]): Promise<{ orders: OrderRecord[]; stale: boolean }> {
+    const checks = await Promise.all(
+      orders.map(async (order) => {
+        const found = await this.#catchNoPrimary(
+          this.#read({ kind: 'order', order: order.id }, () =>
+            this.#context.stores.shop.orders.get(order.id),
+          ),
+        )
+        if ('fault' in found) return { order, stale: true }
+        return { order: (found.value ?? null) === null ? order : null, stale: found.stale }
+      }),
+    )
+    return {
+      orders: checks.flatMap(({ order }) => (order === null ? [] : [order])),
+      stale: checks.some(({ stale }) => stale),
+    }
+  }
+
+  /** Returns the user's pending orders, from this node and the reachable members of the server set. */
+  async pending(user: UserId): Promise<OrderRecord[]> {
+    const { selfId, failureDetector } = this.#context
+    const home = this.#homes.record(user)?.home
+    const members = new Set([...(home === undefined ? [] : [home]), ...this.#homes.serverSet(user)])
+    const targets = [...members].filter((member) => member !== selfId && failureDetector.alive(member))
+    const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
+    const all = [...this.localPending(user), ...responses.flat()]
+    const byId = new Map(all.map((order) => [order.id, order]))
+    return [...byId.values()].toSorted((one, other) => (one.createdAt < other.createdAt ? 1 : -1))
+  }
+
+  localPending(user: UserId): OrderRecord[] {
+    return this.#pendingIntents(user).slice(0, pendingOrdersMax).map(pendingOrder)
+  }
+
+  async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {
+    const { rpc, counters, logger } = this.#context
+    try {
+      const request = { kind: 'pending-orders', user } as const
+      const { orders } = await rpc.request(member, request, { timeoutMs: pendingTimeoutMs })
+      const parsed = z.array(orderRecordSchema).max(pendingOrdersMax).parse(orders) as OrderRecord[]
+      return parsed.filter((order) => order.user === user && order.status === 'pending')
+    } catch (error) {
+      if (!isSoukError(error) && !(error instanceof z.ZodError)) throw error
+      counters.add('peer_requests_failed_total')
+      logger.debug({ member, reason: error.message }, 'a member did not say which orders are undecided')
+      return []
+    }
+  }
+}
+
+function parseOrder(value: unknown): OrderRecord | null {
+  return (value ?? null) === null ? null : (orderRecordSchema.parse(value) as OrderRecord)
+}

@@ -1,0 +1,89 @@
+import { isSoukError } from '../../util/errors.ts'
+import type { OrderId } from '../../util/ids.ts'
+import type { OrderRecord, OrderUpdate } from './order.ts'
+import type { OrderContext } from './context.ts'
+import type { OrderReads } from './reads.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+
+/** Kept low, so that these reads don't delay client requests. */
+const concurrentReadsMax = 8
+/** One order per event stream that a node can have, plus one page of outcomes. */
+const waitingMax = 2_500
+const retryDelayMs = 1_000
+
+/**
+ * Notifies the shoppers connected to this node of order changes that it did not apply itself, because it is a non-voter or
+ * installed a snapshot. Reads each such order from a voter.
+ */
+export class OrderSubscriptions {
+  readonly #context: OrderContext
+  readonly #reads: Pick<OrderReads, 'find'>
+  readonly #notify: (order: OrderRecord) => void
+  /** FIFO queue of orders to read. Repeated changes of one order are coalesced. */
+  readonly #waiting = new Map<OrderId, OrderUpdate>()
+  #inFlight = 0
+  #cancel: CancelTimer = () => undefined
+
+  constructor(context: OrderContext, reads: Pick<OrderReads, 'find'>, notify: (order: OrderRecord) => void) {
+    this.#context = context
+    this.#reads = reads
+    this.#notify = notify
+  }
+
+  handleOutcomes(notices: readonly OrderUpdate[]): void {
+    const { shop } = this.#context.stores
+    for (const notice of notices) {
+      if (!this.#context.events.hasListener(notice.user)) continue
+      const own = shop.replicationMode() === 'log' ? shop.orders.get(notice.order) : null
+      // `notify` drops duplicates.
+      if (own !== null) this.#notify(own)
+      else this.#enqueue(notice)
+    }
+    this.#drain()
+  }
+
+  #enqueue(notice: OrderUpdate): void {
+    if (this.#waiting.size < waitingMax || this.#waiting.has(notice.order))
+      this.#waiting.set(notice.order, notice)
+  }
+
+  #drain(): void {
+    for (const [order, notice] of this.#waiting) {
+      if (this.#context.clock.isStopped || this.#inFlight >= concurrentReadsMax) return
+      this.#waiting.delete(order)
+      this.#inFlight += 1
+      this.#read(notice).then(
+        (isDone) => this.#onReadEnd(notice, isDone),
+        (error: unknown) => {
+          this.#context.logger.warn({ order, reason: String(error) }, 'news of an order could not be read')
+          this.#onReadEnd(notice, true)
+        },
+      )
+    }
+  }
+
+  #onReadEnd(notice: OrderUpdate, isDone: boolean): void {
+    this.#inFlight -= 1
+    if (this.#context.clock.isStopped) return
+    if (isDone) return this.#drain()
+    if (!this.#waiting.has(notice.order)) this.#enqueue(notice)
+    this.#cancel()
+    this.#cancel = this.#context.clock.timer(retryDelayMs, () => this.#drain())
+  }
+
+  /** Returns false if the read must be retried. */
+  async #read(notice: OrderUpdate): Promise<boolean> {
+    if (!this.#context.events.hasListener(notice.user)) return true
+    try {
+      const found = await this.#reads.find(notice.order)
+      if (found === null) return true
+      // A stale read may predate the change.
+      if (found.stale && found.order.status !== notice.status) return false
+      this.#notify(found.order)
+      return true
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      return false
+    }
+  }
+}

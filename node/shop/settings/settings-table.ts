@@ -1,0 +1,41 @@
+import type { ClusterRows } from '../../core/cluster/members-table.ts'
+import type { LogIndex } from '../../util/ids.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+
+type SettingRow = { readonly name: string; readonly revision: LogIndex; readonly json: string }
+
+/** The `shop.db` tables available to the settings module. */
+export type SettingRows = ClusterRows & { readonly settings: SettingsTable }
+
+/** Stores the settings in the `preferences` table. A revision is the log index of the last change. */
+export class SettingsTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  get(name: string): SettingRow | null {
+    return this.#connection.one<SettingRow>('SELECT * FROM preferences WHERE name = ?', name) ?? null
+  }
+
+  put({ name, revision, json }: SettingRow): void {
+    const sql = 'INSERT OR REPLACE INTO preferences (name, revision, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, name, revision, json)
+  }
+
+  newestIndex(): LogIndex {
+    const sql = 'SELECT max(revision) AS newest FROM preferences'
+    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
+  }
+
+  /** Returns the settings changed after a log index, in log order. */
+  since(afterIndex: LogIndex, limit: number): SettingRow[] {
+    const sql = 'SELECT * FROM preferences WHERE revision > ? ORDER BY revision LIMIT ?'
+    return this.#connection.all<SettingRow>(sql, afterIndex, limit)
+  }
+
+  clear(): void {
+    this.#connection.run('DELETE FROM preferences')
+  }
+}

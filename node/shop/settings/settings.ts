@@ -1,0 +1,176 @@
+import type { Context } from '../../core/cluster/context.ts'
+import { Watermark } from '../../util/timing.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { LogIndex } from '../../util/ids.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
+import type { PeerResponseOf } from '../../core/network/messages.ts'
+import { settingsPerPageMax } from './messages.ts'
+import { settingLengthMax } from './setting.ts'
+import type { Setting, SettingValue } from './setting.ts'
+import type { SettingRows } from './settings-table.ts'
+
+/** How long to wait for a committed change to reach the local replica. */
+const localWaitMs = 2_000
+/** Attempts of an optimistic update. Each retry means that a concurrent writer succeeded. */
+const updateAttemptsMax = 8
+/** How long the local replica counts as current without confirmation. Longer than an election or finding a relay. */
+const confirmationTtlMs = 10_000
+
+type Page = PeerResponseOf<'preferences-since'>
+type SettingsContext = Context<{ readonly shop: SettingRows }>
+
+/** Reads the merchant's settings from the local replica, and changes them through the log. */
+export class SettingsService {
+  readonly #context: SettingsContext
+  readonly #changed = new Emitter()
+  readonly #cache = new Map<string, SettingValue<unknown>>()
+  readonly #newest: Watermark
+  readonly #puller: ChangePuller<Page>
+  /** The latest revision announced by the primary, and when the announcement arrived (monotonic time). */
+  #announced: { readonly index: LogIndex; readonly atMs: number }
+  /** Arrival time of the last announcement that the local replica has caught up with. Initially the node's start time. */
+  #confirmedAtMs: number
+
+  constructor(context: SettingsContext) {
+    this.#context = context
+    const { stores, raftDriver, announcer, rpc } = context
+    this.#confirmedAtMs = context.clock.monotonicMs()
+    this.#announced = { index: 0, atMs: this.#confirmedAtMs }
+    this.#newest = new Watermark(context.clock, () => stores.shop.settings.newestIndex())
+    this.#puller = new ChangePuller<Page>(context, {
+      title: 'preferences of the merchant',
+      watermark: () => this.#watermark(),
+      localPage: (afterIndex) => this.#readLocalPage(afterIndex),
+      fetchPage: (member, afterIndex, options) =>
+        rpc.request(member, { kind: 'preferences-since', afterIndex }, options),
+      storePage: async (page) => this.#storePage(page),
+    })
+    context.replication.register('settings', this.#puller)
+    raftDriver.applied.on((batch) => {
+      if (!batch.some(({ outcome }) => outcome?.settingChanged === true)) return
+      this.#refresh()
+      announcer.soon()
+    })
+    stores.shop.replaced.on(() => {
+      this.#refresh()
+      this.#puller.pullThrough(0)
+    })
+    for (const signal of [announcer.heard, announcer.announced])
+      signal.on(({ preferencesIndex = 0 }) => {
+        this.#announced = { index: preferencesIndex, atMs: context.clock.monotonicMs() }
+        this.#confirm()
+        this.#puller.pullThrough(preferencesIndex)
+      })
+    rpc.handle({ 'preferences-since': async (_from, { afterIndex }) => this.#readLocalPage(afterIndex) })
+  }
+
+  /**
+   * Returns the local value, which normally lags by less than a second. The same object is returned until the setting
+   * changes.
+   */
+  read<Value>({ name, schema, initial }: Setting<Value>): SettingValue<Value> {
+    const known = this.#cache.get(name)
+    if (known !== undefined) return known as SettingValue<Value>
+    const row = this.#context.stores.shop.settings.get(name)
+    const parsed = schema.safeParse(row === null ? initial : JSON.parse(row.json))
+    if (!parsed.success)
+      this.#context.logger.warn({ name }, 'a preference was set by another release of Souk')
+    const read = { value: parsed.success ? parsed.data : initial, revision: row?.revision ?? 0 }
+    this.#cache.set(name, read)
+    return read
+  }
+
+  /**
+   * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new revision.
+   * @throws SoukError `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`, or `conflict` while a member
+   * runs an older release.
+   */
+  async write<Value>({ name, schema }: Setting<Value>, value: Value, revision: number): Promise<number> {
+    const json = JSON.stringify(schema.parse(value))
+    if (json.length > settingLengthMax)
+      throw new SoukError('too-large', `this is larger than ${settingLengthMax / 1_000} kB`)
+    const { log } = this.#context
+    const result = await log.propose(log.freshCommandId(), { kind: 'preference.set', name, revision, json })
+    const { revision: next } = result as { revision: LogIndex }
+    this.#puller.pullThrough(next)
+    await this.#newest.reached(next, localWaitMs)
+    return next
+  }
+
+  /**
+   * Performs an optimistic read-modify-write, calling `change` again after a conflict, and returns the new value. An
+   * unchanged value is also proposed, because the local replica may be stale. Throws like `write`.
+   */
+  async update<Value>(setting: Setting<Value>, change: (newest: Value) => Value): Promise<Value> {
+    for (let attempt = 1; ; attempt += 1) {
+      const { value, revision } = this.read(setting)
+      const next = change(value)
+      try {
+        await this.write(setting, next, revision)
+        return next
+      } catch (error) {
+        if (!isSoukError(error) || error.code !== 'precondition-failed' || attempt === updateAttemptsMax)
+          throw error
+        const newest = Number(error.data['revision'])
+        this.#puller.pullThrough(newest)
+        await this.#newest.reached(newest, localWaitMs)
+      }
+    }
+  }
+
+  /**
+   * Returns true if the local replica matched the primary's within the last 10 seconds, or the node started that recently.
+   */
+  isCurrent(): boolean {
+    return this.#context.clock.monotonicMs() - this.#confirmedAtMs <= confirmationTtlMs
+  }
+
+  #confirm(): void {
+    const { index, atMs } = this.#announced
+    if (this.#context.stores.shop.settings.newestIndex() >= index) this.#confirmedAtMs = atMs
+  }
+
+  /** Calls `listener` after each change to the local replica. */
+  onChange(listener: () => void): void {
+    this.#changed.on(listener)
+  }
+
+  #refresh(): void {
+    const { settings } = this.#context.stores.shop
+    for (const [name, { revision }] of this.#cache)
+      if ((settings.get(name)?.revision ?? 0) !== revision) this.#cache.delete(name)
+    this.#confirm()
+    this.#newest.notify()
+    this.#changed.emit()
+  }
+
+  /** Returns the index through which settings are replicated. A node that applies the log never needs to pull. */
+  #watermark(): LogIndex {
+    const { shop } = this.#context.stores
+    return shop.replicationMode() === 'log' ? Number.MAX_SAFE_INTEGER : shop.settings.newestIndex()
+  }
+
+  #storePage({ items }: Page): void {
+    const { shop } = this.#context.stores
+    shop.transaction(
+      ({ settings }) => {
+        // The node may have become a voter during the pull.
+        if (shop.replicationMode() === 'log') return
+        for (const item of items) settings.put(item)
+      },
+      // No fsync is needed: the settings are durable on the voters.
+      { isFlushed: false },
+    )
+    this.#refresh()
+  }
+
+  #readLocalPage(afterIndex: LogIndex): Page {
+    const { settings } = this.#context.stores.shop
+    const items = settings.since(afterIndex, settingsPerPageMax)
+    const throughIndex = pageEnd(settings.newestIndex(), [
+      { rows: items.map(({ revision }) => ({ index: revision })), limit: settingsPerPageMax },
+    ])
+    return { items, throughIndex }
+  }
+}

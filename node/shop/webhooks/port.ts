@@ -1,0 +1,15 @@
+/** An HTTP POST to a server outside the cluster. */
+export type OutgoingPost = {
+  readonly url: string
+  readonly headers: { readonly [name: string]: string }
+  readonly body: string
+}
+
+/** The status and the start of the response body. If there was no response, `status` is null and `text` is the error. */
+export type PostResponse = { readonly status: number | null; readonly text: string }
+
+/** Sends an HTTP POST. Never rejects, and resolves within a bounded time. */
+export type Post = (request: OutgoingPost) => Promise<PostResponse>
+
+/** Returns why `Post` would refuse the URL, or null if it is allowed. Never rejects, and resolves within a bounded time. */
+export type CheckUrl = (url: string) => Promise<string | null>

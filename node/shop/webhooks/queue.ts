@@ -1,0 +1,189 @@
+import { backoffMs } from '../../util/timing.ts'
+import { droppedEventsMax, pendingEventsMax } from './webhook.ts'
+import type { WebhookProgress } from './webhook.ts'
+
+/** Maximum concurrent deliveries per webhook. */
+export const connectionsMax = 8
+/** Bounds of the retry delay for a rejected event. Most receiver bugs are fixed within hours. */
+const [retryDelayMinMs, retryDelayMaxMs] = [5_000, 3_600_000]
+/** Backoff for an unavailable receiver. The low cap lets deliveries resume soon after it recovers. */
+const receiverBackOff = { minMs: 1_000, maxMs: 300_000 }
+/** How long failures may last before the event is dropped or the webhook is disabled. */
+export const retryWindowMs = 3 * 86_400_000
+
+type PendingEvent = {
+  readonly number: number
+  readonly subject: string
+  /** The time of the first failure, or 0 if there was none. */
+  sinceMs: number
+  dueMs: number
+  isSending: boolean
+  /** True if the attempt probes whether an unavailable receiver has recovered. */
+  isProbe: boolean
+}
+
+/** The outcome of an attempt. `refused`: the receiver rejected this event. `silent`: the receiver is unavailable. */
+export type DeliveryOutcome = 'accepted' | 'refused' | 'silent'
+
+/**
+ * Returns the time that the event has been failing, with jitter. This is exponential backoff without an attempt counter.
+ */
+function computeRetryDelayMs(failingMs: number, jitter: number): number {
+  return Math.min(retryDelayMaxMs, Math.max(retryDelayMinMs, failingMs)) * (0.5 + jitter / 2)
+}
+
+/**
+ * Schedules one webhook's deliveries: in order per subject (such as an order), concurrently across subjects. All times are
+ * cluster time, so that the next primary can resume from a checkpoint.
+ */
+export class DeliveryQueue {
+  readonly #run: Pick<WebhookProgress, 'name' | 'run'>
+  #cursor: number
+  /** In feed order. */
+  readonly #pending = new Map<number, PendingEvent>()
+  #givenUp: WebhookProgress['givenUp']
+  #failingSinceMs: number
+  /** Consecutive attempts that found the receiver unavailable, and the end of the resulting backoff. */
+  #unavailableCount = 0
+  #backoffUntilMs = 0
+
+  /** Resumes from a checkpoint. `findSubject` returns null for an event that has expired from the feed. */
+  constructor(
+    { name, run, place, open, givenUp, failingSinceMs }: WebhookProgress,
+    findSubject: (number: number) => string | null,
+  ) {
+    this.#run = { name, run }
+    this.#cursor = place
+    this.#givenUp = givenUp
+    this.#failingSinceMs = failingSinceMs
+    for (const [number, sinceMs] of open) {
+      const subject = findSubject(number)
+      // Pending events are due immediately after a takeover.
+      if (subject !== null) this.#add({ number, subject }, sinceMs)
+    }
+  }
+
+  get cursor(): number {
+    return this.#cursor
+  }
+
+  get pendingCount(): number {
+    return this.#pending.size
+  }
+
+  get failingSinceMs(): number {
+    return this.#failingSinceMs
+  }
+
+  /** The number of the oldest pending event, or null if there is none. */
+  get oldest(): number | null {
+    return this.#pending.keys().next().value ?? null
+  }
+
+  /** How many more events can be enqueued now. */
+  get capacity(): number {
+    let untried = 0
+    for (const { sinceMs } of this.#pending.values()) if (sinceMs === 0) untried += 1
+    return Math.max(0, Math.min(connectionsMax * 2 - untried, pendingEventsMax - this.#pending.size))
+  }
+
+  /** Enqueues feed events, and advances the cursor past all scanned rows. */
+  enqueue(events: readonly { readonly number: number; readonly subject: string }[], cursor: number): void {
+    for (const event of events) this.#add(event, 0)
+    this.#cursor = cursor
+  }
+
+  #add({ number, subject }: Pick<PendingEvent, 'number' | 'subject'>, sinceMs: number): void {
+    this.#pending.set(number, { number, subject, sinceMs, dueMs: 0, isSending: false, isProbe: false })
+  }
+
+  /** Returns the next due event and marks it as in flight. Returns null if none is due. */
+  next(nowMs: number): number | null {
+    const isUnavailable = this.#unavailableCount > 0
+    const open = [...this.#pending.values()]
+    const sending = open.filter(({ isSending }) => isSending).length
+    if (sending >= (isUnavailable ? 1 : connectionsMax) || nowMs < this.#backoffUntilMs) return null
+    const subjects = new Set<string>()
+    let found: PendingEvent | null = null
+    for (const event of open) {
+      if (subjects.has(event.subject)) continue
+      subjects.add(event.subject)
+      if (event.isSending || (!isUnavailable && event.dueMs > nowMs)) continue
+      // Probes rotate through the events, because a single event may be what makes the receiver fail.
+      if (found === null || (isUnavailable && event.dueMs < found.dueMs)) found = event
+    }
+    if (found !== null) Object.assign(found, { isSending: true, isProbe: isUnavailable })
+    return found?.number ?? null
+  }
+
+  /**
+   * Records an attempt's outcome and returns the next step. `give-up` drops the event, and `switch-off` disables the
+   * webhook.
+   */
+  recordOutcome(
+    number: number,
+    outcome: DeliveryOutcome,
+    nowMs: number,
+    jitter: number,
+  ): 'well' | 'again' | 'give-up' | 'switch-off' {
+    const event = this.#pending.get(number)
+    if (event === undefined) return 'well'
+    event.isSending = false
+    if (outcome !== 'silent') {
+      this.#unavailableCount = 0
+      this.#backoffUntilMs = 0
+    }
+    if (outcome === 'accepted') {
+      this.#pending.delete(number)
+      this.#markRecovered()
+      return 'well'
+    }
+    event.sinceMs ||= nowMs
+    this.#failingSinceMs ||= nowMs
+    // During an outage the event gets no backoff of its own: any other event would have failed too.
+    event.dueMs =
+      nowMs + (this.#unavailableCount > 0 ? 0 : computeRetryDelayMs(nowMs - event.sinceMs, jitter))
+    // Concurrent deliveries time out together, so only the first timeout and later probes raise the backoff.
+    if (outcome === 'silent' && (event.isProbe || this.#unavailableCount === 0)) {
+      this.#unavailableCount += 1
+      this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackOff)
+    }
+    const failed = [...this.#pending.values()].filter(({ sinceMs }) => sinceMs > 0)
+    // One rejected event does not prove that the receiver is broken: a quiet shop may have sent nothing else.
+    const isBroken = outcome === 'silent' || failed.length > 1
+    if (isBroken && nowMs - this.#failingSinceMs >= retryWindowMs) return 'switch-off'
+    if (nowMs - event.sinceMs < retryWindowMs) return 'again'
+    this.#pending.delete(number)
+    this.#givenUp = [...this.#givenUp, { event: number, atMs: nowMs }].slice(-droppedEventsMax)
+    return 'give-up'
+  }
+
+  /** Ends a failure period. Events that first failed during it are due immediately. */
+  #markRecovered(): void {
+    if (this.#failingSinceMs === 0) return
+    for (const event of this.#pending.values()) if (event.sinceMs >= this.#failingSinceMs) event.dueMs = 0
+    this.#failingSinceMs = 0
+  }
+
+  /** Clears all failure state, so that a re-enabled webhook gets a full retry window for each event. */
+  resetFailures(): void {
+    this.#unavailableCount = 0
+    this.#backoffUntilMs = 0
+    this.#failingSinceMs = 0
+    for (const event of this.#pending.values()) Object.assign(event, { sinceMs: 0, dueMs: 0 })
+  }
+
+  progress(): WebhookProgress {
+    const open = [...this.#pending.values()].map(({ number, sinceMs }): WebhookProgress['open'][number] => [
+      number,
+      sinceMs,
+    ])
+    return {
+      ...this.#run,
+      place: this.#cursor,
+      open,
+      failingSinceMs: this.#failingSinceMs,
+      givenUp: this.#givenUp,
+    }
+  }
+}

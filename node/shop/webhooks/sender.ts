@@ -1,0 +1,92 @@
+import type { Environment } from '../../util/environment.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import type { ShopEvent } from '../events/event.ts'
+import { recentDeliveriesMax } from './messages.ts'
+import type { OutgoingPost, Post } from './port.ts'
+import type { DeliveryOutcome } from './queue.ts'
+import { signedHeaders } from './signature.ts'
+import type { Delivery, Webhook } from './webhook.ts'
+
+/** Characters of the response body retained for diagnosis. */
+const responseLengthMax = 300
+/** Statuses that mean that the receiver as a whole is unavailable, rather than rejecting one event. */
+const unavailableStatuses: ReadonlySet<number> = new Set([408, 429, 502, 503, 504])
+const goneStatus = 410
+
+/**
+ * Builds an event's payload. `isNamed` means that the webhook subscribes to this exact type, and may receive reset links.
+ */
+export type EventSerializer = (event: ShopEvent, isNamed: boolean) => object
+
+type SenderContext = Environment & {
+  readonly post: Post
+  readonly eventDocument: EventSerializer
+}
+
+/** Signs and sends single events, and retains each webhook's recent delivery attempts in memory. */
+export class WebhookSender {
+  readonly #context: SenderContext
+  /** Newest first. */
+  readonly #deliveries = new Map<string, Delivery[]>()
+
+  constructor(context: SenderContext) {
+    this.#context = context
+  }
+
+  deliveries(name: string): readonly Delivery[] {
+    return this.#deliveries.get(name) ?? []
+  }
+
+  /** Drops the delivery history of every webhook that is not in `names`. */
+  retainOnly(names: ReadonlySet<string>): void {
+    for (const name of this.#deliveries.keys()) if (!names.has(name)) this.#deliveries.delete(name)
+  }
+
+  /** Makes one delivery attempt. `testId` marks a test event and is used as its message id. */
+  async send(name: string, webhook: Webhook, event: ShopEvent, testId?: string): Promise<Delivery> {
+    const { clock, post } = this.#context
+    const startedAtMs = clock.monotonicMs()
+    const at = formatInstant(clock.wallMs())
+    const { status, text } = await post(this.#buildRequest(webhook, event, testId ?? String(event.number)))
+    const delivery = {
+      at,
+      event: testId === undefined ? event.number : null,
+      type: event.type,
+      subject: event.subject,
+      status,
+      durationMs: Math.round(clock.monotonicMs() - startedAtMs),
+      answer: sanitizeResponse(text),
+    }
+    this.#deliveries.set(name, [delivery, ...this.deliveries(name)].slice(0, recentDeliveriesMax))
+    return delivery
+  }
+
+  #buildRequest({ url, secrets, events }: Webhook, event: ShopEvent, id: string): OutgoingPost {
+    const nowMs = this.#context.clock.wallMs()
+    const body = JSON.stringify({ ...this.#context.eventDocument(event, events.includes(event.type)), id })
+    const valid = secrets.filter(({ endsAtMs }) => endsAtMs === null || endsAtMs > nowMs)
+    const signed = signedHeaders(
+      id,
+      body,
+      valid.map(({ secret }) => secret),
+      nowMs,
+    )
+    return { url, body, headers: { 'content-type': 'application/json', ...signed } }
+  }
+}
+
+/** Truncates a response body to one line of well-formed text without control characters. */
+function sanitizeResponse(text: string): string {
+  return text
+    .slice(0, responseLengthMax)
+    .toWellFormed()
+    .replaceAll(/\p{Cc}+/gu, ' ')
+    .trim()
+}
+
+/** Classifies an attempt by its HTTP status. `gone` (410) means that the receiver has unsubscribed. */
+export function classifyDelivery({ status }: Delivery): DeliveryOutcome | 'gone' {
+  if (status === goneStatus) return 'gone'
+  if (status === null || unavailableStatuses.has(status)) return 'silent'
+  return status >= 200 && status < 300 ? 'accepted' : 'refused'
+}

@@ -1,0 +1,29 @@
+/** Webhook signatures according to the Standard Webhooks specification. */
+import { createHmac } from 'node:crypto'
+import type { Random } from '../../util/clock.ts'
+
+const prefix = 'whsec_'
+/** The specification requires 24 to 64 bytes. */
+const secretSizeBytes = 32
+
+/** Generates a signing secret in the `whsec_` format. */
+export function generateSecret(random: Random): string {
+  return `${prefix}${Buffer.from(random.bytes(secretSizeBytes)).toString('base64')}`
+}
+
+/**
+ * Returns the signature headers, with one HMAC-SHA256 per secret to support rotation. `id` must be stable across retries.
+ */
+export function signedHeaders(
+  id: string,
+  body: string,
+  secrets: readonly string[],
+  nowMs: number,
+): { readonly [name: string]: string } {
+  const seconds = String(Math.floor(nowMs / 1_000))
+  const signatures = secrets.map((secret) => {
+    const key = Buffer.from(secret.slice(prefix.length), 'base64')
+    return `v1,${createHmac('sha256', key).update(`${id}.${seconds}.${body}`).digest('base64')}`
+  })
+  return { 'webhook-id': id, 'webhook-timestamp': seconds, 'webhook-signature': signatures.join(' ') }
+}

@@ -1,0 +1,214 @@
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { omitUndefined } from '../../util/id-schemas.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import type { PeerResponseOf } from '../../core/network/messages.ts'
+import { WebhookDispatcher } from './dispatcher.ts'
+import type { WebhookContext } from './dispatcher.ts'
+import { WebhookSender } from './sender.ts'
+import { generateSecret } from './signature.ts'
+import { webhookSetting, webhookSecretsMax, webhooksMax } from './webhook.ts'
+import type { Delivery, Webhook, WebhookView, WebhookInput } from './webhook.ts'
+
+/** How long a rotated secret keeps signing, so that the receiver can switch over. */
+const secretGracePeriodMs = 86_400_000
+/** Short, because an administrator is waiting. */
+const requestTimeoutMs = 2_000
+
+type Report = PeerResponseOf<'webhooks'>
+
+/**
+ * Manages webhooks from any node. Methods may also throw `no-primary`, `outcome-unknown`, or `conflict` while a member runs
+ * a release without webhooks.
+ */
+export class WebhookService {
+  readonly #context: WebhookContext
+  readonly #sender: WebhookSender
+  readonly #dispatcher: WebhookDispatcher
+
+  constructor(context: WebhookContext) {
+    this.#context = context
+    this.#sender = new WebhookSender(context)
+    const switchOff = async (name: string, why: string): Promise<void> => {
+      const off = { at: formatInstant(context.clock.wallMs()), why }
+      await this.#update(name, (webhook) => (webhook === null ? null : { ...webhook, off }))
+    }
+    this.#dispatcher = new WebhookDispatcher({ ...context, sender: this.#sender, disable: switchOff })
+    context.settings.onChange(() => this.#sender.retainOnly(new Set(Object.keys(this.#all()))))
+    context.rpc.handle({ webhooks: async (_from, { name }) => this.#report(name) })
+  }
+
+  start(): void {
+    this.#dispatcher.start()
+  }
+
+  counts(): ReturnType<WebhookDispatcher['counts']> {
+    return this.#dispatcher.counts()
+  }
+
+  async list(): Promise<WebhookView[]> {
+    const webhooks = Object.entries(this.#all())
+    if (webhooks.length === 0) return []
+    const states = (await this.#collectReports(null)).find((report) => report.states !== null)?.states ?? []
+    return webhooks
+      .toSorted(([one], [other]) => (one < other ? -1 : 1))
+      .map(([name, { url, events, off }]) => {
+        const state = states.find((known) => known.name === name)?.state ?? null
+        return { name, url, events, off, state }
+      })
+  }
+
+  /** Returns a webhook with its recent deliveries, newest first, or null if it does not exist. */
+  async find(name: string): Promise<(WebhookView & { readonly deliveries: readonly Delivery[] }) | null> {
+    const webhook = this.#get(name)
+    if (webhook === null) return null
+    const reports = await this.#collectReports(name)
+    const { url, events, off } = webhook
+    const states = reports.find((report) => report.states !== null)?.states ?? []
+    const deliveries = reports
+      .flatMap((report) => report.deliveries)
+      .toSorted((one, other) => (one.at > other.at ? -1 : 1))
+    const state = states.find((known) => known.name === name)?.state ?? null
+    return { name, url, events, off, state, deliveries }
+  }
+
+  /**
+   * Creates or updates a webhook. Returns the secret of a new webhook, otherwise null. A new webhook receives only future
+   * events. With the idempotency key `request`, the webhook must be new, and a retry returns the same secret.
+   * @throws SoukError `conflict`, or `invalid-request` for a URL that delivery would refuse.
+   */
+  async save(name: string, { url, events, isOn }: WebhookInput, request?: string): Promise<string | null> {
+    const { random, clock } = this.#context
+    // Disabling skips the URL check, so that it always works.
+    const message = isOn || this.#get(name)?.url !== url ? await this.#context.checkUrl(url) : null
+    if (message !== null)
+      throw new SoukError('invalid-request', `url: ${message}`, { errors: [{ path: 'url', message }] })
+    const fresh = { secret: generateSecret(random), endsAtMs: null, ...omitUndefined({ request }) }
+    const after = await this.#resolveCursor('latest')
+    let shown: string | null = null
+    await this.#update(name, (before) => {
+      const off = isOn ? null : (before?.off ?? { at: formatInstant(clock.wallMs()), why: null })
+      const fields = { url, events: [...events], off }
+      const newest = before?.secrets[0] ?? fresh
+      const isOwn = newest === fresh || (request !== undefined && newest.request === request)
+      if (request !== undefined && !isOwn)
+        throw new SoukError('conflict', `there is a webhook ${name} already`)
+      shown = isOwn ? newest.secret : null
+      if (before !== null) return { ...before, ...fields }
+      if (Object.keys(this.#all()).length >= webhooksMax)
+        throw new SoukError('conflict', `a shop has at most ${webhooksMax} webhooks`)
+      return { ...fields, secrets: [fresh], run: this.#newRun(after) }
+    })
+    return shown
+  }
+
+  /** Deletes a webhook. Succeeds if it does not exist. */
+  async delete(name: string): Promise<void> {
+    await this.#update(name, () => null)
+  }
+
+  /** Rotates the secret and returns the new one. The old secret keeps signing for a day. @throws SoukError `not-found` */
+  async rotateSecret(name: string): Promise<string> {
+    const { random, clock } = this.#context
+    const secret = generateSecret(random)
+    const nowMs = clock.wallMs()
+    await this.#updateExisting(name, (webhook) => {
+      const old = webhook.secrets
+        .map((previous) => ({ ...previous, endsAtMs: previous.endsAtMs ?? nowMs + secretGracePeriodMs }))
+        .filter(({ endsAtMs }) => endsAtMs > nowMs)
+      // Retains the oldest secrets: after repeated rotations, the receiver probably still uses the oldest.
+      const retained = old.slice(1 - webhookSecretsMax)
+      return { ...webhook, secrets: [{ secret, endsAtMs: null }, ...retained] }
+    })
+    return secret
+  }
+
+  /** Redelivers all events after a feed cursor. @throws SoukError `not-found`, `too-old`, `other-timeline` */
+  async replay(name: string, after: number | 'latest' | null): Promise<void> {
+    const cursor = await this.#resolveCursor(after)
+    await this.#updateExisting(name, (webhook) => ({ ...webhook, run: this.#newRun(cursor) }))
+  }
+
+  /** Sends a `webhook.test` event from this node. @throws SoukError `not-found` */
+  async test(name: string): Promise<Delivery> {
+    const webhook = this.#get(name)
+    if (webhook === null) throw notFoundError(name)
+    const { random, clock } = this.#context
+    const event = { number: 0, at: formatInstant(clock.wallMs()), type: 'webhook.test', subject: name }
+    const id = `test-${Buffer.from(random.bytes(8)).toString('hex')}`
+    return await this.#sender.send(name, webhook, event, id)
+  }
+
+  #all(): { readonly [name: string]: Webhook } {
+    return this.#context.settings.read(webhookSetting).value
+  }
+
+  #get(name: string): Webhook | null {
+    return findWebhook(this.#all(), name)
+  }
+
+  #newRun(after: number): Webhook['run'] {
+    return { id: Buffer.from(this.#context.random.bytes(8)).toString('hex'), after }
+  }
+
+  /** Resolves `after` to an event number, and validates it against the feed. */
+  async #resolveCursor(after: number | 'latest' | null): Promise<number> {
+    const { feed } = this.#context
+    const { events, next } = await feed.read({ after, types: [], limit: 1 })
+    if (after === 'latest') return next
+    return after ?? (events[0]?.number ?? next + 1) - 1
+  }
+
+  async #updateExisting(name: string, edit: (webhook: Webhook) => Webhook): Promise<void> {
+    await this.#update(name, (webhook) => {
+      if (webhook === null) throw notFoundError(name)
+      return edit(webhook)
+    })
+  }
+
+  /** Updates one webhook, where null means absent. `edit` is called again after a concurrent change to any webhook. */
+  async #update(name: string, edit: (webhook: Webhook | null) => Webhook | null): Promise<void> {
+    await this.#context.settings.update(webhookSetting, (all) => {
+      const { [name]: _before, ...others } = all
+      const after = edit(findWebhook(all, name))
+      return after === null ? others : { ...others, [name]: after }
+    })
+  }
+
+  #report(name: string | null): Report {
+    return {
+      states: this.#dispatcher.states(),
+      deliveries: name === null ? [] : [...this.#sender.deliveries(name)],
+    }
+  }
+
+  /** Collects reports from all responding members. The primary has the state, and former primaries have past deliveries. */
+  async #collectReports(name: string | null): Promise<Report[]> {
+    const { selfId, members, failureDetector } = this.#context
+    const others = members.list().filter(({ id }) => id !== selfId && failureDetector.alive(id))
+    const reports = await Promise.all(others.map(({ id }) => this.#requestReport(id, name)))
+    return [this.#report(name), ...reports.filter((report) => report !== null)]
+  }
+
+  async #requestReport(member: MemberId, name: string | null): Promise<Report | null> {
+    try {
+      return await this.#context.rpc.request(
+        member,
+        { kind: 'webhooks', name },
+        { timeoutMs: requestTimeoutMs },
+      )
+    } catch (error) {
+      if (isSoukError(error)) return null
+      throw error
+    }
+  }
+}
+
+/** Uses `hasOwn`, because `constructor` is a valid webhook name. */
+function findWebhook(all: { readonly [name: string]: Webhook }, name: string): Webhook | null {
+  return Object.hasOwn(all, name) ? (all[name] ?? null) : null
+}
+
+function notFoundError(name: string): SoukError {
+  return new SoukError('not-found', `there is no webhook ${name}`)
+}

@@ -1,0 +1,71 @@
+/**
+ * Minor-unit digits define what stored amounts mean, so they never come from `Intl`: its CLDR data differs from ISO 4217
+ * and changes between Node.js releases.
+ */
+
+/** A currency and its minor-unit digits. An amount of 1 is 10^-`digits` of the major unit. */
+export type Currency = { readonly code: string; readonly digits: number }
+
+/** The currency of a cluster that is bootstrapped without `--currency`. */
+export const defaultCurrencyCode = 'USD'
+
+function digitsByCode(codesByDigits: { readonly [digits: number]: string }): ReadonlyMap<string, number> {
+  const entries = Object.entries(codesByDigits).flatMap(([digits, codes]) =>
+    codes.split(/\s+/).map((code) => [code, Number(digits)] as const),
+  )
+  return new Map(entries)
+}
+
+/**
+ * ISO 4217 List One, as published by SIX on 2026-01-01 (amendment 180), without codes that have no minor unit (such as
+ * XAU). Updates affect only new clusters.
+ */
+const isoDigits = digitsByCode({
+  0: 'BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF',
+  2: `AED AFN ALL AMD AOA ARS AUD AWG AZN BAM BBD BDT BMD BND BOB BOV BRL BSD BTN BWP BYN BZD CAD CDF CHE CHF CHW CNY
+      COP COU CRC CUP CVE CZK DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GTQ GYD HKD HNL HTG HUF IDR ILS
+      INR IRR JMD KES KGS KHR KPW KYD KZT LAK LBP LKR LRD LSL MAD MDL MGA MKD MMK MNT MOP MRU MUR MVR MWK MXN MXV MYR
+      MZN NAD NGN NIO NOK NPR NZD PAB PEN PGK PHP PKR PLN QAR RON RSD RUB SAR SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP
+      STN SVC SYP SZL THB TJS TMT TOP TRY TTD TWD TZS UAH USD USN UYU UZS VED VES WST XAD XCD XCG YER ZAR ZMW ZWG`,
+  3: 'BHD IQD JOD KWD LYD OMR TND',
+  4: 'CLF UYW',
+})
+
+/**
+ * The digits that `Intl` reported for release 0.5.0 (Node.js 26.15, CLDR 48); other codes had 2. Never change this table.
+ */
+const legacyDigits = digitsByCode({
+  0: `ADP AFN ALL BIF BYR CLP COP DJF ESP GNF HUF IDR IQD IRR ISK ITL JPY KMF KPW KRW LAK LBP LUF MGA MGF MMK MRO PKR
+      PYG RWF SLL SOS STD SYP TMM TRL UGX UYI VND VUV XAF XOF XPF YER ZMK ZWD`,
+  3: 'BHD JOD KWD LYD OMR TND',
+  4: 'CLF UYW',
+})
+
+/** Returns the currency with the digits of ISO 4217, or null if the code is unknown, withdrawn or has no minor unit. */
+export function findIsoCurrency(code: string): Currency | null {
+  const digits = isoDigits.get(code)
+  return digits === undefined ? null : { code, digits }
+}
+
+/** Returns the currency of a shop created before release 0.6.0, which has no stored digits. */
+export function legacyCurrency(code: string): Currency {
+  return { code, digits: legacyDigits.get(code) ?? 2 }
+}
+
+/** Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. */
+export function initialCurrency(code: string | null): Currency {
+  const chosen = code ?? defaultCurrencyCode
+  return findIsoCurrency(chosen) ?? legacyCurrency(chosen)
+}
+
+/**
+ * Checks `--currency` (null without the flag) against the shop's currency (null if not yet known). Returns why the node
+ * must not start, or null. An existing shop may keep a code that ISO has withdrawn.
+ */
+export function checkCurrencyFlag(given: string | null, stored: string | null): string | null {
+  if (given === null || given === stored) return null
+  if (stored !== null)
+    return `--currency is ${given}, but the shop's currency is ${stored} and cannot change; remove the flag`
+  if (findIsoCurrency(given) !== null) return null
+  return `--currency: ${given} is not a current ISO 4217 currency with a minor unit; a node that joins an existing shop does not need the flag`
+}

@@ -1,0 +1,109 @@
+/** All error codes. Each code also names a page that documents the problem type. */
+export const errorCodes = [
+  'invalid-request',
+  'unauthorized',
+  'forbidden',
+  'not-found',
+  'method-not-allowed',
+  'precondition-failed',
+  'too-old',
+  'other-timeline',
+  'too-slow',
+  'too-large',
+  'unsupported-type',
+  'key-reused',
+  'too-many-requests',
+  'price-changed',
+  'not-for-sale',
+  'cart-changed',
+  'already-sold',
+  'empty-cart',
+  'conflict',
+  'needs-confirmation',
+  'email-taken',
+  'internal',
+  'outcome-unknown',
+  'no-primary',
+  'no-home',
+  'behind',
+  'overloaded',
+  'disk-full',
+  'storage-failed',
+] as const
+
+/** The code of a `SoukError`. */
+export type ErrorCode = (typeof errorCodes)[number]
+
+/** JSON data that becomes extension members of the RFC 9457 problem document. */
+export type ErrorData = { readonly [name: string]: unknown }
+
+/** An expected error with a code. Anything else that is thrown is a bug and is reported as `internal`. */
+export class SoukError extends Error {
+  override readonly name = 'Fault'
+  readonly code: ErrorCode
+  readonly data: ErrorData
+  /** The value of the `Retry-After` header. */
+  readonly retryAfterSeconds: number | undefined
+
+  constructor(
+    code: ErrorCode,
+    message: string,
+    data: ErrorData = {},
+    options: { retryAfterSeconds?: number; cause?: unknown } = {},
+  ) {
+    super(message, options.cause === undefined ? undefined : { cause: options.cause })
+    this.code = code
+    this.data = data
+    this.retryAfterSeconds = options.retryAfterSeconds
+  }
+}
+
+/** Returns whether `error` is an expected error rather than a bug. */
+export function isSoukError(error: unknown): error is SoukError {
+  return error instanceof SoukError
+}
+
+/**
+ * Rethrows an error that followed a side effect, which `what` describes.
+ * @throws `outcome-unknown` for a SoukError, because its own code would tell the client that nothing happened.
+ */
+export function rethrowAfterSideEffect(what: string, error: unknown): never {
+  if (!isSoukError(error)) throw error
+  throw new SoukError('outcome-unknown', `${what}; what should follow failed`, {}, { cause: error })
+}
+
+/** A violated invariant. It always indicates a bug in Souk, never bad input, and the node must not continue. */
+export class InvariantError extends Error {
+  override readonly name = 'InvariantError'
+}
+
+/** A database is unusable: I/O error, corruption, or a file of another cluster. The node stops voting and exits. */
+export class StorageError extends Error {
+  override readonly name = 'StoreFailure'
+  /** The path of the affected file or directory. */
+  readonly file: string
+  /** The message without the path. */
+  readonly reason: string
+
+  constructor(file: string, message: string, cause?: unknown) {
+    super(`${file}: ${message}`, cause === undefined ? undefined : { cause })
+    this.file = file
+    this.reason = message
+  }
+}
+
+/**
+ * A database is corrupt or is not Souk's. A corrupt `shop.db` is moved aside; for other files the node refuses to start.
+ */
+export class CorruptDatabaseError extends StorageError {}
+
+/** An open file was deleted or replaced. Its content survives only until the process exits. */
+export class UnlinkedFileError extends StorageError {}
+
+/** The data directory is stale: the node has since run from another copy, or its cluster was recovered without it. */
+export class StaleDataError extends StorageError {}
+
+/** Throws `InvariantError` unless `condition` holds. `why` states the invariant. */
+export function assert(condition: unknown, why: string): asserts condition {
+  if (!condition) throw new InvariantError(`invariant broken: ${why}`)
+}

@@ -1,0 +1,84 @@
+import { z } from 'zod'
+import type {
+  ClusterId,
+  CommandId,
+  Digest,
+  Handle,
+  IncarnationId,
+  MemberId,
+  NodeName,
+  OrderId,
+  Sku,
+  Tag,
+  UserId,
+} from './ids.ts'
+import {
+  isCleanText,
+  parseCommandId,
+  parseHandle,
+  parseMemberId,
+  parseNodeName,
+  parseOrderId,
+  parseSku,
+  parseUserId,
+} from './ids.ts'
+
+/** Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`. */
+export function text() {
+  return z.string().refine(isCleanText, 'not a text')
+}
+
+/** Wraps an id parser in a schema, so that each id format is defined only once. */
+export function idSchema<T>(parse: (raw: unknown) => T) {
+  return z.unknown().transform((raw, context): T => {
+    try {
+      return parse(raw)
+    } catch (error) {
+      context.addIssue({ code: 'custom', message: error instanceof Error ? error.message : 'not valid' })
+      return z.NEVER
+    }
+  })
+}
+
+const compiledSchemas = new WeakMap<z.ZodType, z.ZodType>()
+
+/** Returns a compiled version of `schema` for hot paths. It compiles on first use to keep startup fast. */
+export function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
+  return compiledSchemas.getOrInsertComputed(schema, () => z.compile(schema)) as Schema
+}
+
+/** Returns a copy without `undefined` properties, as `exactOptionalPropertyTypes` requires. */
+export function omitUndefined<T extends object>(
+  parsed: T,
+): { [Name in keyof T]: Exclude<T[Name], undefined> } {
+  const present = Object.entries(parsed).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(present) as { [Name in keyof T]: Exclude<T[Name], undefined> }
+}
+
+/** Validates a `Sku`. */
+export const skuSchema = idSchema<Sku>(parseSku)
+/** Validates a product `Handle`. */
+export const handleSchema = idSchema<Handle>(parseHandle)
+/** Validates a `MemberId`. */
+export const memberIdSchema = idSchema<MemberId>(parseMemberId)
+/** Validates a `NodeName`. */
+export const nodeNameSchema = idSchema<NodeName>(parseNodeName)
+/** Validates a `UserId`. */
+export const userIdSchema = idSchema<UserId>(parseUserId)
+/** Validates an `OrderId`. */
+export const orderIdSchema = idSchema<OrderId>(parseOrderId)
+/** Validates a `CommandId`. */
+export const commandIdSchema = idSchema<CommandId>(parseCommandId)
+/** Validates the name of a zone: a failure domain such as a data center or a rack. */
+export const zoneSchema = text().regex(
+  /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/,
+  'letters, digits, dots, dashes and underscores, up to 63',
+)
+/** Validates the `Tag` of a cart entry. */
+export const tagSchema = text().min(1).max(200) as unknown as z.ZodType<Tag>
+/** Validates a `Digest`. */
+export const digestSchema = text().regex(/^[0-9a-f]{64}$/) as unknown as z.ZodType<Digest>
+/** Validates a `ClusterId`. */
+export const clusterIdSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<ClusterId>
+/** Validates an `IncarnationId`. */
+export const incarnationIdSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<IncarnationId>

@@ -1,0 +1,141 @@
+/** Branded identifiers. Each is parsed once at the boundary, and the brand proves it ("parse, don't validate"). */
+import { SoukError } from './errors.ts'
+
+/** A member's libp2p peer id in base58. It is permanently bound to the member's `log.db`. */
+export type MemberId = string & { readonly __brand: 'MemberId' }
+/** The operator's name for a node, such as `n1`. It is unique within a cluster. */
+export type NodeName = string & { readonly __brand: 'NodeName' }
+/** A cluster's id: 32 random hex digits, generated at bootstrap. */
+export type ClusterId = string & { readonly __brand: 'ClusterId' }
+/** A shopper's id: `a…` for an account, or `g…` for a guest. */
+export type UserId = string & { readonly __brand: 'UserId' }
+/** A stock keeping unit, which identifies a product variant. */
+export type Sku = string & { readonly __brand: 'Sku' }
+/** A product's URL slug. */
+export type Handle = string & { readonly __brand: 'Handle' }
+/** An order's id. It is derived from the user and the idempotency key, so a retry at any node yields the same order. */
+export type OrderId = string & { readonly __brand: 'OrderId' }
+/** A command's id. The log deduplicates by it: a retry gets the stored result. */
+export type CommandId = string & { readonly __brand: 'CommandId' }
+/** Identifies one run of a node: 32 random hex digits, generated at each start. */
+export type IncarnationId = string & { readonly __brand: 'LifeId' }
+/** A 256-bit digest as 64 lowercase hex digits. */
+export type Digest = string & { readonly __brand: 'Digest' }
+/** The unique tag of a cart entry: `k:…` if derived from an idempotency key, otherwise its dot `writer.n`. */
+export type Tag = string & { readonly __brand: 'Tag' }
+
+/** A Raft term. */
+export type Term = number
+/** A position in the replicated log, starting at 1. */
+export type LogIndex = number
+/** The number of catalog changes applied so far. */
+export type CatalogVersion = number
+
+/** The maximum length of a SKU. It matches Shopify's limit. */
+export const skuLengthMax = 255
+/** Matches Shopify's limit. */
+const handleLengthMax = 255
+/** One day in milliseconds. */
+export const dayMs = 86_400_000
+
+/**
+ * Returns whether a string is safe to store. NUL truncates strings in some stores, and lone surrogates have no UTF-8
+ * encoding, so distinct strings could collide in a database.
+ */
+export function isCleanText(value: string): boolean {
+  return value.isWellFormed() && !value.includes('\0')
+}
+
+const printable = /^[^\p{Cc}\p{Cs}]+$/u
+
+function isText(raw: unknown, lengthMax: number): raw is string {
+  return typeof raw === 'string' && raw.length > 0 && raw.length <= lengthMax && printable.test(raw)
+}
+
+function invalidIdError(what: string): SoukError {
+  return new SoukError('invalid-request', `not a valid ${what}`)
+}
+
+/** Parses a SKU. @throws `invalid-request` */
+export function parseSku(raw: unknown): Sku {
+  if (!isText(raw, skuLengthMax) || raw.trim() !== raw) throw invalidIdError('SKU')
+  return raw as Sku
+}
+
+/** Parses a product handle: text without whitespace, slashes, `?`, `#` or control characters. @throws `invalid-request` */
+export function parseHandle(raw: unknown): Handle {
+  if (!isText(raw, handleLengthMax) || /[\s/?#\\]/u.test(raw)) throw invalidIdError('handle')
+  return raw as Handle
+}
+
+/** Parses a node name. @throws `invalid-request` */
+export function parseNodeName(raw: unknown): NodeName {
+  if (typeof raw !== 'string' || !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(raw))
+    throw invalidIdError('node name')
+  return raw as NodeName
+}
+
+/** Parses a member id. @throws `invalid-request` */
+export function parseMemberId(raw: unknown): MemberId {
+  if (typeof raw !== 'string' || !/^[A-Za-z0-9]{1,100}$/.test(raw)) throw invalidIdError('member id')
+  return raw as MemberId
+}
+
+/** Creates an incarnation id from 16 random bytes. */
+export function createIncarnationId(random: Uint8Array): IncarnationId {
+  return Buffer.from(random.subarray(0, 16)).toString('hex') as IncarnationId
+}
+
+/** Parses an order id. @throws `invalid-request` */
+export function parseOrderId(raw: unknown): OrderId {
+  if (typeof raw !== 'string' || !/^o[0-9a-f]{32}$/.test(raw)) throw invalidIdError('order id')
+  return raw as OrderId
+}
+
+/** Creates a command id from random bytes. Only the proposing node can retry with it; a client cannot. */
+export function randomCommandId(random: Uint8Array): CommandId {
+  return `c:${Buffer.from(random).toString('hex')}` as CommandId
+}
+
+/** Returns whether `id` came from `randomCommandId`. */
+export function isRandomCommandId(id: CommandId): boolean {
+  return id.startsWith('c:')
+}
+
+/** Parses a command id. @throws `invalid-request` */
+export function parseCommandId(raw: unknown): CommandId {
+  if (typeof raw !== 'string' || !/^[\x21-\x7e]{1,200}$/.test(raw)) throw invalidIdError('command id')
+  return raw as CommandId
+}
+
+/** Parses a user id: `gDAY-` (days since 1970) and 24 hex digits, or `a` and 32 hex digits. @throws `invalid-request` */
+export function parseUserId(raw: unknown): UserId {
+  if (typeof raw !== 'string' || !/^(g\d{1,6}-[0-9a-f]{24}|a[0-9a-f]{32})$/.test(raw))
+    throw invalidIdError('user id')
+  return raw as UserId
+}
+
+/** Normalizes the case and Unicode form of an e-mail address for account lookup. */
+export function normalizeEmail(email: string): string {
+  return email.trim().normalize('NFKC').toLowerCase()
+}
+
+/** Returns whether `user` is a guest rather than an account. */
+export function isGuest(user: UserId): boolean {
+  return user.startsWith('g')
+}
+
+/** Returns the day (since 1970) on which a guest was created. It lets any node reject an expired guest. */
+export function guestDay(user: UserId): number {
+  return Number(user.slice(1, user.indexOf('-')))
+}
+
+/** Creates a guest id. It takes cluster time, so that a wrong wall clock cannot create an already expired guest. */
+export function createGuestId(logTimeMs: number, random: Uint8Array): UserId {
+  return `g${Math.floor(logTimeMs / dayMs)}-${Buffer.from(random.subarray(0, 12)).toString('hex')}` as UserId
+}
+
+/** Creates an account id from 16 random bytes. */
+export function createAccountId(random: Uint8Array): UserId {
+  return `a${Buffer.from(random.subarray(0, 16)).toString('hex')}` as UserId
+}

@@ -1,0 +1,31 @@
+import type { Clock } from './clock.ts'
+
+/** Under steady writes, every replica briefly lacks the newest write. */
+const toleratedMs = 2_000
+
+/** Distinguishes a lagging replica from one that closely follows a growing position, such as a log index. */
+export class LagTracker {
+  readonly #clock: Clock
+  #awaited: { readonly position: number; readonly sinceMs: number } | null = null
+  #hasCaughtUp = false
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /**
+   * Compares the replica's position with the newest known position. The replica is behind if it has not caught up since
+   * startup, or has taken over two seconds to reach the position that was newest at an earlier call.
+   */
+  measure(own: number, newest: number): { pending: number; isBehind: boolean } {
+    const nowMs = this.#clock.monotonicMs()
+    if (own >= Math.min(newest, this.#awaited?.position ?? newest)) {
+      this.#hasCaughtUp ||= newest > 0
+      this.#awaited = null
+    }
+    if (own >= newest) return { pending: 0, isBehind: false }
+    this.#awaited ??= { position: newest, sinceMs: nowMs }
+    const isBehind = !this.#hasCaughtUp || nowMs - this.#awaited.sinceMs > toleratedMs
+    return { pending: newest - own, isBehind }
+  }
+}

@@ -1,0 +1,58 @@
+type Entry<Value> = { readonly value: Value; readonly sequence: number }
+
+/**
+ * An approximate LRU cache of at most `sizeMax` entries, plus pinned entries. It always retains the most recently used
+ * seven eighths.
+ */
+export class LruMap<Key, Value> {
+  readonly #entries = new Map<Key, Entry<Value>>()
+  readonly #sizeMax: number
+  readonly #isPinned: (key: Key, value: Value) => boolean
+  /** Incremented whenever an entry moves to the end. */
+  #sequence = 0
+
+  constructor(sizeMax: number, isPinned: (key: Key, value: Value) => boolean = () => false) {
+    this.#sizeMax = sizeMax
+    this.#isPinned = isPinned
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  /** Returns a value without marking it as used. */
+  peek(key: Key): Value | undefined {
+    return this.#entries.get(key)?.value
+  }
+
+  get(key: Key): Value | undefined {
+    const entry = this.#entries.get(key)
+    if (entry === undefined) return undefined
+    // Moving an entry costs ten times as much as reading it, so entries near the end are not moved.
+    if (this.#sequence - entry.sequence > this.#sizeMax / 8) this.#moveToEnd(key, entry.value)
+    return entry.value
+  }
+
+  set(key: Key, value: Value): void {
+    this.#moveToEnd(key, value)
+    if (this.#entries.size <= this.#sizeMax) return
+    for (const [old, entry] of this.#entries) {
+      if (old === key || this.#isPinned(old, entry.value)) continue
+      this.#entries.delete(old)
+      if (this.#entries.size <= this.#sizeMax) return
+    }
+  }
+
+  #moveToEnd(key: Key, value: Value): void {
+    this.#entries.delete(key)
+    this.#entries.set(key, { value, sequence: (this.#sequence += 1) })
+  }
+
+  delete(key: Key): void {
+    this.#entries.delete(key)
+  }
+
+  clear(): void {
+    this.#entries.clear()
+  }
+}

@@ -1,0 +1,13 @@
+import { z } from 'zod'
+import { text } from './id-schemas.ts'
+
+/** The maximum price in minor units. 1,000 lines with a quantity of 999 still total a safe integer. */
+export const priceAmountMax = 1_000_000_000
+
+/** Validates the format of an ISO 4217 currency code. */
+export const currencySchema = text().regex(/^[A-Z]{3}$/, 'an ISO 4217 code')
+/** Validates the number of minor-unit digits of a currency. */
+export const currencyDigitsSchema = z.int().min(0).max(4)
+const moneySchema = z.object({ amount: z.int().min(0), currency: currencySchema })
+/** An amount in minor units, with its ISO 4217 currency code. */
+export type Money = z.infer<typeof moneySchema>

@@ -1,0 +1,159 @@
+import { SoukError } from './errors.ts'
+import type { CancelTimer, Clock, Logger } from './clock.ts'
+
+/** Awaits `work`, or rejects with `createError()` after `timeoutMs`. It does not cancel the work. */
+export async function withTimeout<T>(
+  clock: Clock,
+  work: Promise<T>,
+  timeoutMs: number,
+  createError: () => SoukError,
+): Promise<T> {
+  let cancel: CancelTimer = () => undefined
+  const timeout = new Promise<never>((_resolve, reject) => {
+    cancel = clock.timer(timeoutMs, () => reject(createError()))
+  })
+  try {
+    return await Promise.race([work, timeout])
+  } finally {
+    cancel()
+  }
+}
+
+/** Resolves after `delayMs`, or never if the clock stops first. */
+export function pause(clock: Clock, delayMs: number): Promise<void> {
+  return new Promise((resolve) => void clock.timer(delayMs, resolve))
+}
+
+/** Resolves on the next event loop iteration, after pending I/O. Long tasks await it between slices. */
+export function yieldToEventLoop(clock: Clock): Promise<void> {
+  return new Promise((resolve) => clock.defer(resolve))
+}
+
+/** Lets callers wait until a growing number, such as a log index or catalog version, reaches a target. */
+export class Watermark {
+  readonly #clock: Clock
+  readonly #value: () => number
+  readonly #waiters = new Set<{ readonly least: number; end(isReached: boolean): void }>()
+
+  constructor(clock: Clock, value: () => number) {
+    this.#clock = clock
+    this.#value = value
+  }
+
+  get waiterCount(): number {
+    return this.#waiters.size
+  }
+
+  /** Resolves to true once the number is at least `least`, or to false after `timeoutMs`. */
+  reached(least: number, timeoutMs: number): Promise<boolean> {
+    if (this.#value() >= least) return Promise.resolve(true)
+    return new Promise((resolve) => {
+      const end = (isReached: boolean): void => {
+        cancel()
+        this.#waiters.delete(waiter)
+        resolve(isReached)
+      }
+      const waiter = { least, end }
+      const cancel = this.#clock.timer(timeoutMs, () => end(false))
+      this.#waiters.add(waiter)
+    })
+  }
+
+  /** Wakes the waiters whose target is reached. Call it whenever the number may have grown. */
+  notify(): void {
+    if (this.#waiters.size === 0) return
+    const value = this.#value()
+    for (const waiter of this.#waiters) if (waiter.least <= value) waiter.end(true)
+  }
+}
+
+/** Periodic timers are coalesced on multiples of this interval, because each wake-up costs an idle node CPU time. */
+const timerAlignmentMs = 200
+
+/** Rounds a delay so that it ends on a multiple of 200 ms of wall time. Shorter delays are returned unchanged. */
+export function alignedDelayMs(clock: Clock, intervalMs: number): number {
+  if (intervalMs < timerAlignmentMs) return intervalMs
+  const nowMs = clock.wallMs()
+  return Math.round((nowMs + intervalMs) / timerAlignmentMs) * timerAlignmentMs - nowMs
+}
+
+/** Runs `work` about every `intervalMs` until the node stops. */
+export function every(clock: Clock, intervalMs: number, work: () => void): void {
+  clock.timer(alignedDelayMs(clock, intervalMs), () => {
+    work()
+    every(clock, intervalMs, work)
+  })
+}
+
+/** Runs async `work` repeatedly, pausing about `intervalMs` between runs. A failed run logs `failureMessage`. */
+export function repeatingTask(
+  context: { readonly clock: Clock; readonly logger: Logger },
+  intervalMs: number,
+  work: () => Promise<unknown>,
+  failureMessage: string,
+): void {
+  const { clock, logger } = context
+  clock.timer(alignedDelayMs(clock, intervalMs), () => {
+    work()
+      .catch((error: unknown) => {
+        if (!clock.isStopped) logger.error({ error: String(error) }, failureMessage)
+      })
+      .finally(() => repeatingTask(context, intervalMs, work, failureMessage))
+  })
+}
+
+/**
+ * Coalesces requests into one run of `work` on the next event loop iteration. Runs never overlap, and `work` must not
+ * reject.
+ */
+export class CoalescedTask {
+  readonly #clock: Clock
+  readonly #work: () => Promise<void>
+  #isScheduled = false
+  #isRunning = false
+
+  constructor(clock: Clock, work: () => Promise<void>) {
+    this.#clock = clock
+    this.#work = work
+  }
+
+  /** Schedules a run. If a run is in progress, another follows it. */
+  schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    if (!this.#isRunning) this.#clock.defer(() => void this.#run())
+  }
+
+  async #run(): Promise<void> {
+    this.#isScheduled = false
+    this.#isRunning = true
+    await this.#work()
+    this.#isRunning = false
+    if (this.#isScheduled) this.#clock.defer(() => void this.#run())
+  }
+}
+
+/** Creates a `no-primary` error: this attempt did not commit the command and never will. */
+export function noPrimary(why: string): SoukError {
+  return new SoukError('no-primary', why, {}, { retryAfterSeconds: 1 })
+}
+
+/** Creates an `outcome-unknown` error: the command may have committed, and only a retry with the same id can tell. */
+export function outcomeUnknown(): SoukError {
+  return new SoukError('outcome-unknown', 'the change was sent to the log, but was not decided in time')
+}
+
+type Backoff = { readonly minMs: number; readonly maxMs: number }
+/**
+ * The default backoff range. The minimum is about one election. The maximum only limits idle work, because a returning
+ * primary is noticed immediately.
+ */
+export const defaultBackoff: Backoff = { minMs: 100, maxMs: 5_000 }
+/** Keeps the exponentiation from overflowing. */
+const doublingsMax = 10
+
+/** Returns the capped exponential backoff after `failures` consecutive failures. `jitter` is a random number in [0, 1). */
+export function backoffMs(failures: number, jitter: number, { minMs, maxMs } = defaultBackoff): number {
+  const doubled = minMs * 2 ** Math.min(Math.max(0, failures - 1), doublingsMax)
+  return Math.min(maxMs, doubled) * (0.5 + jitter / 2)
+}

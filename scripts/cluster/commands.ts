@@ -1,0 +1,228 @@
+/** The launcher's commands for an existing cluster. Each throws CliError on failure. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, rmSync } from 'node:fs'
+import {
+  hasData,
+  getNode,
+  listNodes,
+  readRecord,
+  resolveDirectory,
+  applyOptions,
+  withMoreNodes,
+  writeRecord,
+  type ClusterRecord,
+  type LocalNode,
+} from './directory.ts'
+import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
+import { progress } from './progress.ts'
+import { withLock } from './lock.ts'
+import type { NodeCommand, Options } from './options.ts'
+import { createClient } from './http.ts'
+import { checkPorts } from './ports.ts'
+import { killNode, livePid, pauseNode, signalNode, waitForExit } from './process.ts'
+import { launch, readyWaitMs, waitReady, waitShop } from './start.ts'
+import { clusterStatus } from './status.ts'
+import { fetchClusterStatus } from '../../cli/client.ts'
+import type { ClusterClient } from '../../cli/client.ts'
+import {
+  updateMember,
+  waitForHandOff,
+  isMember,
+  removeMember,
+  retryWhileReplicating,
+} from '../../cli/members.ts'
+
+/** A graceful shutdown transfers the primary role and shoppers. A node that takes longer is considered hung. */
+const stopWaitMs = 30_000
+/** Timeout for replicating a leaving node's images, and again for handing off its carts. */
+const handOffWaitMs = 10 * 60_000
+
+type Target = { readonly directory: string; readonly record: ClusterRecord; readonly place: LocalNode }
+
+/** Loads the cluster in the data directory. @throws CliError if there is none, or it conflicts with the options. */
+export function openCluster(options: Options): { directory: string; record: ClusterRecord } {
+  const directory = resolveDirectory(options.data)
+  const record = readRecord(directory)
+  if (record === null)
+    throw new CliError(`there is no cluster in ${directory}; make one: launch-cluster.sh up`)
+  return { directory, record: applyOptions(directory, record, options) }
+}
+
+/** Removes a member permanently. Does nothing if it is not a member. */
+async function leave(client: ClusterClient, name: string, isConfirmed: boolean): Promise<void> {
+  if (await isMember(client, name))
+    await retryWhileReplicating(() => removeMember(client, name, isConfirmed), handOffWaitMs)
+}
+
+/** Marks a stopped member as replaceable, so that it can rejoin under its name with an empty disk. */
+async function allowReplacement(client: ClusterClient, name: string, isConfirmed: boolean): Promise<void> {
+  if (await isMember(client, name))
+    await retryWhileReplicating(
+      () => updateMember(client, name, { replaceable: true }, isConfirmed),
+      handOffWaitMs,
+    )
+}
+
+function openNode(options: Options, name: string): Target {
+  const { directory, record } = openCluster(options)
+  const place = listNodes(directory, record).find((candidate) => candidate.name === name)
+  if (place !== undefined) return { directory, record, place }
+  const names = record.nodes.map((index) => `n${index}`).join(' ')
+  throw new CliError(`there is no node ${name} in ${directory}; it has ${names}`)
+}
+
+/** Runs a command that acts on one node. */
+export async function runNodeCommand(options: Options, command: NodeCommand, name: string): Promise<void> {
+  const target = openNode(options, name)
+  const { directory, place } = target
+  switch (command) {
+    case 'start':
+      await withLock(directory, () => start(target))
+      return waitServing(target)
+    case 'resume':
+      if (!signalNode(place, 'SIGCONT')) throw new CliError(`${name} is not running; use start`)
+      return waitServing(target)
+    case 'stop':
+      await stop(place)
+      return waitShopTakeover(target)
+    case 'kill':
+      await killNode(place)
+      return waitShopTakeover(target)
+    case 'pause':
+      return pauseNode(place)
+    case 'wipe':
+      return withLock(directory, () => wipe(options, target))
+    case 'remove':
+      return remove(options, target)
+    case 'logs':
+      return showLog(place, options)
+    default: {
+      const never: never = command
+      return never
+    }
+  }
+}
+
+async function waitServing({ directory, record, place }: Target): Promise<void> {
+  await waitReady(readyWaitMs, place)
+  await waitShop(directory, record)
+}
+
+/** Only on Linux do all nodes share the shop's port (SO_REUSEPORT). Elsewhere, another node needs a moment to bind it. */
+async function waitShopTakeover({ directory, record }: Target): Promise<void> {
+  if (process.platform === 'linux') return
+  const { nodes } = await clusterStatus(directory, record)
+  if (nodes.some(({ state }) => state === 'ready')) await waitShop(directory, record)
+}
+
+async function start({ directory, record, place }: Target): Promise<void> {
+  if (livePid(place) === null) await checkPorts(directory, record, [place])
+  await launch(directory, record, place)
+}
+
+/** Sends SIGTERM, then SIGCONT in case the node is paused. On timeout, kills the node (which loses no data) and throws. */
+async function stop(place: LocalNode): Promise<void> {
+  if (signalNode(place, 'SIGTERM')) {
+    signalNode(place, 'SIGCONT')
+    if (!(await waitForExit(place, stopWaitMs))) {
+      await killNode(place)
+      throw new CliError(`${place.name} did not stop within ${stopWaitMs / 1000} s and was killed`)
+    }
+    progress(`${place.name} stopped`)
+    // Deleting the pid file marks the node as stopped instead of dead, unless it was restarted concurrently.
+    if (livePid(place) === null) rmSync(place.pidFile, { force: true })
+  }
+}
+
+/**
+ * Kills a node and empties its directory. If the other voters form a quorum, the node is marked as replaceable. Otherwise
+ * it is removed from the cluster first, because no membership change could commit without it.
+ */
+async function wipe(options: Options, { directory, record, place }: Target): Promise<void> {
+  const { view, nodes } = await clusterStatus(directory, record)
+  const voters = view?.members.filter(({ voter }) => voter).map(({ node }): string => node) ?? []
+  const left = nodes.filter(
+    (node) => node.state === 'ready' && node.place.name !== place.name && voters.includes(node.place.name),
+  )
+  // If no node responds, any node with data may be a voter.
+  const isVoter = view === null ? hasData(place) : voters.includes(place.name)
+  const isNeeded = isVoter && left.length <= voters.length / 2
+  if (isNeeded) {
+    const [through] = left
+    if (through !== undefined) await leave(createClient(directory, through.place), place.name, options.yes)
+    else if (!options.yes)
+      throw new ConfirmationRequiredError(
+        `no other voter is ready: catalog, orders and accounts may be lost with the disk of ${place.name}; ` +
+          'repeat it with --yes if you want that, and begin anew with up --fresh',
+      )
+  }
+  await killNode(place)
+  const witness = nodes.find((node) => node.state === 'ready' && node.place.name !== place.name)
+  if (witness !== undefined && !isNeeded)
+    await allowReplacement(createClient(directory, witness.place), place.name, options.yes)
+  rmSync(place.directory, { recursive: true, force: true })
+  mkdirSync(place.directory, { mode: 0o700 })
+}
+
+/** Stops all nodes. @throws CliError if a node hangs, after stopping the others. */
+export async function down(options: Options): Promise<void> {
+  const { directory, record } = openCluster(options)
+  const ends = await withLock(directory, () => Promise.allSettled(listNodes(directory, record).map(stop)))
+  const failures = ends.flatMap((end) =>
+    end.status === 'rejected' ? [String((end.reason as Error).message)] : [],
+  )
+  if (failures.length > 0) throw new CliError(failures.join('\n  '))
+}
+
+/** Adds one node to a running cluster and waits until it is ready. */
+export async function add(options: Options): Promise<void> {
+  const directory = openCluster(options).directory
+  const target = await withLock(directory, async () => {
+    const { record: before } = openCluster(options)
+    if (!listNodes(directory, before).some((other) => livePid(other) !== null)) {
+      throw new CliError('no node is running that a new one could join; use up first')
+    }
+    const record = withMoreNodes(before, 1)
+    const added = getNode(directory, record, before.nextIndex)
+    await checkPorts(directory, record, [added])
+    writeRecord(directory, record)
+    await launch(directory, record, added)
+    return { directory, record, place: added }
+  })
+  await waitServing(target)
+}
+
+/** Removes a node from the cluster, waits for its hand-off, and only then deletes its files. */
+async function remove(options: Options, { directory, record, place }: Target): Promise<void> {
+  if (record.nodes.length === 1) throw new CliError(`${place.name} is the only node; use down, or up --fresh`)
+  const ready = (await clusterStatus(directory, record)).nodes.filter(({ state }) => state === 'ready')
+  const through = ready.find((node) => node.place.index !== place.index)
+  if (through === undefined)
+    throw new CliError(`no other node is ready to take ${place.name} out of the cluster`)
+  const responds = (await fetchClusterStatus(place.url)) !== null
+  await leave(createClient(directory, through.place), place.name, options.yes)
+  // Deleting the directory before the hand-off completes would lose data that only this node has.
+  if (responds && !(await waitForHandOff(place.url, handOffWaitMs)))
+    throw new CliError(
+      `${place.name} left the cluster, but still has carts to hand over; repeat this later, or kill it first to give them up`,
+    )
+  await withLock(directory, async () => {
+    await stop(place)
+    for (const path of [place.directory, place.logFile, `${place.logFile}.1`, place.pidFile]) {
+      rmSync(path, { recursive: true, force: true })
+    }
+    const now = openCluster(options).record
+    writeRecord(directory, { ...now, nodes: now.nodes.filter((index) => index !== place.index) })
+  })
+}
+
+/** Prints the node's log to stdout, or to stderr with `--json`. */
+async function showLog(place: LocalNode, options: Options): Promise<void> {
+  if (!existsSync(place.logFile)) throw new CliError(`${place.name} has no log yet`)
+  const follow = options.follow ? ['-F'] : []
+  const output = options.json ? 2 : 1
+  const child = spawn('tail', ['-n', '+1', ...follow, '--', place.logFile], { stdio: ['ignore', output, 2] })
+  const [code] = (await once(child, 'exit')) as [number | null]
+  if (code !== 0 && code !== null) throw new CliError(`can't read ${place.logFile}`)
+}

@@ -1,0 +1,106 @@
+/** A merchant's daily tasks in a real browser, and an import with errors. */
+import { describe, expect, test } from 'vitest'
+import type { BrowserContextOptions, Page } from 'playwright-core'
+import { placeGuestOrder } from '../http/admin/admin-client.ts'
+import { asAdmin, fetchFrom, shirt, stock } from '../fixtures/shop.ts'
+import { chromium } from './browser.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+import type { Visit } from './visited-shop.ts'
+import { needs } from '../harness/requirements.ts'
+
+const file = 'Handle,Title,Variant SKU,Variant Price\nlamp,Brass Lamp,LAMP,116.99\nbad,Bad,BAD,free\n'
+
+/** Waits for the import to finish. The page polls, and without JavaScript it offers a refresh link. */
+async function done(page: Page): Promise<void> {
+  await page.waitForSelector('#import')
+  for (const again = page.getByRole('link', { name: 'Look again' }); await again.isVisible();)
+    await again.click()
+  await page.waitForSelector('[data-state=done]')
+}
+
+describe('in a browser', needs(chromium), () => {
+  const shop = visitedShop(async (app) => {
+    await stock(app)
+    const json = { ...shirt, images: [] }
+    await fetchFrom(app, '/api/admin/products/shirt', { method: 'PUT', headers: asAdmin, json })
+    for (const name of ['Ada', 'Grace', 'Noor']) await placeGuestOrder(app, name)
+  })
+  const enter = async (options: BrowserContextOptions = {}): Promise<Visit> => {
+    const visit = await shop.visit(options)
+    await logInToAdmin(visit.page, 'Zoë')
+    return visit
+  }
+
+  test('a merchant views the dashboard, ships orders, prints, edits a product and undoes the edit', async () => {
+    const { page, errors: wrong } = await enter()
+    await page.getByRole('link', { name: 'Ship them' }).click()
+    await page.getByLabel('Choose all').check()
+    await page.getByLabel('Choose S-000003').uncheck()
+    expect(await page.locator('.count').textContent()).toBe('2 ticked')
+    const slips = page.waitForEvent('popup')
+    await page.getByRole('button', { name: 'Packing slips' }).click()
+    const printed = await slips
+    await printed.waitForSelector('.sheet')
+    await printed.waitForLoadState()
+    await printed.emulateMedia({ media: 'print' })
+    expect([
+      await printed.locator('.sheet').count(),
+      await printed.locator('.office-bar').isVisible(),
+    ]).toEqual([2, false])
+    await printed.close()
+    await page.getByRole('button', { name: 'Ship with tracking numbers' }).click()
+    await page.getByLabel('Carrier').fill('DHL')
+    await page.getByLabel('Tracking number of S-000001').fill('0034')
+    await page.getByRole('button', { name: 'Ship', exact: true }).click()
+    await page.getByText('2 orders are shipped.').waitFor()
+    await page.waitForLoadState()
+    expect(await page.locator('.orders tbody tr').count()).toBe(1)
+
+    // Navigate to a product by keyboard.
+    await page.keyboard.press('/')
+    await page.keyboard.type('shirt')
+    await page.keyboard.press('Enter')
+    await page.getByRole('link', { name: 'Linen Shirt' }).click()
+    await page.waitForURL(/\/admin\/products\/shirt/)
+    await page.getByLabel('Title').fill('Silk Shirt')
+    await page.getByRole('textbox', { name: 'Description' }).fill('Feels cool.')
+    await page.getByPlaceholder('Another option').first().fill('Colour')
+    await page.getByPlaceholder('Its values').last().fill('Red, Blue')
+    await page.getByRole('button', { name: 'Make variants' }).click()
+    await page.getByText('Here are the variants').waitFor()
+    await page.getByRole('button', { name: 'Save' }).click()
+    await page.getByRole('heading', { name: 'Silk Shirt' }).waitFor()
+    await page.waitForLoadState()
+    expect(await page.getByRole('textbox', { name: 'Description' }).textContent()).toBe('Feels cool.')
+    expect(await page.locator('input[name^="sku."]').count()).toBe(5)
+    await page.getByRole('button', { name: 'Bring this back' }).first().click()
+    await page.getByRole('heading', { name: 'Linen Shirt' }).waitFor()
+    await page.waitForLoadState()
+    expect(await page.locator('input[name^="sku."]').count()).toBe(3)
+    expect(wrong).toEqual([])
+  })
+
+  test.each([true, false])(
+    'an import with errors, then one without the file; JavaScript: %s',
+    async (javaScriptEnabled) => {
+      const { page, errors: wrong } = await enter({ javaScriptEnabled })
+      await page.getByRole('link', { name: 'Import', exact: true }).first().click()
+      const buffer = Buffer.from(file.replace('116.99', javaScriptEnabled ? '116.99' : '115'))
+      await page.setInputFiles('input[type=file]', { name: 'prices.csv', mimeType: 'text/csv', buffer })
+      await page.getByRole('button', { name: 'Look at it first' }).click()
+      await done(page)
+      expect(await page.locator('.differences').textContent()).toContain(
+        javaScriptEnabled ? '$129.99 → $116.99' : '→ $115.00',
+      )
+      expect(await page.locator('.mistakes').textContent()).toMatch(/Line 3\s*"free" is not a price/)
+      await page.getByRole('button', { name: 'Import 1 product' }).click()
+      await page
+        .getByText(/Importing|Imported|Reading/)
+        .first()
+        .waitFor()
+      await done(page)
+      await page.getByRole('heading', { name: 'Imported' }).waitFor()
+      expect(wrong).toEqual([])
+    },
+  )
+})

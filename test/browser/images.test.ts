@@ -1,0 +1,157 @@
+/** Image upload and display in a real browser. SOUK_SHOTS=DIR saves a screenshot of each page. */
+import { describe, expect, test } from 'vitest'
+import type { Page } from 'playwright-core'
+import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
+import { chromium } from './browser.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+import { join } from 'node:path'
+import sharp from 'sharp'
+import { drawingOf } from '../../http/images/drawings/drawing.ts'
+import { needs } from '../harness/requirements.ts'
+
+const shots = process.env['SOUK_SHOTS']
+const shot = async (page: Page, name: string): Promise<void> => {
+  if (shots !== undefined) await page.screenshot({ path: join(shots, `${name}.png`), fullPage: true })
+}
+
+async function photo(background: string): Promise<Buffer> {
+  return await sharp({ create: { width: 900, height: 600, channels: 3, background } })
+    .jpeg()
+    .toBuffer()
+}
+
+/** Drops files on the page, as if from the desktop. */
+async function drop(page: Page, files: { [name: string]: Buffer }): Promise<void> {
+  const given = Object.entries(files).map(([name, bytes]) => [name, bytes.toString('base64')])
+  await page.evaluate(`{
+    const data = new DataTransfer()
+    for (const [name, text] of ${JSON.stringify(given)}) {
+      const bytes = Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0))
+      data.items.add(new File([bytes], name, { type: 'image/jpeg' }))
+    }
+    for (const kind of ['dragover', 'drop'])
+      document.querySelector('h1').dispatchEvent(new DragEvent(kind, { dataTransfer: data, bubbles: true, cancelable: true }))
+  }`)
+}
+
+/** Returns the displayed URL of each matching image, and whether it has loaded. */
+async function seen(page: Page, selector: string): Promise<[string, boolean][]> {
+  const texts =
+    await page.evaluate<string>(`JSON.stringify(Array.from(document.querySelectorAll(${JSON.stringify(selector)}),
+    (image) => [new URL(image.currentSrc || image.src).pathname, image.complete && image.naturalWidth > 0]))`)
+  return JSON.parse(texts) as [string, boolean][]
+}
+
+describe('images in a browser', needs(chromium), () => {
+  const shop = visitedShop(stock, 2)
+  const open = async (javaScriptEnabled = true) => await shop.visit({ javaScriptEnabled })
+  const edit = async (page: Page, handle: string): Promise<void> => {
+    await logInToAdmin(page)
+    await page.goto(`/admin/products/${handle}`)
+  }
+
+  test('images are dropped, reordered by keyboard, given alt texts and saved, then shown in the shop', async () => {
+    const { page, errors: wrong } = await open()
+    await edit(page, 'lamp')
+    const rows = page.locator('.pictures ol li')
+    await drop(page, {
+      'one.jpg': await photo('red'),
+      'two.jpg': await photo('blue'),
+      'notes.jpg': Buffer.from('text'),
+    })
+    await rows.nth(1).waitFor()
+    await page.locator('.uploads .wrong', { hasText: 'notes.jpg: this is no picture' }).waitFor()
+    await page.locator('.told', { hasText: 'Save the product' }).waitFor()
+    const [, second] = await seen(page, '.pictures ol img')
+    await rows.nth(1).getByLabel('forward').focus()
+    await page.keyboard.press('Enter')
+    await page.keyboard.press('Tab')
+    await rows.first().getByPlaceholder('Alt text').fill('The lamp in blue')
+    await shot(page, 'office-pictures')
+    await page.getByRole('button', { name: 'Save' }).first().click()
+    await page.locator('.pictures[data-next="2"]').waitFor()
+    await page.goto('/products/lamp')
+    await shot(page, 'product-pictures')
+    const [main] = await seen(page, '.product-images img')
+    expect(main?.[1]).toBe(true)
+    expect(main?.[0].split('/')[2]).toBe(second?.[0].split('/')[2])
+    expect(await page.getByAltText('The lamp in blue').count()).toBe(1)
+    // The browser logs the 400 for the file that is not an image.
+    expect(wrong.filter((text) => !text.includes('status of 400'))).toEqual([])
+  })
+
+  test('an image below the fold loads lazily, and is not mistaken for a broken one', async () => {
+    const headers = { ...asAdmin, 'content-type': 'image/jpeg' }
+    const added = await fetchFrom(shop.app, '/api/admin/pictures', {
+      headers,
+      body: new Uint8Array(await photo('brown')),
+    })
+    const images = [{ src: String(added.json['src']), alt: '' }]
+    for (let number = 0; number < 24; number += 1) {
+      const json = {
+        title: `A row ${number}`,
+        images,
+        variants: [{ sku: `ROW-${number}`, price: { amount: 1, currency: 'USD' } }],
+      }
+      await fetchFrom(shop.app, `/api/admin/products/row-${number}`, {
+        method: 'PUT',
+        headers: asAdmin,
+        json,
+      })
+    }
+    const { page } = await open()
+    await page.setViewportSize({ width: 390, height: 700 })
+    await page.goto('/?q=row')
+    const last = page.locator('.card img').last()
+    expect(await last.getAttribute('data-drawing')).not.toBeNull()
+    await last.scrollIntoViewIfNeeded()
+    await expect
+      .poll(async () => (await seen(page, '.card img')).at(-1))
+      .toEqual([expect.stringMatching(/^\/pictures\//), true])
+    await shot(page, 'browse-phone')
+  })
+
+  test('without JavaScript, an upload keeps the form input and does not save the product', async () => {
+    const { page } = await open(false)
+    await edit(page, 'shirt')
+    await page.fill('input[name=title]', 'A better shirt')
+    const files = [{ name: 'three.jpg', mimeType: 'image/jpeg', buffer: await photo('green') }]
+    await page.setInputFiles('input[name=files]', files)
+    await page.getByRole('button', { name: 'Upload' }).click()
+    await page.getByText('One picture is here.').waitFor()
+    expect(await page.inputValue('input[name=title]')).toBe('A better shirt')
+    await shot(page, 'office-pictures-plain')
+    const rows = page.locator('.pictures ol li')
+    expect(await rows.count()).toBe(2)
+    await rows.nth(1).getByLabel('Place').fill('1')
+    await rows.nth(0).getByLabel('Remove').check()
+    await page.getByRole('button', { name: 'Save' }).first().click()
+    const { json } = await fetchFrom(shop.app, '/api/products/shirt')
+    expect([json['title'], json['images']?.length]).toEqual(['A better shirt', 1])
+    expect(String(json['images']?.[0]?.['src'])).toMatch(/^\/pictures\//)
+  })
+
+  test('a broken image URL shows the placeholder, with and without JavaScript', async () => {
+    const images = [{ src: `${shop.url}/nothing.jpg`, alt: 'A lamp that is gone' }]
+    const variants = [{ sku: 'GONE', price: { amount: 100, currency: 'USD' } }]
+    const json = { title: 'Brass Lamp', images, variants }
+    await fetchFrom(shop.app, '/api/admin/products/gone', { method: 'PUT', headers: asAdmin, json })
+    const { page } = await open()
+    await page.goto('/products/gone')
+    const drawn = [['/drawings/Brass%20Lamp.svg', true]]
+    await expect.poll(async () => await seen(page, '.product-images img')).toEqual(drawn)
+    const { page: plain } = await open(false)
+    await plain.goto('/products/gone')
+    await shot(plain, 'broken-plain')
+    const covered = await plain.locator('.product-images img').screenshot()
+    expect((await sharp(covered).metadata()).height).toBeGreaterThan(300)
+    // The placeholder's background color must cover the browser's broken-image icon.
+    const [, wall = ''] = /fill="#(\w{6})" d="M0 0h400v300H0z"/.exec(drawingOf('parcel')) ?? []
+    const corner = await sharp(covered)
+      .removeAlpha()
+      .extract({ left: 12, top: 12, width: 1, height: 1 })
+      .raw()
+      .toBuffer()
+    expect(corner.toString('hex')).toBe(wall)
+  })
+})

@@ -1,0 +1,80 @@
+/**
+ * Checks input handling and access control (P9, P10): malformed and unauthorized requests are rejected, users are isolated,
+ * and a revoked token is rejected everywhere within a second.
+ */
+import type { Attempt, History } from '../history.ts'
+import type { Timeline } from '../timeline.ts'
+import type { Checker, Violation } from './violation.ts'
+
+/** Connected nodes must reject a revoked token within this time. */
+const revocationDelayMs = 1_000
+
+function checkRejections({ attempts }: History): Violation[] {
+  return attempts.flatMap(({ kind, status, node, asked, returnedMs }) => {
+    if (status === null || status === 503 || status === 429) return []
+    if (kind === 'malformed' && (status < 400 || status >= 500))
+      return [{ promise: 'P9', text: `${asked.what} was answered ${status} by ${node}`, atMs: returnedMs }]
+    if (kind === 'intrusion' && ![401, 403, 404].includes(status))
+      return [{ promise: 'P10', text: `${asked.what} was answered ${status} by ${node}`, atMs: returnedMs }]
+    return []
+  })
+}
+
+function checkUserIsolation({ attempts }: History): Violation[] {
+  return attempts.flatMap((attempt) => {
+    const { asked, answered, outcome, node, returnedMs, kind } = attempt
+    if (outcome !== 'ok' || asked.user === undefined || kind === 'log-on' || kind === 'register') return []
+    const { cart, order, orders: list } = answered
+    const seen = [cart?.user, order?.user, ...(list ?? []).map(({ user }) => user)]
+    const other = seen.find((user) => user !== undefined && user !== asked.user)
+    if (other === undefined) return []
+    return [{ promise: 'P10', text: `${node} showed ${asked.user} what is of ${other}`, atMs: returnedMs }]
+  })
+}
+
+/** Checks revocations, but only while every node was reachable. A partitioned or stopped node learns of them later. */
+function checkRevocations(history: History, timeline: Timeline): Violation[] {
+  const ended = new Map<string, number>()
+  for (const { kind, outcome, asked, returnedMs } of history.operations)
+    if (kind === 'log-off' && outcome === 'ok' && asked.key !== undefined) ended.set(asked.key, returnedMs)
+  const isLate = ({ kind, outcome, asked, calledMs }: Attempt): boolean => {
+    const endedMs = ended.get(asked.key ?? '')
+    return (
+      kind === 'session' &&
+      outcome === 'ok' &&
+      endedMs !== undefined &&
+      calledMs > endedMs + revocationDelayMs * history.run.patience &&
+      timeline.hasAtMostUnavailable(0, endedMs - revocationDelayMs, calledMs)
+    )
+  }
+  return history.attempts.filter(isLate).map(({ node, asked, returnedMs }) => ({
+    promise: 'P10',
+    text: `${node} took a session of ${asked.user} that was logged off`,
+    atMs: returnedMs,
+  }))
+}
+
+/** Reports unexpected 5xx responses. */
+function internalErrors({ attempts }: History): Violation[] {
+  return attempts.flatMap(({ status, node, kind, answered, returnedMs }) =>
+    status === 500
+      ? [
+          {
+            promise: 'P9',
+            text: `${kind} was answered 500 by ${node}: ${answered.detail}`,
+            atMs: returnedMs,
+          },
+        ]
+      : [],
+  )
+}
+
+export const access: Checker = {
+  name: 'doors',
+  check: (history, timeline) => [
+    ...checkRejections(history),
+    ...checkUserIsolation(history),
+    ...checkRevocations(history, timeline),
+    ...internalErrors(history),
+  ],
+}

@@ -1,0 +1,38 @@
+/** Checks that the feed reader and the webhook receiver got exactly the shop's order events, in order (P11). */
+import type { ReceivedEvent, History } from '../history.ts'
+import { finalOrders } from './orders.ts'
+import type { Checker, Violation } from './violation.ts'
+
+/** Returns ordering violations. The feed is totally ordered, but webhooks are ordered only per shop order. */
+function findReorderings(program: string, heard: readonly ReceivedEvent[]): string[] {
+  const newest = new Map<string, number>()
+  return heard.flatMap(({ id, order }) => {
+    const line = program === 'reader' ? 'all' : order
+    const before = newest.get(line) ?? 0
+    newest.set(line, id)
+    return id > before ? [] : [`the ${program} heard of event ${id} after ${before}`]
+  })
+}
+
+function checkConsumer(history: History, program: string, heard: readonly ReceivedEvent[]): string[] {
+  const orders = finalOrders(history)
+  const known = new Map(heard.map(({ order, status }) => [order, status]))
+  const strangers = [...known.keys()].filter((id) => !orders.has(id))
+  const unlike = [...orders.values()].filter(({ id, status }) => known.get(id) !== status)
+  return [
+    ...findReorderings(program, heard),
+    ...strangers.map((id) => `the ${program} heard of order ${id}, which is not there`),
+    ...unlike.map(
+      ({ id, status }) => `order ${id} is ${status}, and the ${program} knows it as ${known.get(id)}`,
+    ),
+  ]
+}
+
+function check(history: History): Violation[] {
+  return history.final('program').flatMap(({ program, heard, atMs }) => {
+    const found = checkConsumer(history, program, heard)
+    return found.map((text) => ({ promise: 'P11', text, atMs }))
+  })
+}
+
+export const eventConsumers: Checker = { name: 'programs', check }

@@ -1,0 +1,187 @@
+/** Failover, retries and confirmations in the CLI's client, against stub servers. */
+import { createServer } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { ClusterClient } from '../../cli/client.ts'
+import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
+import { followEvents } from '../../cli/follow.ts'
+import { removeMember } from '../../cli/members.ts'
+import { importFile } from '../../cli/upload.ts'
+import { loadCommands } from '../../cli/commands.ts'
+import { command as remove } from '../../cli/commands/remove.ts'
+
+let tokenFile = ''
+beforeAll(() => {
+  const directory = mkdtempSync(join(tmpdir(), 'souk-client-'))
+  tokenFile = join(directory, 'token')
+  writeFileSync(tokenFile, 'the token\n')
+  return () => rmSync(directory, { recursive: true })
+})
+
+type Handler = (request: IncomingMessage, response: ServerResponse) => void
+type Node = { readonly url: string; readonly asked: string[]; readonly stop: () => void }
+
+const healthy = { troubles: [], sentence: 'All is well.', remedy: null }
+let names = 0
+
+/** Starts a stub node that lists `others` as members, and passes every request except `/api/cluster` to the handler. */
+async function node(
+  answering: Handler,
+  others: readonly Node[] = [],
+  condition: object = healthy,
+): Promise<Node> {
+  const name = `n${++names}`
+  const asked: string[] = []
+  const server = createServer((request, response) => {
+    response.setHeader('Souk-Node', name)
+    if (request.url === '/api/cluster') {
+      const members = others.map(({ url }, index) => ({ node: `other${index}`, url, alive: true }))
+      return void response.end(JSON.stringify({ node: name, condition, members }))
+    }
+    asked.push(`${request.method} ${request.url}`)
+    answering(request, response)
+  })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const stop = (): void => {
+    server.close()
+    server.closeAllConnections()
+  }
+  onTestFinished(stop)
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked, stop }
+}
+
+const done: Handler = (_request, response) => void response.end('{}')
+const busy =
+  (status: number, headers = {}): Handler =>
+  (_request, response) =>
+    void response.writeHead(status, headers).end('{"detail":"not now"}')
+
+test('fails over to the next node when the first is unreachable', async () => {
+  const second = await node(done)
+  const first = await node(done, [second])
+  const client = new ClusterClient(first.url, tokenFile)
+  await client.fetchStatus()
+  first.stop()
+  await client.getJson('/api/x')
+  await client.write('/api/y', { method: 'POST' })
+  expect(second.asked).toEqual(['GET /api/x', 'POST /api/y'])
+})
+
+test('retries a write while the node is busy, and stops on a final error', async () => {
+  let isBusy = true
+  const passing = await node((request, response) => {
+    busy(isBusy ? 503 : 200, { 'retry-after': '0' })(request, response)
+    isBusy = false
+  })
+  await new ClusterClient(passing.url, tokenFile).write('/api/x', { method: 'PUT' })
+  expect(passing.asked).toEqual(['PUT /api/x', 'PUT /api/x'])
+  const lasting = await node(busy(503))
+  const refused = new ClusterClient(lasting.url, tokenFile).write('/api/x', { method: 'PUT' })
+  await expect(refused).rejects.toThrow(new CliError('not now'))
+  expect(lasting.asked).toHaveLength(1)
+})
+
+test('sends no write without a quorum, and prints the remedy', async () => {
+  const condition = {
+    troubles: [{ kind: 'no-majority' }],
+    sentence: 'Orders are waiting.',
+    remedy: 'Start n2.',
+  }
+  const survivor = await node(done, [], condition)
+  const refused = new ClusterClient(survivor.url, tokenFile).write('/api/x', { method: 'PUT' })
+  await expect(refused).rejects.toThrow('Orders are waiting. Start n2.')
+  expect(survivor.asked).toEqual([])
+})
+
+test('throws a confirmation error unless the action is confirmed', async () => {
+  const careful = await node((request, response) => {
+    if (request.url === '/api/x?confirm=one-disk') return void response.end('{}')
+    response.writeHead(409).end('{"confirm":"one-disk","consequence":"orders would be on one disk"}')
+  })
+  const client = new ClusterClient(careful.url, tokenFile)
+  await expect(client.write('/api/x', { method: 'DELETE' })).rejects.toThrow(ConfirmationRequiredError)
+  await client.write('/api/x', { method: 'DELETE' }, true)
+  expect(careful.asked).toHaveLength(3)
+})
+
+test('a removal succeeds even if its response was lost', async () => {
+  const others = [await node(busy(404))]
+  const first = await node((request) => {
+    others.pop()
+    request.socket.destroy()
+  }, others)
+  await removeMember(new ClusterClient(first.url, tokenFile), 'other0', false)
+  expect(first.asked).toEqual(['DELETE /api/admin/cluster/members/other0'])
+})
+
+test('does not report a completed hand-off for an unreachable node', async () => {
+  const shut = await node(done)
+  shut.stop()
+  const { url } = await node(done, [shut])
+  const flags = { url, adminTokenFile: tokenFile, json: false, wait: 1, yes: false }
+  const answer = await remove.run({ flags, operands: ['other0'], commands: loadCommands })
+  expect(answer).toMatchObject({ text: expect.stringContaining('in a minute') })
+})
+
+test('rejects a server that is not a Souk node, and a closed port', async () => {
+  const stranger = createServer((_request, response) => void response.end('{"members":[]}')).listen(0)
+  await once(stranger, 'listening')
+  onTestFinished(() => void stranger.close())
+  const { port } = stranger.address() as AddressInfo
+  await expect(new ClusterClient(`http://127.0.0.1:${port}`).fetchStatus()).rejects.toThrow(
+    'no node answers at',
+  )
+  await expect(new ClusterClient('http://127.0.0.1:1').fetchStatus()).rejects.toThrow('no node answers at')
+})
+
+test('the event stream resumes on another node without duplicates', async () => {
+  const event = (second: number, sentence: string): string => {
+    const at = `2026-01-01T00:00:0${second}.000Z`
+    return `id: ${at}\nevent: event\ndata: ${JSON.stringify({ at, sentence })}\n\n`
+  }
+  const sinces: unknown[] = []
+  const second = await node((request, response) => {
+    sinces.push(request.headers['last-event-id'])
+    response.write(event(2, 'n1 died') + event(3, 'n2 leads'))
+  })
+  const first = await node((_request, response) => void response.write(event(1, 'n1 died')), [second])
+  const told: string[] = []
+  // `followEvents` only ends by throwing.
+  const enough = new Error('enough')
+  const following = followEvents(new ClusterClient(first.url), ({ sentence }) => {
+    told.push(sentence)
+    if (sentence === 'n2 leads') throw enough
+    first.stop()
+  })
+  await expect(following).rejects.toBe(enough)
+  expect([told, sinces]).toEqual([['n1 died', 'n2 leads'], ['2026-01-01T00:00:01.000Z']])
+})
+
+test('retries an import on the next node with the same idempotency key', async () => {
+  const keys: unknown[] = []
+  const taking =
+    (job: (response: ServerResponse) => void): Handler =>
+    (request, response) => {
+      if (request.url === '/api/admin/imports') return void response.end('{}')
+      if (request.method === 'GET') return job(response)
+      keys.push(request.headers['idempotency-key'])
+      request.resume().on('end', () => response.writeHead(202, { location: '/api/admin/imports/1' }).end())
+    }
+  const job = JSON.stringify({ endedAt: 'now', answer: { created: 1 } })
+  const second = await node(
+    taking((response) => void response.writeHead(keys.length === 2 ? 200 : 404).end(job)),
+  )
+  const first = await node(
+    taking(() => first.stop()),
+    [second],
+  )
+  const upload = { path: tokenFile, type: 'text/csv', isDryRun: false, by: null } as const
+  expect(await importFile(new ClusterClient(first.url, tokenFile), upload)).toEqual({ created: 1 })
+  expect(keys).toEqual([expect.any(String), keys[0]])
+})

@@ -1,0 +1,216 @@
+/** CLI commands against nodes with the real HTTP app. */
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { CliError } from '../../cli/errors.ts'
+import type { CommandResult } from '../../cli/command.ts'
+import { saveFile } from '../../cli/files.ts'
+import { loadCommand, loadCommands } from '../../cli/commands.ts'
+import { parseCommandLine } from '../../node/process/command-line.ts'
+import { adminToken, asAdmin, fetchFrom, openShop, startShop, stock } from '../fixtures/shop.ts'
+import type { TestShop } from '../fixtures/shop.ts'
+import { waitTimeoutMs } from '../fixtures/simulated-cluster.ts'
+import { souk as program } from '../fixtures/souk.ts'
+import { replace, variant } from '../fixtures/stores.ts'
+import { ClusterClient } from '../../cli/client.ts'
+import { processHeap } from '../../node/process/idle-gc.ts'
+
+const directory = mkdtempSync(join(tmpdir(), 'souk-verbs-'))
+const file = (name: string): string => join(directory, name)
+let shop: TestShop
+let url = ''
+
+beforeAll(async () => {
+  shop = await openShop()
+  await stock(shop.app)
+  url = `http://127.0.0.1:${(await shop.app.app.listen('127.0.0.1', 0)).port}`
+  writeFileSync(file('token'), `${adminToken}\n`)
+})
+afterAll(async () => {
+  await shop.close()
+  rmSync(directory, { recursive: true })
+})
+
+async function souk(name: string, ...args: string[]): Promise<CommandResult> {
+  const verb = await loadCommand(name)
+  if (verb === null) throw new Error(`no verb ${name}`)
+  const environment = { SOUK_URL: url, SOUK_ADMIN_TOKEN_FILE: file('token') }
+  const answer = await verb.run({ ...parseCommandLine(verb, args, environment), commands: loadCommands })
+  return answer ?? { json: null, text: '' }
+}
+
+test('status starts with the health summary, and events show why the primary was chosen', async () => {
+  expect((await souk('status', '--wait', '10s')).text).toMatch(/^All is well\.\n\nNODE {2}ROLE/)
+  expect((await souk('events')).text).toMatch(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d {2}n1 is the primary\.$/m)
+})
+
+test('--json prints only JSON', async () => {
+  const { code, stdout } = await program('status', '--json', '--url', url)
+  expect(code).toBe(0)
+  expect(JSON.parse(stdout)).toMatchObject({ primary: { node: 'n1' }, members: [{ node: 'n1' }] })
+})
+
+test('primary transfers the role to the named node', async () => {
+  const { cluster, app } = await startShop({ nodes: 3 })
+  const there = `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`
+  for (const node of ['n3', 'n2']) {
+    expect((await souk('primary', node, '--url', there)).text).toBe(`${node} is the primary.`)
+    await vi.waitFor(() => expect(cluster.primary?.name).toBe(node), waitTimeoutMs)
+  }
+})
+
+test('status --wait and backup fail fast if an image is unavailable', async () => {
+  const { app, cluster } = await startShop({ nodes: 1 })
+  const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+  const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
+  await cluster
+    .host('n1')
+    .api.catalog.change([replace('poster', { images, variants: [variant('POSTER', 100)] })], 'test')
+  await vi.waitFor(
+    () => expect(cluster.host('n1').api.cluster.view().condition.state).toBe('troubled'),
+    waitTimeoutMs,
+  )
+  await expect(souk('status', '--wait', '1h', ...there)).rejects.toThrow('on no live member (images: 1)')
+  await expect(souk('backup', file('partial.backup'), ...there)).rejects.toThrow('but is incomplete')
+  expect(existsSync(file('partial.backup'))).toBe(true)
+})
+
+test('remove and drain wait until every other member has the images', async () => {
+  const { app, cluster } = await startShop({ nodes: 3 })
+  const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+  const { api } = cluster.host('n1')
+  const [resume, slow] = [Promise.withResolvers<void>(), cluster.host('n3')]
+  slow.images.writing = () => resume.promise
+  void cluster.host('n2').api.images.add([{ width: 1, height: 1, bytes: new Uint8Array(1) }])
+  await vi.waitFor(() => expect(api.cluster.view().fetching).toEqual(['n3']), waitTimeoutMs)
+  await expect(souk('drain', 'n2', '--wait', '0s', ...there)).rejects.toThrow('is still being copied to n3')
+  await expect(souk('remove', 'n2', '--wait', '0s', ...there)).rejects.toThrow(
+    'n3 (images: 1 of 1 left). It is still a member',
+  )
+  resume.resolve()
+  expect((await souk('drain', 'n2', '--wait', '1m', ...there)).text).toBe('n2 has no shoppers any more.')
+})
+
+test('log-level changes only the named node, even through another node', async () => {
+  const { cluster, app } = await startShop({ nodes: 3 })
+  const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+  const asked: string[] = []
+  for (const { name, api } of cluster.hosts)
+    api.cluster.logLevelRequested.on((level) => asked.push(`${name} ${level}`))
+  expect((await souk('log-level', 'n2', 'debug', ...there)).text).toBe('n2 logs at level debug.')
+  cluster.host('n3').kill()
+  await expect(souk('log-level', 'n3', 'warn', ...there)).rejects.toThrow("n3 can't be reached")
+  await expect(souk('log-level', 'n9', 'warn', ...there)).rejects.toThrow('no member is called n9')
+  expect(asked).toEqual(['n2 debug'])
+  const level = await fetchFrom(app, '/api/admin/log-level', { headers: asAdmin })
+  // The test nodes share one logger.
+  expect(level.json).toEqual({ level: 'debug' })
+})
+
+test('export and import round-trip the catalog, and a dry run lists each difference', async () => {
+  await expect(souk('export', '--json')).rejects.toThrow('--json needs --to FILE')
+  const exported = await souk('export', '--to', file('all.csv'), '--json')
+  expect(exported.json).toEqual({ file: file('all.csv'), stale: false })
+  expect(statSync(file('all.csv')).mode & 0o777).toBe(0o600)
+  writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
+  const dry = await souk('import', file('new.csv'), '--dry-run')
+  expect(dry.text).toMatch(
+    /lamp updated: variants\.LAMP\.price .* → .*\n0 created, 1 updated, .* nothing was changed$/,
+  )
+  const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
+  expect([real.exitCode, real.json]).toEqual([0, expect.objectContaining({ updated: 1, rejected: [] })])
+  expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/)
+})
+
+test('an import with an invalid line exits with 1 and reports the line', async () => {
+  writeFileSync(file('bad.jsonl'), '{"handle":"x"}\n')
+  const { exitCode, text } = await souk('import', file('bad.jsonl'))
+  expect([exitCode, text]).toEqual([1, expect.stringMatching(/^line 1 rejected: /)])
+  await expect(souk('import', file('missing.csv'))).rejects.toThrow(/can't read .*missing\.csv: ENOENT/)
+  await expect(souk('import', file('token'))).rejects.toThrow('give --format')
+})
+
+test('an interrupted download leaves the previous file intact', async () => {
+  writeFileSync(file('orders.csv'), 'good')
+  const broken = async function* (): AsyncGenerator<Uint8Array> {
+    yield await Promise.resolve(Buffer.from('half'))
+    throw new TypeError('terminated', { cause: new Error('other side closed') })
+  }
+  await expect(saveFile(file('orders.csv'), broken())).rejects.toThrow('the connection broke')
+  expect(readFileSync(file('orders.csv'), 'utf8')).toBe('good')
+  expect(existsSync(file('orders.csv.part'))).toBe(false)
+})
+
+test('a download survives garbage collection before it is read', async () => {
+  const client = new ClusterClient(url, file('token'))
+  const { pieces } = await client.download('/api/admin/backup', waitTimeoutMs)
+  // Finalizers run on a later event loop tick.
+  for (let round = 0; round < 2; round += 1) {
+    await setImmediate()
+    processHeap().collect()
+    await setImmediate()
+  }
+  await saveFile(file('collected.backup'), pieces)
+  expect((await souk('restore', file('collected.backup'))).text).toContain('orders: ')
+})
+
+test('rejects or warns about input that would have no effect', async () => {
+  await expect(souk('key', '--revoke')).rejects.toThrow('NAME is missing')
+  writeFileSync(file('misspelled.csv'), 'Handle,Titel\nlamp,Lamp\n')
+  expect((await souk('import', file('misspelled.csv'), '--dry-run')).text).toContain('ignored columns: Titel')
+})
+
+test('a wrong token prints a hint about --admin-token-file', async () => {
+  writeFileSync(file('wrong'), 'another-token')
+  const wrong = souk('primary', '--admin-token-file', file('wrong'))
+  await expect(wrong).rejects.toThrow('--admin-token-file names the key for this cluster')
+  await expect(souk('primary', '--admin-token-file', file('none'))).rejects.toThrow(
+    /can't read the key: ENOENT.*none/,
+  )
+})
+
+test('never sends the token to a server that is not a Souk node', async () => {
+  const tokens: unknown[] = []
+  const stranger = createServer(({ headers }, response) => {
+    tokens.push(headers.authorization)
+    response.end('<html></html>')
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => void stranger.close())
+  await once(stranger, 'listening')
+  const there = ['--url', `http://127.0.0.1:${(stranger.address() as AddressInfo).port}`]
+  const calls = [['status', '--wait', '0s'], ['backup', file('none')], ['export'], ['key'], ['primary']]
+  for (const [name = '', ...args] of calls)
+    await expect(souk(name, ...args, ...there)).rejects.toBeInstanceOf(CliError)
+  expect(new Set(tokens)).toEqual(new Set([undefined]))
+})
+
+test('distinguishes a 403 from a load balancer from an unreachable node', async () => {
+  const balancer = createServer((_request, response) => response.writeHead(403).end()).listen(0, '127.0.0.1')
+  onTestFinished(() => void balancer.close())
+  await once(balancer, 'listening')
+  const there = `http://127.0.0.1:${(balancer.address() as AddressInfo).port}`
+  await expect(souk('primary', '--url', there)).rejects.toThrow('let this machine through there')
+})
+
+test('an API key can be created, used within its role, and revoked', async () => {
+  writeFileSync(file('clerk'), (await souk('key', 'Ada Ö.', '--role', 'catalog', '--for', '30d')).text)
+  expect(readFileSync(file('clerk'), 'utf8')).toMatch(/^souk_[\w-]{43}$/)
+  const asClerk = ['--admin-token-file', file('clerk')]
+  expect((await souk('import', file('new.csv'), ...asClerk)).text).toMatch(/^0 created/)
+  await expect(souk('primary', ...asClerk)).rejects.toThrow(
+    /needs a key with the role operator; yours is catalog/,
+  )
+  await expect(souk('key', 'Bob', '--role', 'reader', '--for', '999999999d')).rejects.toThrow(
+    '--for: at most',
+  )
+  expect((await souk('key')).text).toMatch(/^NAME .*\nAda Ö\. +catalog +admin /)
+  await souk('key', 'Ada Ö.', '--revoke')
+  await expect(souk('import', file('new.csv'), ...asClerk)).rejects.toThrow(
+    'this key is unknown, revoked or expired',
+  )
+})

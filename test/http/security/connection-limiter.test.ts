@@ -1,0 +1,27 @@
+import { EventEmitter } from 'node:events'
+import { BlockList } from 'node:net'
+import type { Socket } from 'node:net'
+import { expect, test, vi } from 'vitest'
+import { ClientIpResolver } from '../../../http/security/client-ip.ts'
+import { ConnectionLimiter } from '../../../http/security/connection-limiter.ts'
+import { defaultTimeouts } from '../../../http/common/limits.ts'
+
+test('the write timeout counts from when the connection opened, also if the first response is one large write', () => {
+  const quiet = (): void => undefined
+  const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }
+  const clients = new ClientIpResolver({ trustedProxies: new BlockList(), isPublicUrlSecure: false }, logger)
+  const connections = new ConnectionLimiter({ clients, logger }, 1, defaultTimeouts)
+  const destroy = vi.fn<() => void>()
+  const waiting = { remoteAddress: '192.0.2.1', bytesWritten: 1_000, writableLength: 1_000, destroy }
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(3_600_000)
+  try {
+    connections.add(Object.assign(new EventEmitter(), waiting) as unknown as Socket)
+    connections.sweep()
+    expect(destroy).not.toHaveBeenCalled()
+    clock.mockReturnValue(3_600_000 + 2 * defaultTimeouts.responseMs)
+    connections.sweep()
+    expect(destroy).toHaveBeenCalledOnce()
+  } finally {
+    clock.mockRestore()
+  }
+})

@@ -1,0 +1,156 @@
+/** The permissions of each role for every endpoint and page. Add each new route here with its roles. */
+import { expect, test } from 'vitest'
+import { adminContentPages } from '../../../http/brand/content-pages.ts'
+import { brandPages } from '../../../http/brand/page.ts'
+import { roles, rolesFor } from '../../../http/security/roles.ts'
+import type { Role } from '../../../http/security/roles.ts'
+import { adminPages } from '../../../http/admin/admin.ts'
+import { asAdmin, fetchFrom, startShop } from '../../fixtures/shop.ts'
+
+type Operation = { readonly security?: readonly { readonly administrator?: readonly Role[] }[] }
+
+function formatRoute(method: string, path: string, allowed: readonly Role[]): string {
+  return `${roles.map((role) => (allowed.includes(role) ? role[0] : '-')).join('')} ${method.toUpperCase()} ${path}`
+}
+
+test('the OpenAPI document lists the roles of each endpoint, and they are enforced', async () => {
+  const { app } = await startShop()
+  const { json } = await fetchFrom(app, '/openapi.json')
+  const paths = Object.entries(
+    json['paths'] as unknown as { [path: string]: { [method: string]: Operation } },
+  )
+  const endpoints = paths.flatMap(([path, methods]) =>
+    Object.entries(methods).flatMap(([method, { security = [] }]) => {
+      const allowed = security.flatMap(({ administrator = [] }) => administrator)
+      return allowed.length === 0 ? [] : [{ method, path, allowed }]
+    }),
+  )
+  const told = endpoints.map(({ method, path, allowed }) => formatRoute(method, path, allowed)).join('\n')
+  expect(told).toMatchInlineSnapshot(`
+    "o-or GET /api/orders/{id}
+    o-or GET /api/admin/events
+    ocor GET /api/admin/products
+    ocor GET /api/admin/products/{handle}
+    oc-- PUT /api/admin/products/{handle}
+    oc-- PATCH /api/admin/products/{handle}
+    oc-- DELETE /api/admin/products/{handle}
+    oc-- POST /api/admin/products/bulk
+    ocor GET /api/admin/history
+    ocor GET /api/admin/products/{handle}/history
+    oc-- POST /api/admin/import
+    ocor GET /api/admin/imports
+    ocor GET /api/admin/imports/{id}
+    ocor GET /api/admin/imports/{id}/events
+    ocor GET /api/admin/export
+    ocor GET /api/admin/synonyms
+    oc-- PUT /api/admin/synonyms
+    oc-- POST /api/admin/pictures
+    o-or GET /api/admin/orders
+    o-or GET /api/admin/orders/export
+    o-or GET /api/admin/orders/{id}
+    o-o- PATCH /api/admin/orders/{id}
+    o-or GET /api/admin/carts/{user}
+    o-or GET /api/admin/accounts/export
+    o--- POST /api/admin/erasures/preview
+    o--- POST /api/admin/erasures
+    o--- GET /api/admin/webhooks
+    o--- GET /api/admin/webhooks/{name}
+    o--- PUT /api/admin/webhooks/{name}
+    o--- DELETE /api/admin/webhooks/{name}
+    o--- POST /api/admin/webhooks/{name}/secret
+    o--- POST /api/admin/webhooks/{name}/replay
+    o--- POST /api/admin/webhooks/{name}/test
+    o--- GET /api/admin/keys
+    o--- PUT /api/admin/keys/{name}
+    o--- DELETE /api/admin/keys/{name}
+    ocor GET /api/admin/shop
+    oc-- PUT /api/admin/shop
+    ocor GET /api/admin/pages
+    oc-- PUT /api/admin/pages
+    o--- GET /api/admin/backup
+    o--- POST /api/admin/cluster/primary
+    o--- PATCH /api/admin/cluster/members/{node}
+    o--- DELETE /api/admin/cluster/members/{node}
+    o--- PUT /api/admin/cluster/members/{node}/log-level
+    o--- GET /api/admin/log-level
+    o--- PUT /api/admin/log-level"
+  `)
+  for (const role of roles) {
+    const path = `/api/admin/keys/${role}`
+    const { json: made } = await fetchFrom(app, path, { method: 'PUT', headers: asAdmin, json: { role } })
+    // Skip requests that would not finish (streams, backup) or would break the test cluster.
+    const asked = endpoints.filter(
+      ({ path: one }) => !/events|backup|cluster/.test(one) || role !== 'operator',
+    )
+    for (const { method, path: pattern, allowed } of asked) {
+      const target = pattern.replace(/\{\w+\}/g, 'nothing')
+      const { status } = await fetchFrom(app, target, {
+        method: method.toUpperCase(),
+        token: String(made['key']),
+      })
+      expect([formatRoute(method, pattern, [role]), status === 403]).toEqual([
+        formatRoute(method, pattern, [role]),
+        !allowed.includes(role),
+      ])
+    }
+  }
+})
+
+test('admin pages have the same permissions as the API', () => {
+  const pages = [...adminPages, ...brandPages, ...adminContentPages].filter(
+    ({ path }) => !/log-o(n|ff)$/.test(path),
+  )
+  const lines = pages.map(({ method, path }) => formatRoute(method, path, rolesFor(method, path)))
+  expect(lines.join('\n')).toMatchInlineSnapshot(`
+    "o-or GET /admin
+    ocor GET /admin/search
+    ocor GET /admin/products
+    oc-- POST /admin/products/:handle/preview
+    oc-- GET /admin/new
+    oc-- POST /admin/new
+    ocor GET /admin/products/:handle
+    oc-- POST /admin/products/:handle
+    oc-- POST /admin/products/:handle/delete
+    oc-- POST /admin/products/:handle/back
+    oc-- POST /admin/pictures
+    oc-- POST /admin/bulk
+    ocor GET /admin/history
+    ocor GET /admin/import
+    oc-- POST /admin/import
+    ocor GET /admin/imports/:id
+    oc-- POST /admin/imports/:id
+    ocor GET /admin/export
+    ocor GET /admin/synonyms
+    oc-- POST /admin/synonyms
+    o-or GET /admin/orders
+    o-or GET /admin/orders/export
+    o-o- POST /admin/orders/ship
+    o-o- POST /admin/orders/parcels
+    o-o- POST /admin/orders/print
+    o-or GET /admin/orders/:id/slip
+    o-or GET /admin/orders/:id/invoice
+    o-or GET /admin/orders/:id
+    o-o- POST /admin/orders/:id
+    o--- GET /admin/erasures
+    o--- POST /admin/erasures/preview
+    o--- POST /admin/erasures
+    o--- GET /admin/webhooks
+    o--- POST /admin/webhooks
+    o--- GET /admin/webhooks/:name
+    o--- POST /admin/webhooks/:name
+    o--- POST /admin/webhooks/:name/:action
+    o--- GET /admin/cluster/:node/:action
+    o--- POST /admin/cluster/:node/:action
+    o--- GET /admin/keys
+    o--- POST /admin/keys
+    o--- GET /admin/keys/:name
+    o--- POST /admin/keys/:name
+    o--- POST /admin/keys/:name/revoke
+    ocor GET /admin/shop
+    oc-- POST /admin/shop
+    ocor GET /admin/pages
+    oc-- POST /admin/pages
+    ocor GET /admin/pages/:name
+    oc-- POST /admin/pages/:name"
+  `)
+})

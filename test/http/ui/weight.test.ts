@@ -1,0 +1,83 @@
+/** The transfer size of a first visit, over a real connection. */
+import { readFileSync } from 'node:fs'
+import { request } from 'node:http'
+import type { IncomingHttpHeaders } from 'node:http'
+import { join } from 'node:path'
+import { brotliDecompressSync } from 'node:zlib'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { root } from '../../repository/sources.ts'
+import { asAdmin, fetchFrom, openShop } from '../../fixtures/shop.ts'
+import type { TestShop } from '../../fixtures/shop.ts'
+
+const sizeBytesMax = 60_000
+const catalog = new Uint8Array(readFileSync(join(root, 'scripts/sample-catalog.csv')))
+
+let shop: TestShop
+let port = 0
+beforeAll(async () => {
+  shop = await openShop()
+  await fetchFrom(shop.app, '/api/admin/import', {
+    headers: { ...asAdmin, 'content-type': 'text/csv' },
+    body: catalog,
+  })
+  port = (await shop.app.app.listen('127.0.0.1', 0)).port
+})
+afterAll(async () => await shop.close())
+
+type Got = { readonly headers: IncomingHttpHeaders; readonly bytes: Buffer; readonly sentBytes: number }
+
+/** Fetches a path. `sentBytes` counts all bytes on the socket, including headers. */
+async function get(path: string, encodings = 'gzip, deflate, br, zstd'): Promise<Got> {
+  return await new Promise((resolve, reject) => {
+    const headers = { accept: 'text/html', 'accept-encoding': encodings }
+    const asking = request({ host: '127.0.0.1', port, path, headers, agent: false }, (answer) => {
+      const chunks: Buffer[] = []
+      answer.on('data', (chunk: Buffer) => chunks.push(chunk))
+      answer.on('end', () => {
+        const sentBytes = answer.socket.bytesRead
+        resolve({ headers: answer.headers, bytes: Buffer.concat(chunks), sentBytes })
+      })
+    })
+    asking.on('error', reject)
+    asking.end()
+  })
+}
+
+const decode = ({ headers, bytes }: Got): string =>
+  (headers['content-encoding'] === 'br' ? brotliDecompressSync(bytes) : bytes).toString()
+
+test('the first visit transfers less than 60 kB without images, and the second only the page', async () => {
+  const page = await get('/')
+  const text = decode(page)
+  expect(text).toContain('href="/products/')
+  const files = [...text.matchAll(/<(?:link|script)[^>]* (?:href|src)="(\/assets\/[^"]+)"/g)].map(
+    ([, path = '']) => path,
+  )
+  expect(files.length).toBeGreaterThan(3)
+  const got = await Promise.all([...new Set(files)].map(async (path) => [path, await get(path)] as const))
+  const sizes = Object.fromEntries(
+    [['/', page] as const, ...got].map(([path, { sentBytes }]) => [path, sentBytes]),
+  )
+  const total = Object.values(sizes).reduce((sum, size) => sum + size)
+  expect([total < sizeBytesMax, sizes]).toEqual([true, sizes])
+  for (const [path, { headers }] of got)
+    expect([path, headers['cache-control']]).toEqual([path, 'public, max-age=31536000, immutable'])
+})
+
+test('each client gets an encoding that it accepts', async () => {
+  const plain = await get('/api/products', 'identity')
+  const packed = await get('/api/products')
+  expect(decode(packed)).toBe(decode(plain))
+  expect(packed.bytes.length).toBeLessThan(plain.bytes.length / 4)
+  const encodings = ['gzip', 'br;q=0, gzip', '', 'gzip;q=0', 'br']
+  const found = await Promise.all(
+    encodings.map(async (one) => (await get('/', one)).headers['content-encoding']),
+  )
+  expect(found).toEqual(['gzip', 'gzip', undefined, undefined, 'br'])
+  expect((await get('/healthz')).headers['content-encoding']).toBeUndefined()
+})
+
+test('an asset requested with the hash of another release is not cached', async () => {
+  const { headers } = await get('/assets/shop-000000000000.css')
+  expect(headers['cache-control']).toBe('no-cache')
+})

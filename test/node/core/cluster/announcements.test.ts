@@ -1,0 +1,85 @@
+import { Emitter } from '../../../../node/util/emitter.ts'
+import { expect, test } from 'vitest'
+import { Announcer } from '../../../../node/core/cluster/announcements.ts'
+import type { AnnouncerOptions } from '../../../../node/core/cluster/announcements.ts'
+import { PrimaryTracker } from '../../../../node/core/cluster/primary-tracker.ts'
+import type { PrimaryTrackerOptions } from '../../../../node/core/cluster/primary-tracker.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+
+type Validator = (message: unknown, from: string) => string
+
+/** Creates a node that receives the announcements of primary `a`. */
+function listener(scheduler: Scheduler) {
+  let judge: Validator = () => 'ignore'
+  const announcer = new Announcer({
+    selfId: 'me',
+    clock: new SimClock(scheduler),
+    members: { changed: new Emitter() },
+    raftDriver: { changed: new Emitter(), raft: { term: 0 } },
+    rpc: { hear: (_topic: string, handler: Validator) => (judge = handler) },
+  } as unknown as AnnouncerOptions)
+  const receive = (term: number, configIndex: number, voters: string[]): string =>
+    judge({ term, primary: 'a', voters, learners: [], configIndex }, 'a')
+  return { announcer, receive }
+}
+
+test('a primary whose lease starts just after its election is announced at once', async () => {
+  const scheduler = new Scheduler()
+  let isPrimary = false
+  const published: string[] = []
+  const announcer = new Announcer({
+    selfId: 'me',
+    clock: new SimClock(scheduler),
+    transport: { publish: (topic: string) => published.push(topic) },
+    shop: {
+      versions: { current: () => ({ version: 1, digest: '' }) },
+      applied: () => ({ index: 1, config: { voters: [], learners: [] } }),
+      orders: { newestIndex: () => 0 },
+      settings: { newestIndex: () => 0 },
+      accounts: { newestIndex: () => 0 },
+    },
+    members: { selfIsMember: () => true, version: () => 1, changed: new Emitter() },
+    clusterTime: { advance: () => 1 },
+    raftDriver: { changed: new Emitter(), isPrimary: () => isPrimary, raft: { term: 2 } },
+    rpc: { hear: () => undefined },
+  } as unknown as AnnouncerOptions)
+  announcer.soon()
+  await scheduler.runFor(5)
+  isPrimary = true
+  await scheduler.runFor(100)
+  expect(published).toEqual(['lease'])
+})
+
+test('the announced primary expires, but the announced voters stay until replaced', async () => {
+  const scheduler = new Scheduler()
+  const { announcer, receive } = listener(scheduler)
+  expect(receive(3, 7, ['a', 'b', 'c'])).toBe('accept')
+  const primaryTracker = new PrimaryTracker({
+    selfId: 'me',
+    stores: { shop: { feed: () => 'broadcast', replaced: new Emitter() } },
+    raftDriver: { raft: { primary: null, term: 0 }, stateWanted: new Emitter(), changed: new Emitter() },
+    announcer,
+    clock: new SimClock(scheduler),
+  } as unknown as PrimaryTrackerOptions)
+  expect([primaryTracker.primary(), primaryTracker.voters()]).toEqual([{ id: 'a', term: 3 }, ['a', 'b', 'c']])
+  await scheduler.runFor(60_000)
+  expect([primaryTracker.primary(), primaryTracker.voters(), primaryTracker.newestTerm()]).toEqual([
+    null,
+    ['a', 'b', 'c'],
+    3,
+  ])
+})
+
+test('a delayed announcement does not override a newer one from the same primary', () => {
+  const heard: number[] = []
+  const { announcer, receive } = listener(new Scheduler())
+  announcer.heard.on(({ configIndex }) => heard.push(configIndex))
+  expect(receive(3, 9, ['a', 'b', 'c'])).toBe('accept')
+  expect(receive(3, 8, ['a'])).toBe('ignore')
+  expect(announcer.lastHeard()?.voters).toEqual(['a', 'b', 'c'])
+  expect([receive(3, 9, ['a', 'b', 'c']), receive(4, 8, ['a', 'b'])]).toEqual(['accept', 'accept'])
+  expect(announcer.lastHeard()?.voters).toEqual(['a', 'b'])
+  expect(heard).toEqual([9, 9, 8])
+  // Accepting one absurd term would make every later announcement look stale.
+  expect([receive(2 ** 53 - 1, 9, ['b']), receive(5, 9, ['a'])]).toEqual(['reject', 'accept'])
+})

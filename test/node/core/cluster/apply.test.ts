@@ -1,0 +1,220 @@
+/** The state machine of the cluster and member commands. */
+import { describe, expect, test } from 'vitest'
+import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
+import { featureLevel, commonFeatureLevel } from '../../../../node/core/log/commands.ts'
+import { applyEntry } from '../../../../node/core/state/apply.ts'
+import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
+import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
+import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
+
+const id = (text: string): MemberId => text as MemberId
+
+function join(shop: TestStateMachine, name: string, memberId = `id${name}`, more = {}) {
+  return shop.run({ kind: 'member.join', member: { ...memberJoin(name, memberId), ...more } })
+}
+
+/** Marks the member as replaceable. */
+function allow(shop: TestStateMachine, memberId: string): void {
+  shop.run({ kind: 'member.update', id: id(memberId), replaceable: true })
+}
+
+const names = (shop: TestStateMachine): string[] =>
+  shop.shop.members.all().map((member) => `${member.node}=${member.id}`)
+
+describe('members', () => {
+  test('a cluster is created only once', () => {
+    const shop = new TestStateMachine(memoryStores().shop)
+    expect(join(shop, 'n9').result).toMatchObject({ ok: false, code: 'conflict' })
+    shop.begin()
+    expect(shop.shop.members.currency()).toBe('USD')
+    expect(shop.shop.members.all()).toEqual([{ ...memberJoin('n1'), draining: false, joinedIndex: 2 }])
+    const again = shop.run({ kind: 'cluster.begin', currency: 'EUR', member: memberJoin('n2') })
+    expect([again.result.ok, again.membersChanged, shop.shop.members.currency()]).toEqual([
+      false,
+      undefined,
+      'USD',
+    ])
+  })
+
+  test('a join sets the list version to its log index, and is idempotent', () => {
+    const shop = createStateMachine()
+    const first = join(shop, 'n2')
+    expect([first.membersChanged, shop.shop.members.version()]).toEqual([true, shop.index])
+    const version = shop.index
+    const again = join(shop, 'n2')
+    expect(again.result).toEqual(first.result)
+    expect([again.membersChanged, shop.shop.members.version()]).toEqual([undefined, version])
+  })
+
+  test('rejoining with a new address keeps the operator’s settings', () => {
+    const shop = createStateMachine()
+    join(shop, 'n2')
+    shop.run({ kind: 'member.update', id: id('idn2'), eligible: false, capacity: 5, draining: true })
+    const moved = join(shop, 'n2', 'idn2', { p2p: 'elsewhere:1' })
+    expect(moved.membersChanged).toBe(true)
+    const expected: Partial<MemberRecord> = {
+      p2p: 'elsewhere:1',
+      eligible: false,
+      capacity: 5,
+      draining: false,
+      joinedIndex: 2,
+    }
+    expect(shop.shop.members.all()[1]).toMatchObject(expected)
+  })
+
+  test('a member’s name cannot be taken without permission, even by another member', () => {
+    const shop = createStateMachine()
+    join(shop, 'n2')
+    join(shop, 'n3')
+    for (const stranger of ['fresh', 'idn3'])
+      expect(join(shop, 'n2', stranger).result).toMatchObject({ ok: false, code: 'conflict' })
+    allow(shop, 'idn2')
+    shop.run({ kind: 'member.update', id: id('idn2'), replaceable: false })
+    expect(join(shop, 'n2', 'fresh').result).toMatchObject({ ok: false, code: 'conflict' })
+    expect(names(shop)).toEqual(['n1=idn1', 'n2=idn2', 'n3=idn3'])
+  })
+
+  test('a wiped node replaces its record and inherits eligibility, and its old id is banned', () => {
+    const shop = createStateMachine()
+    join(shop, 'n2')
+    shop.run({ kind: 'member.update', id: id('idn2'), eligible: false })
+    allow(shop, 'idn2')
+    join(shop, 'n2', 'fresh')
+    expect(names(shop)).toEqual(['n1=idn1', 'n2=fresh'])
+    expect(shop.shop.members.all()[1]?.eligible).toBe(false)
+    expect(shop.shop.members.removed()).toEqual(['idn2'])
+    expect(join(shop, 'n2', 'idn2').result).toMatchObject({ ok: false, code: 'forbidden' })
+    expect(join(shop, 'other', 'idn2').result).toMatchObject({ ok: false, code: 'forbidden' })
+    expect(names(shop)).toEqual(['n1=idn1', 'n2=fresh'])
+  })
+
+  test('removal is permanent; the last member and the last eligible member cannot be removed', () => {
+    const shop = createStateMachine()
+    const remove = (memberId: string) => shop.run({ kind: 'member.remove', id: id(memberId) }).result
+    expect(remove('idn1')).toMatchObject({ ok: false, code: 'conflict' })
+    join(shop, 'n2')
+    expect(remove('nobody')).toMatchObject({ ok: false, code: 'not-found' })
+    shop.run({ kind: 'member.update', id: id('idn2'), eligible: false })
+    expect(remove('idn1')).toMatchObject({ ok: false, code: 'conflict' })
+    const last = shop.run({ kind: 'member.update', id: id('idn1'), eligible: false })
+    expect(last.result).toMatchObject({ ok: false, code: 'conflict' })
+    expect(remove('idn2')).toEqual({ ok: true, value: { id: 'idn2' } })
+    expect([names(shop), shop.shop.members.version()]).toEqual([['n1=idn1'], shop.index])
+    expect(join(shop, 'n2').result).toMatchObject({ ok: false, code: 'forbidden' })
+  })
+
+  test('retiring a member needs confirmation only if one eligible member would remain', () => {
+    const shop = createStateMachine()
+    const retire = (memberId: string, confirmed = false) =>
+      shop.run({ kind: 'member.retire', id: id(memberId), confirmed }).result
+    const eligible = () => shop.shop.members.all().map((member) => member.eligible)
+    for (const name of ['n2', 'n3']) join(shop, name)
+    expect(retire('idn3')).toMatchObject({ ok: true, value: { member: { node: 'n3', eligible: false } } })
+    expect(retire('idn2')).toEqual({
+      ok: false,
+      code: 'needs-confirmation',
+      message: 'orders would be on one disk, that of n1',
+      data: { confirm: 'one-disk' },
+    })
+    expect([retire('idn3').ok, retire('nobody'), eligible()]).toEqual([
+      true,
+      expect.objectContaining({ code: 'not-found' }),
+      [true, true, false],
+    ])
+    expect([retire('idn2', true).ok, eligible()]).toEqual([true, [true, false, false]])
+    expect(retire('idn1', true)).toMatchObject({ ok: false, code: 'conflict' })
+  })
+
+  test('member.declare replaces the record except for the operator’s settings, and its zone affects placement', () => {
+    const shop = createStateMachine()
+    const declare = (more: object) =>
+      shop.run({ kind: 'member.declare', member: { ...memberJoin('n2'), ...more } })
+    const zones = () => shop.shop.members.placements().map(({ members }) => members.map(({ zone }) => zone))
+    declare({ zone: 'north' })
+    shop.run({ kind: 'member.update', id: id('idn2'), eligible: false, capacity: 5, draining: true })
+    const { result } = declare({ zone: 'south', p2p: 'elsewhere:1' })
+    const decided = { eligible: false, capacity: 5, draining: true }
+    expect(result).toMatchObject({ value: { member: { ...decided, zone: 'south', p2p: 'elsewhere:1' } } })
+    expect(zones().slice(0, 3)).toEqual(['south', 'north', 'north'].map((zone) => [undefined, zone]))
+    expect(declare({ zone: 'south', p2p: 'elsewhere:1' }).membersChanged).toBeUndefined()
+    declare({})
+    expect(zones()[0]).toEqual([undefined, undefined])
+  })
+
+  test('an update changes only the given fields', () => {
+    const shop = createStateMachine()
+    const update = shop.run({ kind: 'member.update', id: id('idn1'), url: 'http://new:1', capacity: 2 })
+    expect(update.membersChanged).toBe(true)
+    expect(shop.shop.members.all()[0]).toMatchObject({ url: 'http://new:1', capacity: 2, eligible: true })
+    expect(shop.run({ kind: 'member.update', id: id('idn1'), capacity: 2 }).membersChanged).toBeUndefined()
+    expect(shop.run({ kind: 'member.update', id: id('nobody') }).result).toMatchObject({ code: 'not-found' })
+  })
+})
+
+test('a member’s weight survives its restart, and is reset when the operator sets its capacity', () => {
+  const shop = createStateMachine()
+  join(shop, 'n2')
+  const shareOf = () => shop.shop.members.all()[1]?.capacityShare
+  const weigh = (share: number, memberId = 'idn2') =>
+    shop.run({ kind: 'member.weigh', id: id(memberId), share })
+  const digest = () => shop.shop.transaction((tables) => computeStateDigest(tables))
+  const before = digest()
+  expect([weigh(0.5).membersChanged, shareOf(), digest() === before]).toEqual([true, 0.5, false])
+  expect([weigh(0.5).membersChanged, shop.shop.members.all()[1]?.capacity]).toEqual([undefined, 1])
+  join(shop, 'n2', 'idn2', { p2p: 'elsewhere:1' })
+  expect(shareOf()).toBe(0.5)
+  shop.run({ kind: 'member.update', id: id('idn2'), draining: true })
+  expect(shareOf()).toBe(0.5)
+  shop.run({ kind: 'member.update', id: id('idn2'), capacity: 1 })
+  expect(shareOf()).toBeUndefined()
+  weigh(0.25)
+  allow(shop, 'idn2')
+  join(shop, 'n2', 'fresh')
+  expect(shareOf()).toBeUndefined()
+  expect([weigh(0.25, 'fresh').membersChanged, weigh(1, 'fresh').membersChanged]).toEqual([true, true])
+  expect(shop.shop.members.all()[1]).not.toHaveProperty('capacityShare')
+  expect(weigh(0.5, 'nobody').result).toMatchObject({ ok: false, code: 'not-found' })
+})
+
+test('a command from an unknown release halts the state machine', () => {
+  const { shop } = memoryStores()
+  const command = { v: 2, id: 'x' as CommandId, atMs: 0, body: { kind: 'member.remove' } }
+  expect(() => shop.transaction((tables) => applyEntry(tables, command as never, 1))).toThrow(
+    'format version',
+  )
+  expect(shop.results.get('x' as CommandId)).toBeNull()
+})
+
+describe('feature levels (a new command is used once every member supports it)', () => {
+  const newest = { level: featureLevel }
+
+  test('the cluster’s level is the minimum over its members, with a default of 1', () => {
+    expect([
+      commonFeatureLevel([]),
+      commonFeatureLevel([newest, {}]),
+      commonFeatureLevel([newest, { level: 99 }]),
+    ]).toEqual([featureLevel, 1, featureLevel])
+  })
+
+  test('a member reports its level when it joins and after an upgrade', () => {
+    const shop = createStateMachine()
+    join(shop, 'n2', 'idn2', newest)
+    const levels = (): (number | undefined)[] => shop.shop.members.all().map(({ level }) => level)
+    expect(levels()).toEqual([undefined, featureLevel])
+    const update = { kind: 'member.update', id: id('idn1'), ...newest } as const
+    expect(shop.run(update).membersChanged).toBe(true)
+    expect(shop.run(update).membersChanged).toBeUndefined()
+    expect(levels()).toEqual([featureLevel, featureLevel])
+  })
+
+  test('a node below the cluster’s level cannot join', () => {
+    const shop = createStateMachine()
+    expect(join(shop, 'n2', 'idn2').result.ok).toBe(true)
+    for (const member of ['idn1', 'idn2']) shop.run({ kind: 'member.update', id: id(member), ...newest })
+    const refusal = join(shop, 'n3', 'idn3')
+    expect(refusal.result).toMatchObject({ ok: false, code: 'conflict' })
+    expect(join(shop, 'n2', 'emptied').result.ok).toBe(false)
+    expect(names(shop)).toEqual(['n1=idn1', 'n2=idn2'])
+    expect(join(shop, 'n3', 'idn3', newest).result.ok).toBe(true)
+  })
+})

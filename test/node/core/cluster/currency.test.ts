@@ -1,0 +1,74 @@
+/** A shop's currency and its digits are fixed when the cluster is created. */
+import { expect, test } from 'vitest'
+import { checkCurrencyFlag, findIsoCurrency, legacyCurrency } from '../../../../node/util/currencies.ts'
+import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+
+const listCurrencies = ({ up }: SimulatedCluster) => up.map(({ api }) => api.catalog.currency())
+const forints = (digits: number, nodes: number) =>
+  Array.from({ length: nodes }, () => ({ code: 'HUF', digits }))
+
+test.each([
+  ['HUF', 2, 0],
+  ['PKR', 2, 0],
+  ['IQD', 3, 0],
+  ['RSD', 2, 2],
+  ['JPY', 0, 0],
+  ['XCG', 2, 2],
+  ['ZWG', 2, 2],
+  ['BGN', undefined, 2],
+  ['XAU', undefined, 2],
+  ['EUO', undefined, 2],
+])('%s has %s digits in a new shop, and %i in a shop of release 0.5.0', (code, iso, legacy) => {
+  expect([findIsoCurrency(code)?.digits, legacyCurrency(code).digits]).toEqual([iso, legacy])
+})
+
+test('--currency must name the shop’s currency, or a current one if there is no shop yet', () => {
+  expect(checkCurrencyFlag('EUO', null)).toContain('EUO is not a current ISO 4217 currency')
+  expect(checkCurrencyFlag('EUR', 'USD')).toContain("the shop's currency is USD")
+  const accepted = [
+    checkCurrencyFlag('EUR', null),
+    checkCurrencyFlag(null, 'EUR'),
+    checkCurrencyFlag('BGN', 'BGN'),
+  ]
+  expect(accepted).toEqual([null, null, null])
+})
+
+test('voters, non-voters and a restored cluster use the digits that the shop was created with', async () => {
+  const cluster = await startCluster({ nodes: 3, eligible: 2, nodeConfig: { currency: 'HUF' } })
+  const [voter, , nonVoter] = cluster.hosts as [Host, Host, Host]
+  expect(listCurrencies(cluster)).toEqual(forints(2, 3))
+  expect(nonVoter.running.stores.shop.members.currencyWithDigits()).toEqual({ code: 'HUF', digits: 2 })
+  const restored = await restoredCluster(await cluster.run(takeBackup(voter)))
+  expect(listCurrencies(restored)).toEqual(forints(2, 3))
+})
+
+test('a shop without stored digits keeps those of release 0.5.0, also when restored with the same flag', async () => {
+  const nodeConfig = { currency: 'HUF' }
+  const cluster = await startCluster({ nodes: 1, nodeConfig })
+  const [host] = cluster.hosts as [Host]
+  const { shop } = host.running.stores
+  const digestWithIsoDigits = computeStateDigest(shop)
+  shop.transaction((tables) => tables.members.setCurrency('HUF', 0))
+  const digestWithLegacyDigits = computeStateDigest(shop)
+  shop.transaction((tables) => tables['meta'].delete('currency_digits'))
+  expect(computeStateDigest(shop)).toBe(digestWithLegacyDigits)
+  expect(computeStateDigest(shop)).not.toBe(digestWithIsoDigits)
+  const restored = await restoredCluster(await cluster.run(takeBackup(host)), { eligible: 2, nodeConfig })
+  expect(listCurrencies(restored)).toEqual(forints(0, 3))
+})
+
+test('a node with another --currency is not admitted', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const [member] = cluster.hosts as [Host]
+  const newcomer = cluster.addHost()
+  Object.assign(newcomer.nodeConfig, { currency: 'EUR' })
+  newcomer.start()
+  await cluster.waitFor('the node says why it waits', () =>
+    /--currency is EUR, but the shop's currency is USD/.test(newcomer.parts.readiness.reason() ?? ''),
+  )
+  expect(member.parts.members.list()).toHaveLength(1)
+})

@@ -1,0 +1,135 @@
+import { Emitter } from '../../../../node/util/emitter.ts'
+import { expect, test } from 'vitest'
+import type { MemberId } from '../../../../node/util/ids.ts'
+import type { GossipMessage } from '../../../../node/core/network/messages.ts'
+import type { PeerInfo } from '../../../../node/core/network/port.ts'
+import type { PlacementVersions } from '../../../../node/core/cluster/failure-detector.ts'
+import {
+  FailureDetector,
+  type FailureDetectorOptions,
+} from '../../../../node/core/cluster/failure-detector.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+
+const other = 'other' as MemberId
+const quiet = {
+  draining: false,
+  users: 0,
+  carts: 0,
+  undeliveredCarts: 0,
+  underReplicatedCarts: 0,
+  oldestUndeliveredMs: 0,
+  oldestUnderReplicatedMs: 0,
+  loadPercent: 0,
+  catalogVersion: 1,
+  catalogDigest: '00',
+  placedVersion: 0,
+  settledVersion: 0,
+}
+
+/** One node's failure detector, with a peer that sends a heartbeat every second while it is alive. */
+class View {
+  readonly scheduler = new Scheduler()
+  readonly gone: string[] = []
+  readonly changes: boolean[] = []
+  readonly failureDetector: FailureDetector
+  readonly connected = new Emitter<[peer: PeerInfo]>()
+  readonly disconnected = new Emitter<[peer: MemberId]>()
+  judge: (message: GossipMessage<'presence'>, from: MemberId) => string = () => 'ignore'
+
+  published = 0
+
+  constructor(members = 1) {
+    const record = { id: other, p2p: '127.0.0.1:1' }
+    this.failureDetector = new FailureDetector({
+      selfId: 'me',
+      stores: { log: { life: () => ({ starts: 1, id: 'life', age: 0 }) } },
+      incarnations: { growOlder: () => undefined, heard: () => undefined },
+      clock: new SimClock(this.scheduler),
+      logger: { debug: () => undefined },
+      transport: { publish: () => (this.published += 1), connected: () => [], probe: async () => 'refused' },
+      members: {
+        selfIsMember: () => true,
+        isRemoved: () => false,
+        get: () => record,
+        list: () => Array.from({ length: members }, () => record),
+        version: () => 1,
+      },
+      rpc: {
+        connected: this.connected,
+        disconnected: this.disconnected,
+        hear: (_topic: string, handler: typeof this.judge) => (this.judge = handler),
+      },
+      raftDriver: { input: ({ member }: { member: string }) => this.gone.push(member) },
+    } as unknown as FailureDetectorOptions)
+    this.failureDetector.changed.on((_, alive) => this.changes.push(alive))
+    this.failureDetector.start()
+  }
+
+  async life(starts: number, beats: number): Promise<void> {
+    this.connected.emit({ id: other, hello: { starts } } as PeerInfo)
+    for (let sequence = 1; sequence <= beats; sequence += 1) {
+      await this.scheduler.runFor(1000)
+      this.say({ starts, sequence })
+    }
+  }
+
+  say(what: { starts: number; sequence: number } & Partial<PlacementVersions>): string {
+    const message = {
+      ...quiet,
+      ...what,
+      member: other,
+      stopping: false,
+    } as unknown as GossipMessage<'presence'>
+    return this.judge(message, other)
+  }
+}
+
+test('a restarted member’s heartbeats are accepted at once, although its sequence numbers restart', async () => {
+  const view = new View()
+  await view.life(1, 50)
+  view.disconnected.emit(other)
+  await view.scheduler.runFor(100)
+  expect(view.changes).toEqual([true, false])
+  await view.life(2, 10)
+  expect(view.changes).toEqual([true, false, true])
+  expect(view.failureDetector.lastSeenMs(other)).toBe(0)
+})
+
+test('duplicate heartbeats and heartbeats of an earlier incarnation are ignored', async () => {
+  const view = new View()
+  await view.life(1, 5)
+  await view.life(2, 2)
+  expect(view.gone).toEqual([other])
+  expect(view.say({ starts: 1, sequence: 6 })).toBe('ignore')
+  expect(view.say({ starts: 2, sequence: 2 })).toBe('ignore')
+  expect(view.say({ starts: 2, sequence: 3 })).toBe('accept')
+})
+
+test('a member is dead after three missed heartbeats', async () => {
+  const view = new View()
+  await view.life(1, 2)
+  await view.scheduler.runFor(3000)
+  expect(view.failureDetector.alive(other)).toBe(true)
+  await view.scheduler.runFor(2000)
+  expect(view.failureDetector.alive(other)).toBe(false)
+})
+
+test('a member’s hand-off progress survives its restart', async () => {
+  const view = new View()
+  await view.life(1, 1)
+  expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 0, settledVersion: 0 })
+  view.say({ starts: 1, sequence: 2, placedVersion: 7, settledVersion: 5 })
+  view.say({ starts: 2, sequence: 1, placedVersion: 0, settledVersion: 0 })
+  expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 7, settledVersion: 5 })
+})
+
+test('heartbeats cost a node no more with 20 members than with 10', async () => {
+  // Every member receives every heartbeat, and all send at the same rate.
+  const messagesAMinute = async (members: number): Promise<number> => {
+    const view = new View(members)
+    view.published = 0
+    await view.scheduler.runFor(60_100)
+    return view.published * members
+  }
+  expect([await messagesAMinute(10), await messagesAMinute(20)]).toEqual([600, 600])
+})

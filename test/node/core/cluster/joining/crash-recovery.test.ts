@@ -1,0 +1,92 @@
+import { describe, expect, test } from 'vitest'
+import { prepareStores } from '../../../../../node/core/cluster/joining/crash-recovery.ts'
+import type { Stores } from '../../../../../node/core/state/databases.ts'
+import {
+  TestStateMachine,
+  clusterId,
+  memberJoin,
+  memoryStores,
+  memoryBackend,
+} from '../../../../fixtures/stores.ts'
+
+describe('the initial Raft configuration', () => {
+  test('counts as applied, so announcements, snapshots and a compacted log name the first voter', () => {
+    const stores = memoryBackend().open()
+    stores.log.bootstrap(clusterId)
+    // A single write creates the cluster. The next start completes whatever a crash interrupted.
+    prepareStores(stores)
+    expect([stores.shop.clusterId(), stores.local.clusterId()]).toEqual([clusterId, clusterId])
+    expect(stores.shop.replicationMode()).toBe('log')
+    const self = stores.log.identity().memberId
+    expect(stores.shop.applied()).toEqual({ index: 0, term: 0, config: { voters: [self], learners: [] } })
+  })
+
+  test('is restored when shop.db was lost or lacks it', () => {
+    const stores = memoryBackend().open()
+    stores.log.bootstrap(clusterId)
+    prepareStores(stores)
+    const { config } = stores.shop.applied()
+    stores.shop.setApplied({ index: 5, term: 1, config: { voters: [], learners: [] } })
+    prepareStores(stores)
+    expect(stores.shop.applied()).toEqual({ index: 5, term: 1, config })
+  })
+})
+
+describe('a snapshot that was installed before the log was reset', () => {
+  const config = { voters: [], learners: [] }
+
+  test.each([
+    ['a short log', 'log', 2],
+    ['a long log of an earlier term, which was never committed', 'log', 7],
+    ['a node that has gone back to the broadcast meanwhile', 'broadcast', 2],
+  ] as const)('%s: the next start does it', (_title, feed, length) => {
+    const stores = memoryStores()
+    const append = Array.from(
+      { length },
+      (_, at) => ({ index: at + 1, term: 1, kind: 'noop', data: '' }) as const,
+    )
+    stores.log.persist({ hardState: { term: 1, vote: null }, truncateFrom: null, append })
+    stores.shop.setApplied({ index: 5, term: 2, config })
+    stores.shop.setFeed(feed)
+    prepareStores(stores)
+    expect([stores.log.lastIndex(), stores.log.termAt(5), stores.shop.replicationMode()]).toEqual([
+      5,
+      2,
+      feed,
+    ])
+  })
+})
+
+describe('a shop.db that follows the log again', () => {
+  const member = { ...memberJoin('n7'), draining: false, joinedIndex: 30 }
+  const gossip = (stores: Stores): void =>
+    stores.shop.transaction((tables) => {
+      tables.members.setCurrency('USD')
+      tables.members.put(member)
+      tables.members.setVersion(30)
+    })
+
+  test('replays from the first entry with empty tables, like every other voter', () => {
+    const stores = memoryStores()
+    gossip(stores)
+    stores.shop.startFromLog()
+    const { shop } = stores
+    expect([shop.members.all(), shop.members.version(), shop.members.currency()]).toEqual([[], 0, null])
+    expect([stores.shop.replicationMode(), stores.shop.applied().index]).toEqual(['log', 0])
+    const begun = new TestStateMachine(stores.shop).begin()
+    expect([shop.members.version(), begun.index]).toEqual([1, 1])
+  })
+
+  test('a former voter stays on the catalog broadcast, whatever its log holds', () => {
+    const stores = memoryStores()
+    stores.shop.setApplied({ index: 5, term: 1, config: { voters: [], learners: [] } })
+    stores.log.persist({
+      hardState: { term: 1, vote: null },
+      truncateFrom: null,
+      append: [{ index: 1, term: 1, kind: 'noop', data: '' }],
+    })
+    gossip(stores)
+    prepareStores(stores)
+    expect([stores.shop.replicationMode(), stores.shop.members.all()]).toEqual(['broadcast', [member]])
+  })
+})

@@ -1,0 +1,42 @@
+/** Every node keeps the last hour of all members' stats. */
+import { expect, test } from 'vitest'
+import { LatencyHistogram } from '../../../../../node/util/metric.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
+import { startCluster } from '../../../../fixtures/simulated-cluster.ts'
+
+const minuteMs = 60_000
+
+function getHistory({ api }: Host, node: string) {
+  const member = api.history.read().members.find((one) => one.node === node)
+  if (member === undefined) throw new Error(`no history of ${node}`)
+  return member
+}
+
+test('the stats of a dead member are kept, and a starting node backfills what it missed', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
+  const answers = { durations: new LatencyHistogram(), failures: 0 }
+  n3.api.history.countsAnswers(answers)
+  await cluster.runFor(minuteMs)
+  n3.loadPercent = 70
+  answers.failures = 12
+  for (let count = 0; count < 100; count += 1) answers.durations.add(count < 90 ? 1 : 180)
+  await cluster.runFor(30_000)
+  n3.kill()
+  await cluster.runFor(minuteMs)
+  const expectAll = (host: Host): void => {
+    const { loadPercent, failures, slowMs, diskPercent } = getHistory(host, 'n3')
+    expect(loadPercent).toHaveLength(360)
+    expect(loadPercent.at(-1)).toBeNull()
+    expect(Math.max(...loadPercent.map(Number))).toBe(70)
+    expect(failures.reduce<number>((sum, count) => sum + (count ?? 0), 0)).toBe(12)
+    // The p95 is interpolated within the bucket from 100 to 200 ms.
+    expect(slowMs.filter((value) => value !== null)).toEqual([150])
+    expect(diskPercent).toContain(50)
+  }
+  expectAll(n1)
+  await n2.stop()
+  n2.start()
+  await cluster.runFor(minuteMs)
+  expectAll(n2)
+})

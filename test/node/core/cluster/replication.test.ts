@@ -1,0 +1,76 @@
+/** Every kind of data reports its backlog, and the status derives from the reports. */
+import { expect, test } from 'vitest'
+import { dataKinds } from '../../../../node/core/cluster/backlog.ts'
+import { findReplicationIssues } from '../../../../node/core/cluster/monitoring/replication-rules.ts'
+import { LagTracker } from '../../../../node/util/lag.ts'
+import type { Clock } from '../../../../node/util/clock.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+
+test('a replica is behind until it has caught up once, and when it stalls, but not while it follows closely', () => {
+  let nowMs = 0
+  const lag = new LagTracker({ monotonicMs: () => nowMs } as Clock)
+  const steps = [
+    [0, 0],
+    [1, 9],
+    [9, 12],
+    [12, 15],
+    [13, 20],
+    [14, 25],
+    [25, 25],
+  ] as const
+  const results = steps.map(([own, newest]) => {
+    nowMs += 1_500
+    return lag.measure(own, newest).isBehind
+  })
+  expect(results).toEqual([false, true, false, false, false, true, false])
+})
+
+test('an item that only one member cannot get makes that member behind, and is not reported as lost', () => {
+  const backlogs = [{ kind: 'images', pending: 0, total: 9, unavailable: 2, isBehind: false }]
+  const troubles = findReplicationIssues([
+    { node: 'n1', backlogs: [] },
+    { node: 'n2', backlogs },
+  ])
+  expect(troubles.map(({ sentence }) => sentence)).toEqual([
+    'Data is still being copied: n2 (images: 2 of 9 left).',
+  ])
+})
+
+test('a voter that cannot store the log reports a log backlog, and every kind of data has a metric', async () => {
+  const cluster = await stockedCluster(3)
+  const primary = cluster.primary as Host
+  const voter = cluster.hosts.find((host) => host !== primary) as Host
+  cluster.mayLog = /space|full/
+  voter.running.disk.fill(['log'])
+  await cluster.run(primary.api.cluster.patchMember(primary.name, { capacity: 2 }))
+  await cluster.run(changeCatalog(primary))
+  const findBehind = (): string[] =>
+    primary.api.cluster
+      .view()
+      .members.flatMap(({ node, backlogs }) =>
+        backlogs.filter(({ isBehind }) => isBehind).map(({ kind }) => `${node} ${kind}`),
+      )
+  await cluster.waitFor('it shows', () => findBehind().join() === `${voter.name} log,${voter.name} catalog`)
+  const metric = voter.api.metrics.all().find(({ name }) => name === 'souk_replication_behind')
+  expect(new Set(metric?.samples.map(({ labels }) => labels?.['kind']))).toEqual(
+    new Set(Object.keys(dataKinds)),
+  )
+  voter.running.disk.fill([])
+  await cluster.waitFor('all is well', () => primary.api.cluster.view().condition.state === 'well')
+})
+
+test('a removed member is settled only when the others have its carts', async () => {
+  const cluster = await stockedCluster(4, { nodeConfig: { serverSetSize: 1, cartAcks: 1 } })
+  const [first, leaving] = cluster.hosts as [Host, Host]
+  const users = Array.from({ length: 150 }, () => cluster.findGuestWithServerSet(leaving.name))
+  for (const user of users) await cluster.add(user, leaving)
+  leaving.isRemoved = true
+  void first.api.cluster.removeMember(leaving.name)
+  await cluster.waitFor('it knows', () => leaving.parts.members.isRemoved(leaving.id))
+  expect(leaving.api.cluster.view().condition.remedy).toMatch(/^Keep n2 running/)
+  await cluster.waitFor('it is settled', () => leaving.api.cluster.view().settled)
+  expect(leaving.api.cluster.view().condition.remedy).toBe('Stop n2.')
+  const isElsewhere = (quantity: number | null, index: number): boolean => index !== 1 && quantity === 1
+  expect(users.filter((user) => !cluster.quantities(user).some(isElsewhere))).toEqual([])
+})

@@ -1,0 +1,80 @@
+/** Two live clusters with a common origin report each other in their status. */
+import { expect, test } from 'vitest'
+import type { Host } from '../../../../sim/machines/host.ts'
+import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
+import { startCluster, stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import { recoverHost } from '../incarnations/recovered-host.ts'
+
+const sentence = (host: Host): string => host.api.cluster.view().condition.sentence
+const seesSibling = (host: Host): boolean => sentence(host).startsWith('A second shop')
+
+/** Restores a backup of `cluster` on a new host in the same network, without `--join`. */
+async function restoreBeside(cluster: SimulatedCluster, keys = cluster.keys): Promise<Host> {
+  const file = await cluster.run(takeBackup(cluster.host('n1')))
+  const host = cluster.addHost()
+  host.nodeConfig = { ...host.nodeConfig, join: [], expect: 1 }
+  host.keys = keys
+  restoreHost(host, file, { random: cluster.random })
+  host.start()
+  return host
+}
+
+test('a shop and its restored copy see each other, until one of them stops', async () => {
+  const cluster = await stockedCluster(3)
+  const originals = [...cluster.hosts]
+  const copy = await restoreBeside(cluster)
+  // n3 learns of the sibling from the other members' heartbeats.
+  cluster.cut(copy, cluster.host('n3'))
+  await cluster.waitFor('all nodes see the other shop', () => cluster.hosts.every(seesSibling))
+  expect(sentence(cluster.host('n3'))).toBe(
+    'A second shop with the same origin is running: n4 at http://n4.test.',
+  )
+  copy.kill()
+  await cluster.waitFor('all is well again', () =>
+    originals.every((host) => sentence(host) === 'All is well.'),
+  )
+})
+
+test('a restored copy with another secret recognizes a former member by its identity', async () => {
+  const cluster = await stockedCluster(1)
+  const copy = await restoreBeside(cluster, ['another'])
+  await cluster.waitFor('the copy sees the original', () => seesSibling(copy))
+  expect(sentence(cluster.host('n1'))).toBe('All is well.')
+})
+
+test('two survivors that were recovered separately see each other', async () => {
+  const cluster = await stockedCluster(3)
+  for (const host of cluster.hosts) host.kill()
+  const survivors = cluster.hosts.slice(0, 2)
+  for (const host of survivors) {
+    recoverHost(cluster, host)
+    host.start()
+  }
+  expect(await cluster.until(() => survivors.every(seesSibling))).toBe(true)
+})
+
+test('a former member that is fenced after a recovery is not reported as a sibling', async () => {
+  const cluster = await stockedCluster(3)
+  const [survivor, former] = cluster.hosts as [Host, Host]
+  for (const host of cluster.hosts) host.kill()
+  recoverHost(cluster, survivor)
+  survivor.start()
+  former.start()
+  expect(await cluster.until(() => seesSibling(survivor), 20_000)).toBe(false)
+  expect(former.isUp).toBe(false)
+})
+
+test('shops without a route between them see each other in a shared backup directory; an unrelated shop sees nothing', async () => {
+  const schedules = [{ everyMs: 3_600_000, keep: 1, place: new BackupDisk() }]
+  const original = await startCluster({ nodes: 1, schedules })
+  const file = await original.run(takeBackup(original.host('n1')))
+  const restored = await restoredCluster(file, { nodes: 1, seed: 2, schedules })
+  const shops = [original, restored, await startCluster({ nodes: 1, seed: 3, schedules })]
+  const run = async (running: readonly SimulatedCluster[]): Promise<boolean[]> => {
+    for (let step = 0; step < 20; step += 1) for (const shop of running) await shop.runFor(2_500)
+    return running.map((shop) => seesSibling(shop.host('n1')))
+  }
+  expect(await run(shops)).toEqual([true, true, false])
+  expect(await run([restored])).toEqual([false])
+})

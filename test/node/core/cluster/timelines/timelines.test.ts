@@ -1,0 +1,133 @@
+/** Every restore and recovery uses number ranges of its own, and cursors from other timelines are recognized. */
+import { createHash } from 'node:crypto'
+import { expect, test } from 'vitest'
+import { skipAhead } from '../../../../../node/core/cluster/timelines/timeline-rules.ts'
+import type { ClusterId } from '../../../../../node/util/ids.ts'
+import type { StoreImages } from '../../../../../node/core/state/databases.ts'
+import { checkTimelines, recordTimelines } from '../../../../sim/checkers/timelines.ts'
+import { probeCluster, sellLamp } from '../../../../sim/faults/second-restore.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
+import { restoredCluster, takeBackup } from '../../../../fixtures/backups.ts'
+import { stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import { recoverHost } from '../incarnations/recovered-host.ts'
+
+const first = (cluster: SimulatedCluster): Host => cluster.up[0] as Host
+const backUp = (cluster: SimulatedCluster): Promise<Buffer> => cluster.run(takeBackup(first(cluster)))
+const newestEvent = (cluster: SimulatedCluster): number => first(cluster).stores.shop.events.newest()
+const read = (cluster: SimulatedCluster, after: number) =>
+  cluster.run(first(cluster).api.feed.read({ after, types: [], limit: 100 }))
+
+async function recover(cluster: SimulatedCluster, survivor: Host, images?: StoreImages): Promise<void> {
+  for (const host of cluster.up) host.kill()
+  recoverHost(cluster, survivor, images)
+  survivor.start()
+  await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
+}
+
+test('one backup restored twice, an older one after it, and a backup of a restored shop share no number', async () => {
+  const original = await stockedCluster(1)
+  const older = await backUp(original)
+  expect(await sellLamp(original)).toBe('S-000001')
+  const newer = await backUp(original)
+  const shops = [original]
+  for (const file of [newer, newer, older])
+    shops.push(await restoredCluster(file, { nodes: 1, seed: shops.length + 1 }))
+  shops.push(await restoredCluster(await backUp(shops[1] as SimulatedCluster), { nodes: 1, seed: 9 }))
+  const numbers: (string | null)[] = []
+  for (const shop of shops) numbers.push(await sellLamp(shop))
+  expect(numbers.slice(0, 2)).toEqual(['S-000002', expect.stringMatching(/^S-\d{12}$/)])
+  const record = await recordTimelines(shops.map((shop, index) => probeCluster(`shop ${index}`, shop)))
+  expect([record.resumptions.length, checkTimelines(record)]).toEqual([40, []])
+  // Catalog versions and log indexes are used as ETags.
+  const views = shops.map((shop) => first(shop).api.cluster.view())
+  for (const values of [views.map(({ catalog }) => catalog.version), views.map((view) => view.appliedIndex)])
+    expect(new Set(values.map((value) => Math.floor(value / 1e9))).size).toBe(shops.length)
+})
+
+test('a reader continues up to the fork, and is given the fork if it has read events that were lost', async () => {
+  const cluster = await stockedCluster(1)
+  await sellLamp(cluster)
+  const fork = newestEvent(cluster)
+  const file = await backUp(cluster)
+  await sellLamp(cluster)
+  const restored = await restoredCluster(file, { nodes: 1 })
+  await sellLamp(restored)
+  const { events } = await read(restored, fork - 1)
+  expect(events).toMatchObject([{ number: fork }, { type: 'shop.restored', fork }, { type: 'order.placed' }])
+  await expect(read(restored, fork + 1)).rejects.toMatchObject({ code: 'other-timeline', data: { fork } })
+  const foreign = read(cluster, newestEvent(restored))
+  await expect(foreign).rejects.toMatchObject({ code: 'other-timeline', data: { fork: null } })
+})
+
+test('a lagging survivor reuses no number, and neither does a copy of its directory', async () => {
+  const cluster = await stockedCluster(3)
+  const survivor = cluster.up.findLast((host) => host !== cluster.primary) as Host
+  const numbers = [await sellLamp(cluster)]
+  await cluster.waitFor('it has the order', () => survivor.stores.shop.orders.state().count === 1)
+  survivor.kill()
+  const copy = survivor.image()
+  numbers.push(await sellLamp(cluster))
+  const lost = newestEvent(cluster)
+  const version = first(cluster).api.catalog.version()
+  for (let count = 0; count < 2; count += 1) {
+    await recover(cluster, survivor, copy)
+    numbers.push(await sellLamp(cluster))
+    await expect(read(cluster, lost + 1)).rejects.toMatchObject({ code: 'other-timeline' })
+    expect(survivor.api.catalog.version()).toBeGreaterThan(version + 1e9)
+  }
+  expect(new Set(numbers).size).toBe(4)
+})
+
+test('an order that only the partitioned primary has does not keep a number that the others reassigned', async () => {
+  const cluster = await stockedCluster(3)
+  const survivor = cluster.primary as Host
+  const others = cluster.hosts.filter((host) => host !== survivor)
+  const guest = cluster.findGuestWithServerSet(survivor.name)
+  await cluster.add(guest, survivor)
+  cluster.isolate(survivor)
+  const { order } = await cluster.run(survivor.api.orders.place(guest, { key: 'alone', hash: '*' }))
+  expect(order.status).toBe('pending')
+  survivor.kill()
+  await cluster.waitFor('the others have a primary', () => others.includes(cluster.primary as Host))
+  expect(await sellLamp(cluster)).toBe('S-000001')
+  for (const host of others) host.kill()
+  recoverHost(cluster, survivor)
+  expect(survivor.start().stores.shop.orders.get(order.id)?.number).toMatch(/^S-\d{12}$/)
+})
+
+test('an acknowledged order keeps its number at a follower that had not applied it', async () => {
+  const cluster = await stockedCluster(3)
+  const primary = cluster.primary as Host
+  const [survivor, other] = cluster.hosts.filter((host) => host !== primary) as [Host, Host]
+  const guest = cluster.findGuestWithServerSet(primary.name)
+  await cluster.add(guest, primary)
+  other.kill()
+  const placing = primary.api.orders.place(guest, { key: 'last', hash: '*' })
+  await cluster.waitFor('the primary has applied it', () => primary.stores.shop.orders.state().count === 1)
+  expect(survivor.stores.shop.orders.state().count).toBe(0)
+  survivor.kill()
+  const { order } = await cluster.run(placing)
+  await recover(cluster, survivor)
+  expect(survivor.stores.shop.orders.get(order.id)?.number).toBe('S-000001')
+})
+
+test('a recovered non-voter does not restart order and event numbers', async () => {
+  const cluster = await stockedCluster(2, { eligible: 1 })
+  await sellLamp(cluster)
+  const known = newestEvent(cluster)
+  await recover(cluster, cluster.host('n2'))
+  expect(await sellLamp(cluster)).toMatch(/^S-\d{12}$/)
+  await expect(read(cluster, known)).rejects.toMatchObject({ code: 'too-old' })
+})
+
+test('a thousand forks in a row stay within 15 digits, and each skips more than a timeline uses', () => {
+  let newest = 0
+  for (let count = 0; count < 1_000; count += 1) {
+    const id = createHash('md5').update(String(count)).digest('hex') as ClusterId
+    const next = skipAhead('event', newest, id)
+    expect(next - newest).toBeGreaterThan(1e9)
+    newest = next
+  }
+  expect(newest).toBeLessThan(1e15)
+})

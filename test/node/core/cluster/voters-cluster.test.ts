@@ -1,0 +1,250 @@
+/** Voter selection as members join, die and are removed, with simulated nodes. */
+import { expect, test } from 'vitest'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { productionLimits } from '../../../../node/core/log/limits.ts'
+
+const replaceVoterAfterMs = 20_000
+
+/** Collects every voter count observed, to check that no voter leaves before its replacement is in. */
+function watchCounts(cluster: SimulatedCluster): Set<number> {
+  const counts = new Set<number>()
+  const { observer } = cluster
+  cluster.observer = {
+    started: (host, life) => observer?.started(host, life),
+    logWritten: (...written) => observer?.logWritten(...written),
+    logReset: (host, index) => observer?.logReset(host, index),
+    afterEvent: () => {
+      observer?.afterEvent()
+      const primary = cluster.primary
+      if (primary !== null) counts.add(primary.parts.raftDriver.config.voters.length)
+    },
+  }
+  return counts
+}
+
+async function waitForVoters(cluster: SimulatedCluster, count: number): Promise<void> {
+  await cluster.waitFor(`${count} voters`, () => cluster.voters().length === count)
+  await cluster.run(changeCatalog(cluster.primary as Host))
+}
+
+async function remove(cluster: SimulatedCluster, host: Host, confirmed = false): Promise<void> {
+  const asked = cluster.hosts.find((other) => other !== host && other.isUp) as Host
+  const control = asked.api.cluster
+  await cluster.run(control.removeMember(host.name, confirmed))
+  host.kill({ dark: true })
+}
+
+test('grows from 1 to 3 to 5 voters and shrinks again, removing the primary too, while changes succeed', async () => {
+  const cluster = await startCluster({ nodes: 5 })
+  await waitForVoters(cluster, 5)
+  const counts = watchCounts(cluster)
+  const left = [...cluster.hosts]
+  for (const expected of [3, 3, 2, 1]) {
+    const leaving = left.length % 2 === 0 ? (cluster.primary as Host) : (left.at(-1) as Host)
+    left.splice(left.indexOf(leaving), 1)
+    await remove(cluster, leaving, expected === 1)
+    await waitForVoters(cluster, expected)
+    expect(left.map(({ name }) => name)).toEqual(expect.arrayContaining(cluster.voters()))
+  }
+  expect([...counts].sort((a, b) => a - b)).toEqual([1, 2, 3, 4, 5])
+  // Removed nodes are expected to log their removal as an error.
+  expect(cluster.violations.filter((text) => !text.includes('was removed from the cluster'))).toEqual([])
+})
+
+test('an action that leaves a single replica of the orders changes nothing until it is confirmed', async () => {
+  const cluster = await startCluster({ nodes: 2 })
+  await waitForVoters(cluster, 2)
+  const both = cluster.voters()
+  const [one, other] = cluster.hosts as [Host, Host]
+  const asked = [one, other].flatMap((host) => {
+    const control = host.api.cluster
+    return [
+      control.removeMember(other.name),
+      control.patchMember(one.name, { eligible: false, draining: true }),
+    ]
+  })
+  const answers = await cluster.run(Promise.allSettled(asked))
+  for (const answer of answers)
+    expect(answer).toMatchObject({ reason: { code: 'needs-confirmation', data: { confirm: 'one-disk' } } })
+  await cluster.runFor(1_000)
+  expect(cluster.voters()).toEqual(both)
+  const members = one.api.cluster.view().members
+  expect(members.map(({ eligible, draining }) => [eligible, draining])).toEqual([
+    [true, false],
+    [true, false],
+  ])
+  const control = one.api.cluster
+  await cluster.run(control.patchMember(other.name, { eligible: false }, true))
+  await waitForVoters(cluster, 1)
+  await cluster.run(control.patchMember(other.name, { eligible: true }))
+  await waitForVoters(cluster, 2)
+})
+
+test('of two concurrent removals that would leave a single replica, one succeeds and the other needs confirmation', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  await waitForVoters(cluster, 3)
+  const [asked, ...others] = cluster.hosts as [Host, Host, Host]
+  const removals = others.map(({ name }) => asked.api.cluster.removeMember(name))
+  const answers = await cluster.run(Promise.allSettled(removals))
+  expect(answers.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])
+  await waitForVoters(cluster, 2)
+})
+
+test('with two voters, neither commits alone, and both have every acknowledged change', async () => {
+  const cluster = await startCluster({ nodes: 2 })
+  await waitForVoters(cluster, 2)
+  const [one, other] = cluster.hosts as [Host, Host]
+  for (const dying of [one, other]) {
+    const survivor = dying === one ? other : one
+    dying.kill()
+    const change = await cluster.run(Promise.allSettled([changeCatalog(survivor)]))
+    expect(change[0]).toMatchObject({
+      reason: { code: expect.stringMatching(/no-primary|outcome-unknown/) },
+    })
+    dying.start()
+    await cluster.waitFor('a primary', () => cluster.primary !== null)
+    await cluster.run(changeCatalog(survivor))
+  }
+})
+
+test('a caught-up third node becomes a voter even if one of the two voters dies just then', async () => {
+  const cluster = await startCluster({ nodes: 2 })
+  await waitForVoters(cluster, 2)
+  const primary = cluster.primary as Host
+  const dying = cluster.hosts.find((host) => host !== primary) as Host
+  const third = cluster.addHost()
+  third.start()
+  const { raftDriver } = primary.parts
+  await cluster.waitFor(
+    'the third has caught up',
+    () =>
+      raftDriver.raft.pendingConfigIndex === 0 && raftDriver.raft.progress().get(third.id)?.caughtUp === true,
+  )
+  expect(raftDriver.config.voters).toHaveLength(2)
+  dying.kill({ dark: true })
+  await cluster.waitFor('three voters', () => cluster.voters().length === 3)
+  await cluster.run(changeCatalog(third))
+})
+
+test('a voter is not removed while its only replacement is dead, and the error names the replacement', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  await waitForVoters(cluster, 3)
+  const primary = cluster.primary as Host
+  const [dead, leaving] = cluster.hosts.filter((host) => host !== primary) as [Host, Host]
+  dead.kill()
+  await cluster.waitFor('its death is noticed', () => !primary.parts.failureDetector.alive(dead.id))
+  const removal = primary.api.cluster.removeMember(leaving.name)
+  const [answer] = await cluster.run(Promise.allSettled([removal]))
+  const message = expect.stringContaining(`start or remove ${dead.name} first`) as string
+  expect(answer).toMatchObject({ reason: { code: 'no-primary', message } })
+  const { voters } = primary.parts.raftDriver.config
+  expect([...voters].sort()).toEqual([primary.id, leaving.id].sort())
+  await cluster.run(changeCatalog(primary))
+})
+
+test('a voter is not removed just after another one has died undetected, and orders continue', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  await waitForVoters(cluster, 3)
+  const primary = cluster.primary as Host
+  const [dead, leaving] = cluster.hosts.filter((host) => host !== primary) as [Host, Host]
+  dead.kill({ dark: true })
+  const removal = primary.api.cluster.removeMember(leaving.name)
+  const [answer] = await cluster.run(Promise.allSettled([removal]))
+  const message = expect.stringContaining(`start or remove ${dead.name} first`) as string
+  expect(answer).toMatchObject({ reason: { code: 'no-primary', message } })
+  expect(cluster.primary).toBe(primary)
+  await cluster.run(changeCatalog(primary))
+})
+
+test('a voter is replaced before its removal, even if it is the only voter or the request is repeated', async () => {
+  const cluster = await startCluster({ nodes: 2, eligible: 1 })
+  await waitForVoters(cluster, 1)
+  const [only, other] = cluster.hosts as [Host, Host]
+  const control = other.api.cluster
+  await cluster.run(control.patchMember(other.name, { eligible: true }))
+  const voters = (): readonly string[] => other.parts.raftDriver.config.voters
+  const removals = [control.removeMember(only.name, true), control.removeMember(only.name, true)]
+  const answers = removals.map((answer) =>
+    answer.then(
+      () => [...voters(), 'removed'],
+      (error: unknown) => [...voters(), error instanceof SoukError ? error.code : error],
+    ),
+  )
+  const both = await cluster.run(Promise.all(answers))
+  expect(both).toEqual([
+    [other.id, 'removed'],
+    [other.id, 'not-found'],
+  ])
+  only.kill({ dark: true })
+  await cluster.waitFor('a primary', () => cluster.primary === other)
+  await cluster.run(changeCatalog(other))
+})
+
+test('a voter is replaced only after it has been down for --replace-voter-after', async () => {
+  const cluster = await startCluster({ nodes: 4 })
+  await waitForVoters(cluster, 3)
+  const voters = cluster.voters()
+  const counts = watchCounts(cluster)
+  const away = cluster.hosts.find((host) => voters.includes(host.name) && host !== cluster.primary) as Host
+  const spare = cluster.hosts.find((host) => !voters.includes(host.name)) as Host
+  away.kill({ dark: true })
+  await cluster.runFor(replaceVoterAfterMs - 5_000)
+  expect(cluster.voters()).toEqual(voters)
+  away.start()
+  await cluster.runFor(replaceVoterAfterMs)
+  expect(cluster.voters()).toEqual(voters)
+  away.kill({ dark: true })
+  await cluster.waitFor('it is replaced', () => cluster.voters().includes(spare.name))
+  expect(cluster.voters()).not.toContain(away.name)
+  // The count never drops, because the replacement is promoted before the dead voter is removed.
+  expect([...counts].sort((a, b) => a - b)).toEqual([3, 4])
+  await cluster.run(changeCatalog(spare))
+  away.start()
+  await cluster.runFor(10_000)
+  expect(cluster.voters()).toHaveLength(3)
+  expect(cluster.voters()).not.toContain(away.name)
+  await cluster.waitFor('the returned one lives on gossip', () => {
+    const versions = cluster.hosts.map((host) => host.stores.shop.versions.current().version)
+    return new Set(versions).size === 1
+  })
+})
+
+test('a dead voter stays a voter if there is no replacement', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  await waitForVoters(cluster, 3)
+  const voters = cluster.voters()
+  const dead = cluster.hosts.find((host) => host !== cluster.primary) as Host
+  dead.kill({ dark: true })
+  await cluster.runFor(3 * replaceVoterAfterMs)
+  expect(cluster.voters()).toEqual(voters)
+  await cluster.run(changeCatalog(cluster.primary as Host))
+})
+
+test('a non-voter becomes a voter even if broadcasts arrive faster than a snapshot transfer', async () => {
+  const bounds = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
+  const cluster = await startCluster({ nodes: 2, eligible: 1, bounds })
+  await waitForVoters(cluster, 1)
+  const primary = cluster.primary as Host
+  // Enough changes to compact the log, so that a new voter needs a snapshot.
+  for (let count = 0; count < 50; count += 1) await cluster.run(changeCatalog(primary))
+  Object.assign(cluster.network.nodeConfig, { delayMinMs: 25, delayMaxMs: 25 })
+  let isWriting = true
+  const write = async (): Promise<void> => {
+    for (; isWriting; await cluster.sleep(10)) await changeCatalog(primary)
+  }
+  const writing = write()
+  const [, member] = cluster.hosts as [Host, Host]
+  void member.api.cluster.patchMember(member.name, { eligible: true })
+  cluster.addHost().start()
+  await cluster.waitFor('three voters', () => cluster.voters().length === 3)
+  isWriting = false
+  await cluster.run(writing)
+  await cluster.waitFor('all have the same', () => {
+    const digests = cluster.hosts.map((host) => host.stores.shop.versions.current().digest)
+    return new Set(digests).size === 1
+  })
+  expect(cluster.totals().get('snapshots_sent_total')).toBeGreaterThanOrEqual(2)
+})

@@ -1,0 +1,58 @@
+/** Zones affect cart placement and voter selection. */
+import { expect, test } from 'vitest'
+import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { replace, variant } from '../../../fixtures/stores.ts'
+
+/** Returns one letter per member for its zone as all nodes see it, or `-` for none. */
+function zones({ up }: SimulatedCluster): string {
+  const views = up.map(({ api }) =>
+    api.cluster
+      .view()
+      .members.map(({ zone }) => zone ?? '-')
+      .join(''),
+  )
+  return new Set(views).size === 1 ? (views[0] as string) : 'they disagree'
+}
+
+function restartIn(host: Host, zone: string): void {
+  host.kill()
+  host.nodeConfig = { ...host.nodeConfig, zone }
+  host.start()
+}
+
+test('no zone has a majority of five voters, so the log survives the loss of the largest zone', async () => {
+  const cluster = await startCluster({ nodes: 7, zones: 'aaaabbc' })
+  const votersIn = (zone: string): number =>
+    cluster.voters().filter((name) => cluster.host(name).nodeConfig.zone === zone).length
+  expect(await cluster.until(() => ['a', 'b', 'c'].map(votersIn).join() === '2,2,1')).toBe(true)
+  for (const host of cluster.hosts) if (host.nodeConfig.zone === 'a') host.kill({ dark: true })
+  await cluster.changeCatalog(replace('lamp', { title: 'Lamp', variants: [variant('LAMP', 1_000)] }))
+})
+
+test('carts and votes follow a node that restarts in another zone', async () => {
+  const cluster = await startCluster({ nodes: 4, zones: 'aaab' })
+  await cluster.waitForVoters()
+  const users = Array.from({ length: 50 }, () => cluster.guest())
+  const isSpread = (): boolean =>
+    users.every((user) => new Set(cluster.serverSet(user).map(({ nodeConfig }) => nodeConfig.zone)).size > 1)
+  expect([zones(cluster), isSpread()]).toEqual(['aaab', true])
+  restartIn(cluster.host('n3'), 'b')
+  await cluster.waitFor('all know it', () => zones(cluster) === 'aabb')
+  expect(isSpread()).toBe(true)
+})
+
+test('zones take effect only when every member’s release supports them', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  const [one, other, older] = cluster.hosts as [Host, Host, Host]
+  await cluster.waitForVoters()
+  older.kill()
+  const { log } = one.parts
+  await cluster.run(log.propose(log.freshCommandId(), { kind: 'member.update', id: older.id, level: 5 }))
+  restartIn(other, 'b')
+  await cluster.runFor(10_000)
+  expect(zones(cluster)).toBe('---')
+  older.start()
+  await cluster.waitFor('its zone is known', () => zones(cluster) === '-b-')
+})

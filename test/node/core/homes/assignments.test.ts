@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest'
+import { AssignmentStore } from '../../../../node/core/homes/assignments.ts'
+import type { ClusterTime } from '../../../../node/util/clock.ts'
+import type { MemberId } from '../../../../node/util/ids.ts'
+import { slowDisk } from '../../../fixtures/slow-disk.ts'
+import { user } from '../../../fixtures/stores.ts'
+
+test('an assignment that arrives while the previous one is being written is persisted too', async () => {
+  const { scheduler, clock, local, commit } = slowDisk(100)
+  const clusterTime = { nowMs: () => clock.wallMs() } as ClusterTime
+  const sessions = new AssignmentStore(clusterTime, local, commit)
+  const take = (epoch: number, persist: boolean): Promise<boolean> =>
+    sessions.adopt(user, { epoch, home: 'n1' as MemberId }, { persist, isHome: false })
+
+  const first = take(1, true)
+  await scheduler.runFor(50)
+  await scheduler.settle(Promise.all([first, take(2, false)]), 1_000)
+  expect(local.records.get(user)?.record.epoch).toBe(2)
+})

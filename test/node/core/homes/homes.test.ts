@@ -1,0 +1,249 @@
+/** Home server selection: the pure function, then simulated nodes. */
+import { describe, expect, test } from 'vitest'
+import {
+  compareAssignments,
+  selectHome,
+  maxAssignment,
+  hasReadQuorum,
+} from '../../../../node/core/homes/selection.ts'
+import type { LookupResponse, SelectionInput } from '../../../../node/core/homes/selection.ts'
+import type { MemberId, UserId } from '../../../../node/util/ids.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+
+const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]
+const record = (epoch: number, home: MemberId): { epoch: number; home: MemberId } => ({ epoch, home })
+
+function createInput(more: Partial<SelectionInput>): SelectionInput {
+  return {
+    self: d,
+    isSelfDraining: false,
+    set: [a, b, c],
+    record: null,
+    answers: new Map(),
+    excluded: new Set(),
+    loadOf: () => ({ users: 0, loadPercent: 0, capacity: 1 }),
+    ...more,
+  }
+}
+const response = (own: LookupResponse['record'], serving: boolean, draining = false): LookupResponse => ({
+  record: own,
+  serving,
+  draining,
+})
+
+describe('assignments', () => {
+  test('are ordered by epoch, then home', () => {
+    expect(compareAssignments(record(2, a), record(1, b))).toBeGreaterThan(0)
+    expect(compareAssignments(record(1, a), record(1, b))).toBeLessThan(0)
+    expect(compareAssignments(record(1, a), record(1, a))).toBe(0)
+    expect(maxAssignment(record(1, b), record(1, a))).toEqual(record(1, b))
+    expect(maxAssignment(null, record(1, a))).toEqual(record(1, a))
+  })
+})
+
+describe('selectHome', () => {
+  test('keeps the assigned home server', () => {
+    expect(selectHome(createInput({ self: a, record: record(3, a) }))).toEqual({
+      kind: 'home',
+      record: record(3, a),
+    })
+  })
+
+  test('requires a remote home server to confirm its assignment', () => {
+    const answers = new Map([[a, response(record(3, a), true)]])
+    expect(selectHome(createInput({ record: record(3, a), answers }))).toEqual({
+      kind: 'home',
+      record: record(3, a),
+    })
+    expect(selectHome(createInput({ self: b, record: record(3, a) }))).toEqual({
+      kind: 'assume',
+      record: record(4, b),
+    })
+  })
+
+  test('does not trust a home server that is unaware of a higher assignment', () => {
+    const answers = new Map([
+      [a, response(record(3, a), true)],
+      [c, response(record(5, b), false)],
+    ])
+    expect(selectHome(createInput({ answers }))).toEqual({ kind: 'assume', record: record(6, a) })
+  })
+
+  test('appoints the least loaded live member that is not draining, at the next epoch', () => {
+    const answers = new Map([
+      [a, response(null, false)],
+      [b, response(null, false, true)],
+      [c, response(null, false)],
+    ])
+    const loadOf: SelectionInput['loadOf'] = (member) => ({
+      users: member === c ? 1 : member === a ? 9 : 0,
+      loadPercent: 0,
+      capacity: 1,
+    })
+    expect(selectHome(createInput({ answers, loadOf }))).toEqual({ kind: 'assume', record: record(1, c) })
+    const onlyB = new Map([[b, response(null, false, true)]])
+    expect(selectHome(createInput({ answers: onlyB }))).toEqual({ kind: 'assume', record: record(1, b) })
+    const unwilling = new Set([b])
+    expect(selectHome(createInput({ answers: onlyB, excluded: unwilling }))).toEqual({ kind: 'unreachable' })
+  })
+
+  test('replaces a home server that refused to serve, even this node', () => {
+    const answers = new Map([
+      [a, response(record(3, a), true)],
+      [b, response(record(3, a), false)],
+    ])
+    const unwilling = new Set([a])
+    expect(selectHome(createInput({ answers, excluded: unwilling }))).toEqual({
+      kind: 'assume',
+      record: record(4, b),
+    })
+    expect(selectHome(createInput({ self: a, record: record(3, a), answers, excluded: unwilling }))).toEqual({
+      kind: 'assume',
+      record: record(4, b),
+    })
+  })
+
+  test('replaces a home server that left the server set', () => {
+    const answers = new Map([
+      [d, response(record(3, d), false)],
+      [a, response(null, false)],
+    ])
+    expect(selectHome(createInput({ self: b, answers }))).toMatchObject({
+      kind: 'assume',
+      record: { epoch: 4 },
+    })
+  })
+})
+
+describe('the read quorum', () => {
+  const complete = (groups: MemberId[][], answered: MemberId[]): boolean =>
+    hasReadQuorum(groups, new Set(answered), 2)
+
+  test('needs S − W + 1 responses from each server set', () => {
+    expect(complete([[a, b, c]], [a])).toBe(false)
+    expect(complete([[a, b, c]], [a, b])).toBe(true)
+    expect(complete([[a, b]], [a])).toBe(true)
+    expect(complete([[a], []], [a])).toBe(true)
+    expect(complete([[a, b, c], [d]], [a, b])).toBe(false)
+    expect(complete([[a, b, c], [d]], [a, b, d])).toBe(true)
+  })
+})
+
+describe('nodes', () => {
+  let cluster: SimulatedCluster
+  const outside = (user: UserId): Host[] => {
+    const set = cluster.serverSet(user)
+    return cluster.hosts.filter((host) => !set.includes(host))
+  }
+
+  test('agree on one home server whichever node is asked, and query no other members', async () => {
+    cluster = await stockedCluster(5)
+    const user = cluster.guest()
+    const home = await cluster.findHome(user, cluster.host('n1'))
+    for (const node of cluster.hosts) expect(await cluster.findHome(user, node)).toBe(home)
+    cluster.sent.length = 0
+    for (let count = 0; count < 10; count += 1) await cluster.findHome(user, outside(user)[0] as Host)
+    expect(cluster.sent.map(({ to, request }) => [to, request.kind])).toEqual(
+      Array.from({ length: 10 }, () => [home.id, 'cart-view']),
+    )
+  })
+
+  test('take over from a dead home server well within 300 ms, and from an unresponsive one in about 600 ms', async () => {
+    cluster = await stockedCluster(5)
+    const user = cluster.guest()
+    const at = outside(user)[0] as Host
+    const home = await cluster.findHome(user, at)
+    home.kill()
+    let beganAtMs = cluster.nowMs
+    const next = await cluster.findHome(user, at)
+    expect(next).not.toBe(home)
+    expect(cluster.nowMs - beganAtMs).toBeLessThan(150)
+    expect(next.parts.homes.record(user)?.epoch).toBe(2)
+    cluster.isolate(next)
+    await cluster.runFor(2_000)
+    beganAtMs = cluster.nowMs
+    home.start()
+    const last = await cluster.findHome(user, at)
+    expect(last).not.toBe(next)
+    expect(cluster.nowMs - beganAtMs).toBeLessThan(750)
+  })
+
+  test('a returning home server learns of its successor before it serves', async () => {
+    cluster = await stockedCluster(3)
+    const user = cluster.guest()
+    const { home } = await cluster.add(user, cluster.host('n1'))
+    home.kill()
+    const other = cluster.hosts.find((node) => node !== home) as Host
+    const { home: next } = await cluster.add(user, other, 5)
+    home.start()
+    const node = await cluster.findHome(user, home)
+    expect(node).toBe(next)
+    expect(home.parts.homes.isHome(user)).toBe(false)
+    expect(home.parts.homes.record(user)).toEqual(next.parts.homes.record(user))
+  })
+
+  test('a home server stops serving when a cart arrives with a higher assignment', async () => {
+    cluster = await stockedCluster(3)
+    const user = cluster.guest()
+    const { home } = await cluster.add(user, cluster.host('n1'))
+    const next = cluster.hosts.find((node) => node !== home) as Host
+    await cluster.run(next.parts.homes.adopt(user, { epoch: 9, home: next.id }))
+    await cluster.add(user, next)
+    expect(home.parts.homes.isHome(user)).toBe(false)
+    await expect(cluster.run(home.parts.carts.view(user))).rejects.toMatchObject({ code: 'no-home' })
+    expect(await cluster.findHome(user, home)).toBe(next)
+  })
+
+  test('a user whose whole server set is down gets no-home until a member returns', async () => {
+    cluster = await stockedCluster(5)
+    const user = cluster.guest()
+    const at = outside(user)[0] as Host
+    const { home: node } = await cluster.add(user, at)
+    await cluster.runFor(5_000)
+    for (const one of cluster.serverSet(user)) one.kill()
+    await expect(cluster.run(at.api.carts.view(user))).rejects.toMatchObject({
+      code: 'no-home',
+      retryAfterSeconds: 1,
+    })
+    node.start()
+    expect((await cluster.run(at.api.carts.view(user))).total).toBe(1_000)
+  })
+
+  test('a draining member becomes home server only if there is no other', async () => {
+    cluster = await stockedCluster(3)
+    for (const host of cluster.hosts.slice(0, 2)) await cluster.setDraining(host, true)
+    for (let count = 0; count < 10; count += 1)
+      expect((await cluster.findHome(cluster.guest(), cluster.host('n1'))).name).toBe('n3')
+    cluster.host('n3').kill()
+    const node = await cluster.findHome(cluster.guest(), cluster.host('n1'))
+    expect(['n1', 'n2']).toContain(node.name)
+  })
+
+  test('many new users at once are spread over the members', async () => {
+    cluster = await stockedCluster(5)
+    // Wait until all members have reported their load.
+    await cluster.runFor(2_000)
+    const { users } = cluster.host('n1').api
+    for (let count = 0; count < 10; count += 1)
+      await cluster.run(Promise.all(Array.from({ length: 10 }, () => users.createGuest())))
+    for (const node of cluster.hosts) expect(node.stores.local.records.count(node.id)).toBeGreaterThan(8)
+  })
+
+  test('make the first live member of a set responsible for the cart, the home server first', async () => {
+    cluster = await stockedCluster(5, { hasOwnVoters: true })
+    const user = cluster.guest()
+    const home = await cluster.findHome(user, cluster.host('n1'))
+    const others = cluster.serverSet(user).filter((host) => host !== home)
+    await cluster.runFor(6_000)
+    for (const { parts } of others) await cluster.run(parts.homes.adopt(user, record(1, home.id)))
+    const answering = (): Host[] => cluster.up.filter(({ parts }) => parts.homes.isResponsibleFor(user))
+    expect(answering()).toEqual([home])
+    home.kill()
+    await cluster.waitFor('the home is known to be dead', () =>
+      others.every(({ parts }) => !parts.failureDetector.alive(home.id)),
+    )
+    expect(answering()).toEqual([others[0]])
+  })
+})

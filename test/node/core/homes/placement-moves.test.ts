@@ -1,0 +1,73 @@
+/** Joins and leaves move no more users than necessary. */
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { serverSet } from '../../../../node/core/homes/placement.ts'
+import type { MemberId, UserId } from '../../../../node/util/ids.ts'
+
+const member = fc.record({
+  id: fc.integer({ min: 1, max: 60 }).map((number) => `member${number}` as MemberId),
+  capacity: fc.double({ min: 0, max: 10, noNaN: true }),
+  zone: fc.constantFrom(undefined, 'a', 'b', 'c'),
+})
+const list = fc.uniqueArray(member, { selector: ({ id }) => id, maxLength: 25 })
+const user = fc
+  .uint8Array({ minLength: 12, maxLength: 12 })
+  .map((bytes) => `g20000-${Buffer.from(bytes).toString('hex')}` as UserId)
+
+/** Returns whether the members common to both lists are in the same order. */
+function isSameOrder(one: readonly MemberId[], other: readonly MemberId[]): boolean {
+  const common = one.filter((id) => other.includes(id))
+  return common.join() === other.filter((id) => one.includes(id)).join()
+}
+
+test('a join changes a set only by replacing one member with the new one', () => {
+  fc.assert(
+    fc.property(list, member, user, fc.integer({ min: 1, max: 5 }), (members, newcomer, who, size) => {
+      fc.pre(members.every(({ id }) => id !== newcomer.id))
+      const before = serverSet(who, members, size)
+      const after = serverSet(who, [...members, newcomer], size)
+      const others = after.filter((id) => id !== newcomer.id)
+      expect(before).toEqual(expect.arrayContaining(others))
+      expect(before.length - others.length).toBeLessThanOrEqual(1)
+      expect(isSameOrder(before, after)).toBe(true)
+    }),
+  )
+})
+
+test('a leave adds at most one other member to a set, and keeps the order', () => {
+  fc.assert(
+    fc.property(list, fc.nat(), user, fc.integer({ min: 1, max: 5 }), (members, pick, who, size) => {
+      fc.pre(members.length > 0)
+      const leaving = members[pick % members.length]?.id
+      const before = serverSet(who, members, size).filter((id) => id !== leaving)
+      const after = serverSet(
+        who,
+        members.filter(({ id }) => id !== leaving),
+        size,
+      )
+      expect(after).toEqual(expect.arrayContaining(before))
+      expect(after.length - before.length).toBeLessThanOrEqual(1)
+      expect(isSameOrder(before, after)).toBe(true)
+    }),
+  )
+})
+
+test('a set of two or more spans two zones whenever two exist', () => {
+  fc.assert(
+    fc.property(list, user, fc.integer({ min: 2, max: 5 }), (members, who, size) => {
+      const zones = (ids: readonly MemberId[]): number =>
+        new Set(members.filter(({ id }) => ids.includes(id)).map(({ zone }) => zone)).size
+      const able = members.filter(({ capacity }) => capacity > 0).map(({ id }) => id)
+      expect(zones(serverSet(who, members, size))).toBeGreaterThanOrEqual(Math.min(2, zones(able)))
+    }),
+  )
+})
+
+test('members without capacity are in no set, all others can be', () => {
+  fc.assert(
+    fc.property(list, user, (members, who) => {
+      const able = members.filter(({ capacity }) => capacity > 0)
+      expect(new Set(serverSet(who, members, 100))).toEqual(new Set(able.map(({ id }) => id)))
+    }),
+  )
+})

@@ -1,0 +1,173 @@
+/** The errors that a caller sees when a proposal or query fails. */
+import { Emitter } from '../../../../node/util/emitter.ts'
+import { describe, expect, test } from 'vitest'
+import type { CommandBody } from '../../../../node/core/log/commands.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { CommandId, MemberId, OrderId, Term } from '../../../../node/util/ids.ts'
+import { Counters } from '../../../../node/util/counters.ts'
+import { LogClient } from '../../../../node/core/log/client.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import type { LogClientOptions } from '../../../../node/core/log/reads.ts'
+
+const id = 'c:1' as CommandId
+const body = { kind: 'catalog.change', changes: [], by: 'test' } as unknown as CommandBody
+
+/** Creates the client of a non-voter. Successive attempts fail with successive `errors`; the last one repeats. */
+function client(errors: readonly SoukError[], hasPrimary = true, voters = ['other', 'third', 'fourth']) {
+  const scheduler = new Scheduler()
+  const clock = new SimClock(scheduler)
+  let attempts = 0
+  const rpc = {
+    answer: () => undefined,
+    ask: async () => {
+      attempts += 1
+      await Promise.resolve()
+      throw errors[Math.min(attempts, errors.length) - 1] as SoukError
+    },
+  }
+  const options = {
+    selfId: 'me' as MemberId,
+    clock,
+    rpc,
+    counters: new Counters(),
+    primaryTracker: {
+      primary: () => (hasPrimary ? { id: 'other' as MemberId, term: 1 as Term } : null),
+      voters: () => voters,
+      followsLog: () => false,
+      changed: new Emitter(),
+    },
+    raftDriver: { applied: new Emitter() },
+    shop: { replaced: new Emitter() },
+    failureDetector: { alive: () => true },
+    random: { next: () => 0 },
+  } as unknown as LogClientOptions
+  const log = new LogClient(options)
+  const code = async (timeoutMs: number): Promise<{ code: unknown; tookMs: number }> => {
+    let ended: unknown = null
+    log.propose(id, body, { timeoutMs }).then(
+      () => (ended = 'done'),
+      (error: unknown) => (ended = error instanceof SoukError ? error.code : error),
+    )
+    await scheduler.runUntil(() => ended !== null, 120_000)
+    return { code: ended, tookMs: scheduler.nowMs }
+  }
+  return { code, log, clock }
+}
+
+describe('a failed proposal', () => {
+  test('reports a missing primary after a few seconds, even with a long timeout', async () => {
+    const { code, tookMs } = await client([], false).code(60_000)
+    expect(code).toBe('no-primary')
+    expect(tookMs).toBeLessThan(6_000)
+  })
+
+  test('reports the rejection by the first primary as final', async () => {
+    expect((await client([new SoukError('overloaded', 'busy')]).code(3_000)).code).toBe('overloaded')
+  })
+
+  test.each(['overloaded', 'forbidden', 'conflict'] as const)(
+    'has an unknown outcome if a second primary responds %s after the first timed out',
+    async (refusal) => {
+      const faults = [
+        new SoukError('outcome-unknown', 'silent'),
+        new SoukError(refusal, 'not now, or not from here'),
+      ]
+      expect((await client(faults).code(3_000)).code).toBe('outcome-unknown')
+    },
+  )
+
+  test('is retried while the primary’s disk is full, and finally reports disk-full', async () => {
+    const full = new SoukError('disk-full', 'full')
+    const { code, tookMs } = await client([full]).code(3_000)
+    expect([code, tookMs >= 3_000]).toEqual(['disk-full', true])
+    const later = await client([full, full, new SoukError('too-large', 'from another primary')]).code(3_000)
+    expect([later.code, later.tookMs < 1_000]).toEqual(['too-large', true])
+  })
+
+  test('reports disk-full at once on a sole voter, unless it may already be in the log', async () => {
+    const full = new SoukError('disk-full', 'full')
+    expect(await client([full], true, ['other']).code(3_000)).toMatchObject({ code: 'disk-full', tookMs: 0 })
+    const faults = [new SoukError('outcome-unknown', 'silent'), full]
+    expect((await client(faults, true, ['other']).code(3_000)).code).toBe('outcome-unknown')
+  })
+
+  test('is final for an invalid command, even after an earlier timeout', async () => {
+    const faults = [new SoukError('outcome-unknown', 'silent'), new SoukError('too-large', 'large')]
+    expect((await client(faults).code(3_000)).code).toBe('too-large')
+  })
+})
+
+test('an invalid query is rejected immediately with its own error', async () => {
+  const { log, clock } = client([new SoukError('invalid-request', 'a cursor of another list')])
+  await expect(log.query({ kind: 'orders', limit: 1, cursor: 'zzz' })).rejects.toMatchObject({
+    code: 'invalid-request',
+  })
+  expect(clock.monotonicMs()).toBeLessThan(100)
+})
+
+test('a read abandons an unresponsive primary as soon as a new one is known', async () => {
+  const scheduler = new Scheduler()
+  const clock = new SimClock(scheduler)
+  let primary = 'silent'
+  const asked: string[] = []
+  const changed = new Emitter()
+  const request = (to: string, _request: unknown, { timeoutMs }: { timeoutMs: number }): Promise<unknown> => {
+    asked.push(to)
+    if (to === 'new') return Promise.resolve({ value: 'the order' })
+    return new Promise((_resolve, reject) => {
+      clock.timer(timeoutMs, () => reject(new SoukError('internal', 'no answer')))
+    })
+  }
+  const options = {
+    selfId: 'me' as MemberId,
+    clock,
+    rpc: { ask: request, answer: () => undefined },
+    raftDriver: { raft: { role: 'follower' }, halted: null, applied: new Emitter() },
+    shop: { replaced: new Emitter() },
+    primaryTracker: {
+      primary: () => ({ id: primary, term: 1 }),
+      voters: () => ['me', 'silent', 'new'],
+      followsLog: () => true,
+      changed,
+    },
+    failureDetector: { alive: () => true },
+    random: { next: () => 0.5 },
+  } as unknown as LogClientOptions
+  const log = new LogClient(options)
+  const reading = log.query({ kind: 'order', order: 'o1' as OrderId })
+  clock.timer(200, () => {
+    primary = 'new'
+    changed.emit()
+  })
+  expect(await scheduler.settle(reading, 5_000)).toBe('the order')
+  expect(asked).toEqual(['silent', 'new'])
+  expect(scheduler.nowMs).toBeLessThan(300)
+})
+
+test('a command whose index is covered by a snapshot has an unknown outcome and can be retried', async () => {
+  const scheduler = new Scheduler()
+  const clock = new SimClock(scheduler)
+  const replaced = new Emitter<[by: 'full' | 'catalog']>()
+  const raft = { role: 'primary', hasCommittedInTerm: false }
+  let places = 4
+  const propose = async () => await Promise.resolve({ index: (places += 1), term: 1 })
+  const raftDriver = { raft, halted: null, diskFull: null, appliedIndex: 3, applied: new Emitter(), propose }
+  const log = new LogClient({
+    clock,
+    raftDriver,
+    rpc: { answer: () => undefined },
+    counters: new Counters(),
+    checks: { refusal: () => null, firstResult: () => null },
+    clusterTime: { advance: () => 0 },
+    shop: { replaced },
+    primaryTracker: { changed: new Emitter() },
+  } as unknown as LogClientOptions)
+  const first = log.proposeLocally(id, body, 60_000)
+  clock.timer(10, () => {
+    raftDriver.appliedIndex = 9
+    replaced.emit('full')
+  })
+  await expect(scheduler.settle(first, 1_000)).rejects.toMatchObject({ code: 'outcome-unknown' })
+  log.proposeLocally(id, body, 60_000).catch(() => undefined)
+  expect(places).toBe(6)
+})

@@ -1,0 +1,64 @@
+import { expect, test } from 'vitest'
+import { ClusterClock } from '../../../../node/core/log/cluster-clock.ts'
+import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { memoryStores } from '../../../fixtures/stores.ts'
+
+const dayMs = 86_400_000
+const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
+
+function node(feed: 'log' | 'broadcast', rowMs: number | null): { start: () => ClusterClock } & Simulated {
+  const scheduler = new Scheduler()
+  const clock = new SimClock(scheduler)
+  const { shop } = memoryStores()
+  shop.setFeed(feed)
+  if (rowMs !== null) shop.transaction((tables) => tables.setLogTimeMs(rowMs))
+  return { scheduler, clock, shop, start: () => new ClusterClock({ clock, shop, logger: silent }) }
+}
+type Simulated = { scheduler: Scheduler; clock: SimClock; shop: ShopDatabase }
+
+test('a node that boots with a wrong wall clock uses its persisted cluster time', () => {
+  const { clock, start } = node('log', 1_000 * dayMs)
+  clock.jumpWall(40 * dayMs)
+  expect(start().nowMs()).toBe(1_000 * dayMs)
+})
+
+test('a primary whose clock is weeks ahead for 70 seconds advances cluster time only 10% faster', async () => {
+  const { scheduler, clock, start } = node('log', null)
+  const clusterTime = start()
+  const startMs = clusterTime.advance()
+  clock.jumpWall(40 * dayMs)
+  for (let second = 0; second < 70; second += 1) {
+    await scheduler.runFor(1_000)
+    clusterTime.advance()
+  }
+  clock.jumpWall(-40 * dayMs)
+  expect(clusterTime.advance()).toBe(startMs + 77_000)
+})
+
+test('a non-voter accepts the first announcement after startup fully, and rate-limits later ones', async () => {
+  const { scheduler, start } = node('broadcast', 1_000 * dayMs)
+  const clusterTime = start()
+  clusterTime.onAnnouncement(1_003 * dayMs)
+  expect(clusterTime.nowMs()).toBe(1_003 * dayMs)
+  await scheduler.runFor(1_000)
+  clusterTime.onAnnouncement(1_043 * dayMs)
+  expect(clusterTime.nowMs()).toBe(1_003 * dayMs + 2_000)
+})
+
+test('a voter accepts cluster time from the log fully, and rate-limits announcements', async () => {
+  const { scheduler, shop, start } = node('log', 1_000 * dayMs)
+  const clusterTime = start()
+  await scheduler.runFor(1_000)
+  clusterTime.onAnnouncement(1_040 * dayMs)
+  expect(clusterTime.nowMs()).toBe(1_000 * dayMs + 2_000)
+  shop.transaction((tables) => tables.setLogTimeMs(1_003 * dayMs))
+  clusterTime.onApplied()
+  expect(clusterTime.nowMs()).toBe(1_003 * dayMs)
+})
+
+test('a non-voter persists announced cluster time periodically', () => {
+  const { shop, start } = node('broadcast', 1_000 * dayMs)
+  start().onAnnouncement(1_003 * dayMs)
+  expect(shop.logTimeMs()).toBe(1_003 * dayMs)
+})

@@ -1,0 +1,145 @@
+/** Deduplication: a repeated command changes nothing and returns the stored result. */
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
+import type { CommandBody } from '../../../../node/core/log/commands.ts'
+import { applyEntry } from '../../../../node/core/state/apply.ts'
+import type { CommandId } from '../../../../node/util/ids.ts'
+import { Connection } from '../../../../node/core/sqlite/connection.ts'
+import { openFile } from '../../../../node/core/sqlite/open.ts'
+import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
+import { shopSchema } from '../../../../node/core/state/shop-schema.ts'
+import type { TestStateMachine } from '../../../fixtures/stores.ts'
+import {
+  createStateMachine,
+  handle,
+  intent,
+  merge,
+  orderId,
+  replace,
+  sku,
+  withStubs,
+  tag,
+  temporaryDirectory,
+  user,
+  variant,
+} from '../../../fixtures/stores.ts'
+
+const hourMs = 3_600_000
+/** More entries than a result without an idempotency key is retained for. */
+const manyEntries = 210_000
+
+function getPrice(shop: TestStateMachine): number | undefined {
+  return shop.shop.products.sku(sku('lamp-sku'))?.price
+}
+
+function priced(amount: number): CommandBody {
+  const changes = [merge('lamp', { variants: [variant('lamp-sku', amount)] })]
+  return { kind: 'catalog.change', by: 'test', changes }
+}
+
+/** Advances the log index and cluster time. */
+function later(shop: TestStateMachine, ms: number): void {
+  shop.index += manyEntries
+  shop.extraTimeMs += ms - manyEntries * 1_000
+  shop.run({ kind: 'state.check', claim: null }, 'c:later')
+}
+
+describe('a change with an idempotency key', () => {
+  test('does not restore an old price when it is retried a day later', () => {
+    const shop = createStateMachine()
+    shop.change(replace('lamp'))
+    const first = shop.run(priced(5_000), 'product:first')
+    shop.run(priced(6_000), 'product:second')
+    later(shop, 23 * hourMs)
+    const again = shop.run(priced(5_000), 'product:first')
+    expect([again.result, again.version]).toEqual([first.result, undefined])
+    expect(getPrice(shop)).toBe(6_000)
+  })
+
+  test('expires after a day of cluster time, at the same entry on every voter', () => {
+    const voters = [createStateMachine(), createStateMachine()]
+    for (const shop of voters) {
+      shop.change(replace('lamp'))
+      shop.run(priced(5_000), 'product:first')
+      later(shop, 25 * hourMs)
+      expect(shop.shop.results.get('product:first' as CommandId)).not.toBeNull()
+      shop.run(priced(6_000), 'product:second')
+      expect(shop.shop.results.get('product:first' as CommandId)).toBeNull()
+      shop.run(priced(5_000), 'product:first')
+      expect(getPrice(shop)).toBe(5_000)
+    }
+  })
+
+  test('is rejected without effect while the deduplication table is full', () => {
+    const path = join(temporaryDirectory(), 'shop.db')
+    const connection = new Connection(path, openFile(path, shopSchema, true))
+    const results = new DeduplicationTable(connection, 3)
+    const kept = { ok: true, value: null } as const
+    const dayMs = 24 * hourMs
+    for (let hour = 1; hour <= 3; hour += 1) {
+      expect(results.hasDayCapacity(hour * hourMs)).toBe(true)
+      results.putForDay(`product:${hour}` as CommandId, hour * hourMs, kept)
+    }
+    expect(results.hasDayCapacity(dayMs)).toBe(false)
+    expect(results.hasDayCapacity(dayMs + hourMs)).toBe(true)
+    results.putForDay('product:4' as CommandId, dayMs + hourMs, kept)
+    expect(results.hasDayCapacity(dayMs + hourMs)).toBe(false)
+    connection.close()
+
+    const shop = createStateMachine()
+    shop.change(replace('lamp'))
+    const refused = shop.shop.transaction((tables) => {
+      const full = withStubs(tables, { results: withStubs(tables.results, { hasDayCapacity: () => false }) })
+      const id = 'product:first' as CommandId
+      return applyEntry(full, { v: 1, id, atMs: 0, logTimeMs: 0, body: priced(5_000) }, shop.index + 1)
+    })
+    expect(refused.result).toMatchObject({ ok: false, code: 'overloaded' })
+    expect([getPrice(shop), shop.shop.results.get('product:first' as CommandId)]).toEqual([1_000, null])
+  })
+})
+
+describe('a repeated command returns its first result', () => {
+  const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }
+  const change = (...changes: Extract<CommandBody, { kind: 'catalog.change' }>['changes']): CommandBody => ({
+    kind: 'catalog.change',
+    by: 'test',
+    changes,
+  })
+  const status = (by: 'user' | 'admin', to: 'shipped' | 'cancelled'): CommandBody => ({
+    kind: 'order.status',
+    order: orderId(1),
+    status: to,
+    by,
+    user,
+  })
+  const commands: [string, CommandBody][] = [
+    [
+      'batch:a',
+      change(replace('lamp'), replace('chair'), merge('none', {}), merge('lamp', {}), replace('table')),
+    ],
+    ['batch:b', change({ op: 'delete', handle: handle('chair') }, { op: 'delete', handle: handle('none') })],
+    ['order:1', { kind: 'order.place', intent: intent({ tags: [tag('w.1')], note: 'secret' }) }],
+    ['order:2', { kind: 'order.place', intent: intent({ id: orderId(2), tags: [tag('w.1')] }) }],
+    ['c:ship', status('admin', 'shipped')],
+    ['c:cancel', status('user', 'cancelled')],
+    ['c:pay', { kind: 'order.change', order: orderId(1), to: 'paid', reference: 'pi_1' }],
+    ['c:refund', { kind: 'order.change', order: orderId(1), to: 'refunded', reference: 're_1' }],
+    ['account:a', { kind: 'account.create', account }],
+    ['account:b', { kind: 'account.create', account }],
+  ]
+
+  test('regardless of later changes, from a small stored record', () => {
+    const shop = createStateMachine()
+    const first = commands.map(([id, body]) => shop.run(body, id).result)
+    const again = commands.map(([id, body]) => shop.run(body, id).result)
+    expect(again).toEqual(first)
+    // Orders are permanent, so their results are derived from them and not stored.
+    expect([1, 2].map((order) => shop.shop.results.get(`order:${order}` as CommandId))).toEqual([null, null])
+    const kept = commands.map(([id]) => JSON.stringify(shop.shop.results.get(id as CommandId)))
+    expect(kept.join()).not.toContain('secret')
+    const products = Array.from({ length: 200 }, (_, place) => replace(`a-product-with-a-name-${place}`))
+    shop.run(change(...products), 'batch:large')
+    expect(JSON.stringify(shop.shop.results.get('batch:large' as CommandId)).length).toBeLessThan(80)
+  })
+})

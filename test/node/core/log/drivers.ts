@@ -1,0 +1,178 @@
+/** A cluster of Raft drivers in virtual time, on in-memory stores whose disks can fill up or fail. */
+import { commandVersion } from '../../../../node/core/log/commands.ts'
+import type { LogStore } from '../../../../node/core/log/store.ts'
+import type { Stores } from '../../../../node/core/state/databases.ts'
+import type { Transport } from '../../../../node/core/network/port.ts'
+import type { NodeConfig } from '../../../../node/util/node-config.ts'
+import { productionLimits } from '../../../../node/core/log/limits.ts'
+import { SoukError, StorageError } from '../../../../node/util/errors.ts'
+import type { LogEntry, RaftMessage } from '../../../../node/core/raft/types.ts'
+import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
+import { RaftDriver } from '../../../../node/core/log/driver.ts'
+import { Applier } from '../../../../node/core/state/applier.ts'
+import { Counters } from '../../../../node/util/counters.ts'
+import { pause } from '../../../../node/util/timing.ts'
+import { openStores } from '../../../../node/core/state/databases.ts'
+import { seededRandom } from '../../../sim/machines/random.ts'
+import type { SeededRandom } from '../../../sim/machines/random.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { options, replace, setCluster } from '../../../fixtures/stores.ts'
+import type { Logger } from '../../../../node/util/clock.ts'
+
+const delayMs = 1
+const nodeConfig = {
+  heartbeatMs: 200,
+  electionTimeoutMinMs: 600,
+  electionTimeoutMaxMs: 1_000,
+} as NodeConfig
+const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
+
+/** `full`: writes fail for lack of space. `failing`: the next write gets an I/O error. */
+type DiskState = 'fine' | 'full' | 'failing'
+
+const writes = new Set(['persist', 'compact', 'resetTo', 'setPeerStarts', 'transaction', 'setFeed'])
+
+/** One Raft driver with its stores and injectable disk faults. */
+export class DriverNode {
+  readonly id: MemberId
+  readonly raftDriver: RaftDriver
+  readonly stores: Stores
+  readonly counters = new Counters()
+  readonly clock: SimClock
+  log: DiskState = 'fine'
+  shop: DiskState = 'fine'
+  isCut = false
+  /** The duration of an fsync of `log.db`. */
+  flushMs = 0
+  failure: unknown = null
+  /** The number of writes to `log.db` that failed on a full disk. */
+  refusals = 0
+  readonly sent: { to: MemberId; message: RaftMessage }[] = []
+  readonly #world: DriverCluster
+
+  constructor(world: DriverCluster, id: MemberId, voters: readonly MemberId[]) {
+    this.#world = world
+    this.id = id
+    this.clock = new SimClock(world.scheduler)
+    const opened = openStores({ memory: {} }, options())
+    setCluster(opened)
+    opened.log.resetTo(0, 0, { voters: [...voters], learners: [] })
+    opened.shop.setFeed('log')
+    this.stores = {
+      log: this.#guard(opened.log, () => this.log),
+      shop: this.#guard(opened.shop, () => this.shop),
+      local: opened.local,
+    }
+    this.raftDriver = this.#createConsensus()
+  }
+
+  #createConsensus(): RaftDriver {
+    const transport = {
+      send: (to: MemberId, message: RaftMessage) => {
+        this.sent.push({ to, message })
+        this.#world.deliver(this, to, message)
+      },
+      flush: () => undefined,
+    } as unknown as Transport
+    return new RaftDriver({
+      applier: new Applier({ ...this.stores, logger: silent, counters: this.counters }),
+      nodeConfig,
+      bounds: productionLimits,
+      selfId: this.id,
+      clock: this.clock,
+      random: this.#world.random.fork(this.id),
+      transport,
+      stores: this.stores,
+      logger: silent,
+      counters: this.counters,
+      oldestRead: () => null,
+      fatal: (error) => {
+        this.failure = error
+      },
+    })
+  }
+
+  #guard<T extends object>(store: T, state: () => DiskState): T {
+    return new Proxy(store, {
+      get: (target, name) => {
+        const value: unknown = Reflect.get(target, name, target)
+        if (typeof value !== 'function') return value
+        return (...values: unknown[]): unknown => {
+          if (writes.has(String(name)) && state() !== 'fine') this.#refuse(state())
+          if (name === 'flushed') return pause(this.clock, this.flushMs)
+          return (value as (...values: unknown[]) => unknown).apply(target, values)
+        }
+      },
+    })
+  }
+
+  #refuse(state: DiskState): never {
+    this.refusals += 1
+    if (state === 'full')
+      throw new SoukError('disk-full', 'the disk of this node is full', {}, { retryAfterSeconds: 5 })
+    throw new StorageError('log.db', 'can’t be used (SQLITE_IOERR_FSYNC)')
+  }
+
+  get isPrimary(): boolean {
+    return this.raftDriver.isPrimary() && this.raftDriver.raft.hasCommittedInTerm
+  }
+
+  entries(): readonly LogEntry[] {
+    const log: LogStore = this.stores.log
+    return log.entries(1, log.lastIndex(), Infinity)
+  }
+
+  /** Returns the ids of the commands in the persisted log, in order. */
+  commands(): string[] {
+    const found = this.entries().filter(({ kind }) => kind === 'command')
+    return found.map(({ data }) => (JSON.parse(data) as { id: string }).id)
+  }
+}
+
+/** A cluster of `DriverNode`s on a simulated network. */
+export class DriverCluster {
+  readonly scheduler = new Scheduler()
+  readonly random: SeededRandom
+  readonly nodes: DriverNode[]
+
+  constructor(count: number, seed = 1) {
+    this.random = seededRandom(seed)
+    const ids = Array.from({ length: count }, (_, place) => `n${place + 1}` as MemberId)
+    this.nodes = ids.map((id) => new DriverNode(this, id, ids))
+    for (const { raftDriver } of this.nodes) raftDriver.start()
+  }
+
+  deliver(from: DriverNode, to: MemberId, message: RaftMessage): void {
+    const target = this.nodes.find(({ id }) => id === to)
+    if (target === undefined || from.isCut) return
+    this.scheduler.after(delayMs, () => {
+      if (!target.isCut && !from.isCut) target.raftDriver.receive(from.id, message)
+    })
+  }
+
+  primary(): DriverNode | null {
+    return this.nodes.find((node) => node.isPrimary && !node.isCut) ?? null
+  }
+
+  /** Waits for a primary other than `not`. Throws on timeout. */
+  async elected(limitMs = 5_000, not: DriverNode | null = null): Promise<DriverNode> {
+    await this.until('there is a primary', () => this.primary() !== null && this.primary() !== not, limitMs)
+    return this.primary() as DriverNode
+  }
+
+  async until(what: string, condition: () => boolean, limitMs = 5_000): Promise<void> {
+    if (!(await this.scheduler.runUntil(condition, limitMs)))
+      throw new Error(`not within ${limitMs} ms: ${what}`)
+  }
+
+  /** Proposes a command. Resolves with `INDEX TERM`, or with the error code. */
+  async propose(node: DriverNode, id: string): Promise<string> {
+    const body = { kind: 'catalog.change', changes: [replace(id)], by: 'test' }
+    const data = JSON.stringify({ v: commandVersion, id: id as CommandId, atMs: 1, logTimeMs: 1, body })
+    const outcome = node.raftDriver.propose(data).then(
+      ({ index, term }) => `${index} ${term}`,
+      (error: unknown) => (error instanceof SoukError ? error.code : String(error)),
+    )
+    return await this.scheduler.settle(outcome, 5_000)
+  }
+}

@@ -1,0 +1,363 @@
+/** Tests `LogStore` and `LocalDatabase`, both on disk and in memory. */
+import { describe, expect, test } from 'vitest'
+import type { RevokedToken } from '../../../../node/shop/accounts/account.ts'
+import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
+import type { LocalDatabase } from '../../../../node/core/state/local.ts'
+import type { LogEntry } from '../../../../node/core/raft/types.ts'
+import type { OutboxRow } from '../../../../node/shop/orders/outbox-table.ts'
+import { SoukError, InvariantError } from '../../../../node/util/errors.ts'
+import { createAccountId, createGuestId } from '../../../../node/util/ids.ts'
+import type { IncarnationId, MemberId, UserId } from '../../../../node/util/ids.ts'
+import type { OpenedStores } from '../../../../node/core/state/databases.ts'
+import { seededRandom } from '../../../sim/machines/random.ts'
+import {
+  clusterId,
+  intent,
+  orderId,
+  otherClusterId,
+  setCluster,
+  user,
+  storageBackends,
+} from '../../../fixtures/stores.ts'
+
+function entry(index: number, term: number, data = `{"n":${index}}`): LogEntry {
+  return { index, term, kind: 'command', data }
+}
+
+const noWrite = { hardState: null, truncateFrom: null, append: [] }
+const config = { voters: ['m1' as MemberId], learners: ['m2' as MemberId] }
+
+describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
+  test('persists the identity and counts starts', () => {
+    const world = makeWorld()
+    const first = world.open()
+    const identity = first.log.identity()
+    expect(identity).toMatchObject({ clusterId: null })
+    expect(first.log.incarnation().starts).toBe(1)
+    setCluster(first)
+    const second = world.reopen(first)
+    expect(second.log.identity()).toEqual({ ...identity, clusterId })
+    expect(second.log.incarnation().starts).toBe(2)
+    expect(second.shop.clusterId()).toBe(clusterId)
+    expect(second.local.clusterId()).toBe(clusterId)
+    expect(() => second.log.setClusterId(otherClusterId)).toThrow(InvariantError)
+    second.close()
+  })
+
+  test('reports whether anything was written', () => {
+    const { log } = makeWorld().open()
+    const before = log.writtenRows()
+    expect(log.hardState()).toBeDefined()
+    expect(log.writtenRows()).toBe(before)
+    log.persist({ hardState: { term: 1, vote: null }, truncateFrom: null, append: [] })
+    expect(log.writtenRows()).toBeGreaterThan(before)
+  })
+
+  test('persists hard state, entries and truncation together', () => {
+    const world = makeWorld()
+    const stores = world.open()
+    expect(stores.log.hardState()).toEqual({ term: 0, vote: null })
+    stores.log.persist({ ...noWrite, hardState: { term: 3, vote: 'm1' as MemberId } })
+    stores.log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1), entry(3, 2)] })
+    stores.log.persist({ ...noWrite, truncateFrom: 2, append: [entry(2, 3), entry(3, 3, 'é'), entry(4, 3)] })
+    for (const log of [stores.log, world.reopen(stores).log]) {
+      expect(log.hardState()).toEqual({ term: 3, vote: 'm1' })
+      expect(log.lastIndex()).toBe(4)
+      expect([0, 1, 2, 4, 5].map((index) => log.termAt(index))).toEqual([0, 1, 3, 3, undefined])
+      expect(log.entries(1, 9, 1_000_000)).toEqual([entry(1, 1), entry(2, 3), entry(3, 3, 'é'), entry(4, 3)])
+    }
+  })
+
+  test('limits entries by size, but returns at least one', () => {
+    const stores = makeWorld().open()
+    stores.log.persist({ ...noWrite, append: [1, 2, 3, 4].map((index) => entry(index, 1, 'x'.repeat(100))) })
+    expect(stores.log.entries(2, 4, 250).map((one) => one.index)).toEqual([2, 3])
+    expect(stores.log.entries(2, 4, 1).map((one) => one.index)).toEqual([2])
+    expect(stores.log.entries(5, 4, 1)).toEqual([])
+    stores.close()
+  })
+
+  test('rejects gaps, duplicate entries and a decreasing term', () => {
+    const stores = makeWorld().open()
+    stores.log.persist({ ...noWrite, hardState: { term: 2, vote: null }, append: [entry(1, 2)] })
+    for (const append of [[entry(3, 2)], [entry(1, 2)], [entry(2, 2), entry(2, 2)]])
+      expect(() => stores.log.persist({ ...noWrite, append })).toThrow(InvariantError)
+    expect(() => stores.log.persist({ ...noWrite, hardState: { term: 1, vote: null } })).toThrow(
+      InvariantError,
+    )
+    expect(stores.log.lastIndex()).toBe(1)
+    stores.close()
+  })
+
+  test('compacts, and resets after a snapshot', () => {
+    const world = makeWorld()
+    let stores = world.open()
+    stores.log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1), entry(3, 2), entry(4, 2)] })
+    stores.log.compact(2, 1, config)
+    for (let life = 1; life <= 2; life += 1) {
+      const { log } = stores
+      expect([log.snapshotIndex(), log.snapshotTerm(), log.lastIndex()]).toEqual([2, 1, 4])
+      expect(log.snapshotConfig()).toEqual(config)
+      expect([1, 2, 3].map((index) => log.termAt(index))).toEqual([undefined, 1, 2])
+      expect(log.entries(1, 4, 1_000).map((one) => one.index)).toEqual([3, 4])
+      if (life === 1) stores = world.reopen(stores)
+    }
+    stores.log.compact(1, 1, config)
+    expect(stores.log.snapshotIndex()).toBe(2)
+    expect(() => stores.log.persist({ ...noWrite, truncateFrom: 2 })).toThrow(InvariantError)
+    stores.log.resetTo(9, 4, config)
+    stores = world.reopen(stores)
+    expect([stores.log.snapshotIndex(), stores.log.lastIndex(), stores.log.termAt(9)]).toEqual([9, 9, 4])
+    // The snapshot is this node's first evidence of term 4, so it has not voted in it.
+    expect(stores.log.hardState()).toEqual({ term: 4, vote: null })
+    stores.log.persist({ ...noWrite, append: [entry(10, 4)] })
+    expect(stores.log.entries(1, 10, 1_000)).toEqual([entry(10, 4)])
+    stores.close()
+  })
+
+  test('a reset that hits a full disk leaves the log unchanged', () => {
+    const { log, connections } = makeWorld().open()
+    log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1)] })
+    const run = connections.log.run.bind(connections.log)
+    connections.log.run = (sql, ...values) => {
+      if (sql.includes('SET term')) throw new SoukError('disk-full', 'no space')
+      return run(sql, ...values)
+    }
+    expect(() => log.resetTo(9, 2, config)).toThrow('no space')
+    expect([log.snapshotIndex(), log.lastIndex(), log.hardState().term]).toEqual([0, 2, 0])
+  })
+
+  test('serves entries that are no longer in memory', () => {
+    const stores = makeWorld().open()
+    const data = 'x'.repeat(1024 * 1024)
+    for (let index = 1; index <= 20; index += 1)
+      stores.log.persist({ ...noWrite, append: [entry(index, index, data)] })
+    expect(stores.log.termAt(1)).toBe(1)
+    expect(stores.log.entries(1, 20, 3 * 1024 * 1024).map((one) => one.index)).toEqual([1, 2, 3])
+    expect(stores.log.sizeBytes()).toBeGreaterThan(20 * 1024 * 1024)
+    stores.log.persist({ ...noWrite, truncateFrom: 2, append: [entry(2, 30)] })
+    expect(stores.log.entries(1, 20, 1e9).map((one) => one.term)).toEqual([1, 30])
+    stores.close()
+  })
+
+  test('stores the incarnations of peers, and its own with their age', () => {
+    const world = makeWorld()
+    const stores = world.open()
+    const peer = 'peer1' as MemberId
+    const first = stores.log.incarnation()
+    expect(stores.log.peerIncarnation(peer)).toBeNull()
+    const known = { ...first, age: 3, lastTerm: 4, lastIndex: 7 }
+    stores.log.saveIncarnations(false, new Map([[peer, { ...known, age: 2 }]]))
+    stores.log.saveIncarnations(true, new Map([[peer, known]]))
+    expect(stores.log.incarnation()).toEqual({ ...first, age: 1 })
+    const later = world.reopen(stores)
+    expect(later.log.peerIncarnation(peer)).toEqual(known)
+    expect(later.log.incarnation()).toEqual({ starts: 2, id: expect.not.stringMatching(first.id), age: 0 })
+    const hasLived = [0, 1, 2].map((age) => later.log.hasIncarnation({ id: first.id, age }))
+    expect(hasLived).toEqual([true, true, false])
+    expect(later.log.hasIncarnation({ id: 'f'.repeat(32) as IncarnationId, age: 0 })).toBe(false)
+    later.close()
+  })
+
+  test('permanently records why its directory is stale', () => {
+    const world = makeWorld()
+    const stores = world.open()
+    stores.log.markStale('another one goes on')
+    expect(() => world.reopen(stores)).toThrow('another one goes on')
+  })
+})
+
+function cartRow(of: UserId, more: Partial<CartRow> = {}): CartRow {
+  const row: CartRow = {
+    user: of,
+    state: new Uint8Array([1, 2, 255]),
+    hash: 'h1',
+    delivered: { m1: 'h1' },
+    isUnfinished: false,
+  }
+  return { ...row, ...more }
+}
+
+const users = ['1', '2', '3'].map((digit) => `a${digit.repeat(32)}` as UserId)
+
+describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
+  test('stores carts', () => {
+    const world = makeWorld()
+    const first = world.open()
+    for (const one of users) first.local.carts.put(cartRow(one))
+    const state = new Uint8Array([9, 0, 9])
+    first.local.carts.put(cartRow(user, { hash: 'h2', state }))
+    const edits = [new Uint8Array([0, 255, 0]), new Uint8Array(300).fill(7)]
+    for (const edit of edits) first.local.carts.append(user, edit, 'h4', true)
+    first.local.carts.setDelivered(user, { m2: 'h2' })
+    first.local.carts.setDelivered('a' as UserId, {})
+    const { local } = world.reopen(first)
+    const head = { user, hash: 'h4', delivered: { m2: 'h2' }, isUnfinished: true, editsSizeBytes: 311 }
+    expect(local.carts.head(user)).toEqual(head)
+    expect(local.carts.content(user)).toEqual({ state, edits, hash: 'h4' })
+    expect(local.carts.users(null, 2)).toEqual(users.slice(0, 2))
+    expect(local.carts.users(users[1] ?? null, 2)).toEqual(users.slice(2))
+    expect(local.carts.users(null, 9, 'unfinished')).toEqual([user])
+    local.carts.put(cartRow(user))
+    expect(local.carts.content(user)).toMatchObject({ edits: [], hash: 'h1' })
+    local.carts.delete(user)
+    expect([local.carts.head(user), local.carts.count()]).toEqual([null, 2])
+  })
+
+  test('keeps its counts correct after a rollback', () => {
+    const { local } = makeWorld().open()
+    const home = 'm1' as MemberId
+    const session = { record: { epoch: 1, home }, lastActiveAtMs: 7 }
+    const counts = (): number[] => [local.carts.count(), local.records.count(home)]
+    const write = (of: UserId): void => {
+      local.carts.put(cartRow(of))
+      local.records.put({ ...session, user: of })
+    }
+    expect(counts()).toEqual([0, 0])
+    write(user)
+    expect(counts()).toEqual([1, 1])
+    const attempt = (): void =>
+      local.transaction(() => {
+        write(users[1] ?? user)
+        expect(counts()).toEqual([2, 2])
+        throw new Error('no')
+      })
+    expect(attempt).toThrow('no')
+    expect(counts()).toEqual([1, 1])
+    local.records.put({ ...session, user, record: { epoch: 2, home: 'm2' as MemberId } })
+    expect(counts()).toEqual([1, 0])
+    local.eraseUser(user)
+    expect(counts()).toEqual([0, 0])
+  })
+
+  test('stores home assignments', () => {
+    const { local } = makeWorld().open()
+    const row = (of: UserId, epoch: number, home: string) => ({
+      user: of,
+      record: { epoch, home: home as MemberId },
+      lastActiveAtMs: 7,
+    })
+    local.records.put(row(user, 1, 'm1'))
+    local.records.put(row(user, 2, 'm2'))
+    local.records.put(row(users[1] ?? user, 1, 'm2'))
+    expect(local.records.get(user)).toEqual(row(user, 2, 'm2'))
+    expect([local.records.count('m1' as MemberId), local.records.count('m2' as MemberId)]).toEqual([0, 2])
+    expect(local.records.page(user, 10).map((session) => session.user)).toEqual([users[1]])
+    local.records.delete(user)
+    expect(local.records.get(user)).toBeNull()
+  })
+
+  test('counts carts and assignments per home server exactly, across writes, rollbacks and erasure', () => {
+    const world = makeWorld()
+    const stores = world.open()
+    const homes = ['m1', 'm2', 'm3'] as MemberId[]
+    const random = seededRandom(7)
+    const all = Array.from({ length: 12 }, (_, number) => createAccountId(new Uint8Array(16).fill(number)))
+    const write = (local: LocalDatabase): void => {
+      const one = random.pick(all)
+      const record = { epoch: 1, home: random.pick(homes) }
+      const dice = random.below(6)
+      if (dice < 2) local.records.put({ user: one, record, lastActiveAtMs: 7 })
+      else if (dice === 2) local.records.delete(one)
+      else if (dice === 3) local.carts.put(cartRow(one))
+      else if (dice === 4) local.carts.delete(one)
+      else local.eraseUser(one)
+    }
+    const counted = ({ local }: OpenedStores): number[] => [
+      local.carts.count(),
+      ...homes.map((home) => local.records.count(home)),
+    ]
+    const there = ({ local }: OpenedStores): number[] => {
+      const sessions = local.records.page(null, all.length)
+      const at = (home: MemberId): number => sessions.filter(({ record }) => record.home === home).length
+      return [local.carts.users(null, all.length).length, ...homes.map(at)]
+    }
+    const several = (isUndone: boolean): void => {
+      for (let number = 0; number < 3; number += 1) write(stores.local)
+      if (isUndone) throw new Error('undone')
+    }
+    for (let step = 0; step < 100; step += 1) {
+      for (let number = 0; number < 3; number += 1) stores.local.transaction(() => several(false))
+      expect(() => stores.local.transaction(() => several(true))).toThrow('undone')
+      expect(counted(stores)).toEqual(there(stores))
+    }
+    const reopened = world.reopen(stores)
+    expect(counted(reopened)).toEqual(there(reopened))
+  })
+
+  test('stores the outbox, revoked tokens and the watermark', () => {
+    const world = makeWorld()
+    const first = world.open()
+    const row: OutboxRow = { order: orderId(1), user, intent: intent(), createdAtMs: 2 }
+    first.local.outbox.put(row)
+    first.local.outbox.put({ ...row, order: orderId(2), createdAtMs: 1 })
+    const [t1, t2, t3] = [10, 20, 30].map((expiresAtMs) => ({ id: `t${expiresAtMs}`, expiresAtMs })) as [
+      RevokedToken,
+      RevokedToken,
+      RevokedToken,
+    ]
+    first.local.endedSessions.revoke([t3, t1, t2], { isInLog: false })
+    first.local.endedSessions.revoke([t1], { isInLog: true })
+    first.local.endedSessions.revoke([t1], { isInLog: false })
+    first.local.carts.setSoldWatermark(12)
+    const { local } = world.reopen(first)
+    expect(local.outbox.all().map((one) => one.order)).toEqual([orderId(2), orderId(1)])
+    expect(local.outbox.get(orderId(1))).toEqual(row)
+    local.outbox.delete(orderId(1))
+    expect(local.outbox.get(orderId(1))).toBeNull()
+    expect([
+      local.endedSessions.listUncommitted('', 5),
+      local.endedSessions.listUncommitted('', 1),
+      local.endedSessions.listUncommitted(t2.id, 5),
+    ]).toEqual([[t2, t3], [t2], [t3]])
+    expect([
+      local.endedSessions.dropRevokedBefore(25, 1),
+      local.endedSessions.dropRevokedBefore(25, 9),
+    ]).toEqual([1, 1])
+    expect([t1, t2, t3].map(({ id }) => local.endedSessions.has({ id, user, since: 0 }))).toEqual([
+      false,
+      false,
+      true,
+    ])
+    expect(local.carts.soldWatermark()).toBe(12)
+  })
+
+  test('finds guests by creation day in carts and assignments, and reports whether anything was written', () => {
+    const world = makeWorld()
+    const stores = world.open()
+    const guests = [3, 1, 2].map((day) => createGuestId((20_000 + day) * 86_400_000, new Uint8Array(12)))
+    const [newest, oldest, middle] = guests as [UserId, UserId, UserId]
+    const record = { epoch: 1, home: 'm1' as MemberId }
+    const before = stores.local.writtenRows()
+    for (const one of [newest, oldest]) stores.local.carts.put(cartRow(one))
+    for (const one of [oldest, middle, user])
+      stores.local.records.put({ user: one, record, lastActiveAtMs: 7 })
+    stores.local.endedSessions.setWatermark(9)
+    stores.local.reserve(10_000)
+    expect(stores.local.writtenRows()).toBeGreaterThan(before)
+    const { local } = world.reopen(stores)
+    expect([local.carts.guestsBefore(20_003, 9), local.carts.guestsBefore(20_004, 1)]).toEqual([
+      [oldest, middle],
+      [oldest],
+    ])
+    expect(local.endedSessions.watermark()).toBe(9)
+  })
+
+  test('rolls a failed transaction back, cached values included', () => {
+    const { local } = makeWorld().open()
+    local.carts.setSoldWatermark(1)
+    const failing = (): void =>
+      local.transaction(() => {
+        local.carts.put(cartRow(user))
+        local.carts.setSoldWatermark(2)
+        throw new SoukError('conflict', 'no')
+      })
+    expect(failing).toThrow('no')
+    expect([local.carts.head(user), local.carts.soldWatermark()]).toEqual([null, 1])
+    local.transaction(() => {
+      local.carts.put(cartRow(user))
+      expect(() => local.transaction(() => failing())).toThrow('no')
+    })
+    expect([local.carts.head(user)?.hash, local.carts.soldWatermark()]).toEqual(['h1', 1])
+  })
+})

@@ -1,0 +1,87 @@
+/** Every input boundary rejects text with a lone surrogate or NUL, which a database or client would alter. */
+import { requests } from '../../../../node/messages.ts'
+import { raftMessageSchema } from '../../../../node/core/network/raft-messages.ts'
+import { parseCommand } from '../../../../node/core/state/commands.ts'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { accountRecordSchema } from '../../../../node/shop/accounts/account.ts'
+import { orderIntentSchema } from '../../../../node/shop/orders/order.ts'
+import { productFieldsSchema } from '../../../../node/shop/catalog/product.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { errorToWire, wireErrorSchema } from '../../../../node/core/network/frames.ts'
+import { imageUrl } from '../../../../http/ui/image.ts'
+import { variantTitle } from '../../../../http/admin/products/input.ts'
+import { asAdmin, fetchFrom, shirt, startShop } from '../../../fixtures/shop.ts'
+import { repositoryFiles, root } from '../../../repository/sources.ts'
+import { fields, intent, replace, user } from '../../../fixtures/stores.ts'
+
+const noTexts = ['a\ud800b', '\udc00', 'a\0b']
+
+describe.each(noTexts)('%j is rejected', (bad) => {
+  test('in commands', () => {
+    const contact = { name: bad }
+    const account = { id: user, email: `${bad}@b.org`, passwordHash: '', createdAt: '' }
+    const body = { kind: 'catalog.change', by: bad, changes: [replace('lamp')] }
+    const command = { v: 1, id: 'x', atMs: 1, logTimeMs: 1, body }
+    const optioned = { ...fields('Lamp').variants[0], options: { [bad]: 'x' } }
+    for (const patch of [{ title: bad }, { description: bad }, { tags: [bad] }, { variants: [optioned] }])
+      expect(productFieldsSchema.safeParse({ ...fields('Lamp'), ...patch }).success).toBe(false)
+    expect(productFieldsSchema.safeParse(fields('Lamp 😀')).success).toBe(true)
+    expect(orderIntentSchema.safeParse(intent({ contact })).success).toBe(false)
+    expect(orderIntentSchema.safeParse(intent({ note: bad })).success).toBe(false)
+    expect(orderIntentSchema.safeParse(intent({ tags: [bad as never] })).success).toBe(false)
+    expect(accountRecordSchema.safeParse(account).success).toBe(false)
+    expect(parseCommand(command)).toMatchObject({ reason: expect.stringContaining('body.by') })
+    expect(parseCommand({ ...command, body: { ...body, by: 'x' } })).toHaveProperty('command')
+  })
+
+  test('in peer messages', () => {
+    expect(requests.imports.request.safeParse({ id: bad }).success).toBe(false)
+    expect(requests.propose.request.safeParse({ id: 'x', timeoutMs: 1, body: { kind: bad } }).success).toBe(
+      false,
+    )
+    const entries = [{ index: 1, term: 1, kind: 'command', data: bad }]
+    const append = {
+      kind: 'append',
+      term: 1,
+      previousIndex: 0,
+      previousTerm: 0,
+      entries,
+      commitIndex: 0,
+      round: 0,
+    }
+    expect(raftMessageSchema.safeParse(append).success).toBe(false)
+  })
+
+  test('over HTTP, in JSON and in forms', async () => {
+    const { app } = await startShop()
+    const json = { ...shirt, tags: [bad] }
+    const options = { method: 'PUT', headers: asAdmin, json }
+    expect((await fetchFrom(app, '/api/admin/products/shirt', options)).status).toBe(400)
+    // A form cannot carry a lone surrogate: its invalid UTF-8 is decoded as replacement characters.
+    const body = `email=a%00b%40c.org&password=12345678`
+    const form = { method: 'POST', body, type: 'application/x-www-form-urlencoded' }
+    expect((await fetchFrom(app, '/log-on', form)).status).toBe(400)
+  })
+})
+
+test('truncated or quoted text stays well formed', () => {
+  // The title's 500th code unit is the first half of a surrogate pair.
+  const options = { Size: 'a'.repeat(255), Colour: `${'b'.repeat(241)}😀` }
+  expect(variantTitle(options)).toBe(`${options.Size} / ${'b'.repeat(241)}`)
+  expect(imageUrl(null, `${'a'.repeat(59)}😀`)).toContain('/drawings/')
+  for (const message of [`${'a'.repeat(1_999)}😀`, `not valid: a\0b`])
+    expect(wireErrorSchema.safeParse(errorToWire(new SoukError('invalid-request', message))).success).toBe(
+      true,
+    )
+})
+
+test('every schema of node/ uses `text()`', () => {
+  // Exempt the definition of `text()`, and the command line, which cannot contain NUL.
+  const others = /^node\/(kit\/id-schemas\.ts|process\/)/
+  const files = repositoryFiles().filter((path) => /^node\/.*\.ts$/.test(path) && !others.test(path))
+  expect(files).toContain('node/core/log/commands.ts')
+  const found = files.filter((path) => /\bz\s*\.string\(/.test(readFileSync(join(root, path), 'utf8')))
+  expect(found).toEqual([])
+})

@@ -1,0 +1,39 @@
+/** Catalog versions travel by gossipsub, whatever their size, and never on the lanes. */
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
+import { Link } from '../../../../node/core/network/link.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { createStateMachine, replace } from '../../../fixtures/stores.ts'
+import { Libp2pFixture } from './real-world.ts'
+import { mesh } from './transport-world.ts'
+import type { TestNode } from './transport-world.ts'
+
+test('on libp2p, a small version arrives through gossipsub', async () => {
+  const world = new Libp2pFixture()
+  const laneSends = vi.spyOn(Link.prototype, 'send')
+  onTestFinished(async () => {
+    laneSends.mockRestore()
+    await world.close()
+  })
+  const [author, other] = (await mesh(world, 2)) as [TestNode, TestNode]
+  const version = createStateMachine().change(replace('lamp')).version as CatalogVersionRecord
+  // Gossipsub drops messages published before it knows of the subscription.
+  await world.until(() => {
+    author.transport.publish('catalog', version)
+    return other.handlers.gossiped.length > 0
+  }, 'the version arrives')
+  expect(other.handlers.gossiped[0]).toEqual({ topic: 'catalog', message: version, from: author.id })
+  expect(laneSends.mock.calls.filter(([{ kind }]) => kind === 'gossip')).toEqual([])
+})
+
+test.each([1, 200])(
+  'a version of %i products reaches a non-voter by the broadcast, without a pull',
+  async (count) => {
+    const cluster = await stockedCluster(4, { eligible: 3 })
+    const { counters } = cluster.host('n4').parts
+    await cluster.runFor(1_000)
+    const pulls = counters.value('catalog_pulls_total')
+    await cluster.changeCatalog(...Array.from({ length: count }, (_, index) => replace(`thing-${index}`)))
+    expect(counters.value('catalog_pulls_total')).toBe(pulls)
+  },
+)

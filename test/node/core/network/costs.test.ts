@@ -1,0 +1,229 @@
+/** Bounds the per-message overhead between two nodes, which dominates the log's network cost. */
+import crypto from 'node:crypto'
+import { Socket } from 'node:net'
+import { YamuxStream } from '@libp2p/yamux/stream'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import type { Clock } from '../../../../node/util/clock.ts'
+import type { GossipMessage } from '../../../../node/core/network/messages.ts'
+import { ping } from '../../../../node/core/network/patches/yamux.ts'
+import { systemClock } from '../../../../node/process/system.ts'
+import { Libp2pFixture, freePort } from './real-world.ts'
+import { RawPeer } from './raw-peer.ts'
+import type { RawLane } from './raw-peer.ts'
+import { largeGossip, mesh } from './transport-world.ts'
+import type { TestNode } from './transport-world.ts'
+
+vi.mock(import('../../../../node/core/network/patches/yamux.ts'), { spy: true })
+
+/** Yamux's initial receive window. */
+const windowSizeBytes = 256 * 1024
+
+let world: Libp2pFixture
+let peer: RawPeer | null = null
+beforeEach(() => {
+  world = new Libp2pFixture()
+})
+afterEach(async () => {
+  vi.unstubAllGlobals()
+  vi.restoreAllMocks()
+  await peer?.stop()
+  peer = null
+  await world.close()
+})
+
+/** Returns a raw peer that records the yamux window updates on its main lane. */
+async function connectRecordingPeer(): Promise<{ node: TestNode; lane: RawLane; updates: number[] }> {
+  const node = await world.node()
+  node.handlers.answer = async () => ({ bytes: 'AAAA' })
+  peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, world.secretText)
+  const { main: lane } = await peer.greet(node)
+  await world.until(() => node.transport.connected().length === 1, 'greeted')
+  const { stream } = lane
+  if (!(stream instanceof YamuxStream)) throw new Error('the lane must be a stream of yamux')
+  const updates: number[] = []
+  const take = stream.handleWindowUpdate.bind(stream)
+  stream.handleWindowUpdate = (frame) => {
+    updates.push(frame.header.length)
+    take(frame)
+  }
+  return { node, lane, updates }
+}
+
+/** Sends `count` requests of the given size, sequentially. */
+async function sendRequests(lane: RawLane, count: number, sizeBytes: number): Promise<void> {
+  const answers = (): number => lane.frames.filter(({ kind }) => kind === 'answer').length
+  for (let id = 0; id < count; id += 1) {
+    const answered = answers() + 1
+    const padding = 'p'.repeat(sizeBytes)
+    const request = { kind: 'snapshot-read', snapshot: 's', offset: id, sizeBytesMax: 10, padding } as const
+    lane.send({ kind: 'request', id, request })
+    await world.until(() => answers() >= answered, 'answered')
+  }
+}
+
+test('a window update is sent when half of the window is used, not after each message', async () => {
+  const { lane, updates } = await connectRecordingPeer()
+  await sendRequests(lane, 50, 1_000)
+  expect(updates.length).toBeLessThan(2)
+  // Four windows of data get through, so the peer never stalls.
+  await sendRequests(lane, 16, windowSizeBytes / 4)
+  expect(updates.reduce((sum, length) => sum + length, 0)).toBeGreaterThan(windowSizeBytes * 3)
+  expect(updates.length).toBeLessThan(12)
+})
+
+test('a message larger than the window gets through', async () => {
+  const { node, lane } = await connectRecordingPeer()
+  await sendRequests(lane, 3, windowSizeBytes * 5)
+  expect(node.handlers.asked.length).toBe(3)
+})
+
+test('a message is sent in a single write', async () => {
+  const [one, other] = await mesh(world, 2)
+  if (one === undefined || other === undefined) throw new Error('two nodes')
+  other.handlers.answer = async () => ({ index: 1 })
+  const writes = vi.spyOn(Socket.prototype, 'write')
+  const requests = 100
+  for (let count = 0; count < requests; count += 1)
+    await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
+  // One request and one response each, plus possible pings.
+  expect(writes.mock.calls.length).toBeGreaterThanOrEqual(2 * requests)
+  expect(writes.mock.calls.length).toBeLessThan(2 * requests * 1.2)
+})
+
+test('decoding an incomplete message throws no exception', async () => {
+  const [one, other] = await mesh(world, 2)
+  if (one === undefined || other === undefined) throw new Error('two nodes')
+  other.handlers.answer = async () => ({ index: 1 })
+  let errors = 0
+  const Original = RangeError
+  vi.stubGlobal(
+    'RangeError',
+    class extends Original {
+      static override [Symbol.hasInstance](value: unknown): boolean {
+        return value instanceof Original
+      }
+
+      constructor(message?: string) {
+        super(message)
+        errors += 1
+      }
+    },
+  )
+  for (let count = 0; count < 100; count += 1)
+    await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
+  expect(errors).toBeLessThan(10)
+})
+
+describe('a ping', () => {
+  const minuteMs = 60_000
+  /** Returns a clock whose timers of several seconds run 20 times faster, still longer than a busy machine's stalls. */
+  function fastClock(): Clock {
+    const clock = systemClock()
+    return {
+      ...clock,
+      timer: (delayMs, then) => clock.timer(delayMs < 4_000 ? delayMs : delayMs / 20, then),
+    }
+  }
+
+  async function two(): Promise<[TestNode, TestNode]> {
+    const nodes = [
+      await world.node({ clock: fastClock() }),
+      await world.node({ clock: fastClock() }),
+    ] as const
+    const [one, other] = nodes
+    one.transport.setPeers([{ id: other.id, p2p: other.p2p }])
+    await world.until(() => nodes.every(({ transport }) => transport.connected().length === 1), 'connected')
+    for (const { handlers } of nodes) handlers.answer = async () => ({ index: 1 })
+    return [one, other]
+  }
+
+  test('is sent only to an idle peer', async () => {
+    const [one, other] = await two()
+    const pings = vi.mocked(ping)
+    const asked = async (): Promise<unknown> =>
+      await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: minuteMs })
+    pings.mockClear()
+    await world.until(() => pings.mock.calls.length > 4, 'silent peers are pinged')
+    expect(one.handlers.disconnectedFrom).toEqual([])
+    await asked()
+    pings.mockClear()
+    const beganMs = performance.now()
+    while (performance.now() - beganMs < 1_000) await asked()
+    expect(pings.mock.calls.length).toBeLessThan(3)
+    expect(one.transport.connected().length).toBe(1)
+  })
+
+  test('that times out closes the connection', async () => {
+    const [one] = await two()
+    vi.spyOn(Socket.prototype, 'write').mockImplementation(() => true)
+    await world.until(() => one.transport.connected().length === 0, 'the peer is gone')
+    expect(one.transport.connected()).toEqual([])
+  })
+})
+
+describe('gossip', () => {
+  const words = 40
+  let said = 0
+
+  function say(author: TestNode): number {
+    said += 1
+    author.transport.publish('revocations', largeGossip(author.name, said))
+    return said
+  }
+
+  const hasHeard = (node: TestNode, word: number): boolean =>
+    node.handlers.gossiped.some(
+      ({ message }) => (message as GossipMessage<'revocations'>).tokens[0]?.expiresAtMs === word,
+    )
+
+  /** Publishes from each node in turn, waiting until the previous message has reached all nodes. */
+  async function gossip(nodes: readonly TestNode[]): Promise<void> {
+    for (let count = 0; count < words; count += 1) {
+      const author = nodes[count % nodes.length] as TestNode
+      const word = say(author)
+      const heard = (): boolean => nodes.every((node) => node === author || hasHeard(node, word))
+      await world.until(heard, `word ${word} is heard`)
+    }
+  }
+
+  /** Starts nodes and waits until their subscriptions have propagated. */
+  async function listening(count: number): Promise<TestNode[]> {
+    const nodes = await mesh(world, count)
+    let round = 0
+    await world.until(() => {
+      round += 1
+      if (round % 50 === 1) for (const node of nodes) say(node)
+      const heardFrom = (node: TestNode): number =>
+        new Set(node.handlers.gossiped.map(({ from }) => from)).size
+      return nodes.every((node) => heardFrom(node) === count - 1)
+    }, 'everybody hears everybody')
+    return nodes
+  }
+
+  test('also sends a window update only when half of the window is used', async () => {
+    const nodes = await listening(2)
+    const updates = vi.spyOn(YamuxStream.prototype, 'handleWindowUpdate')
+    await gossip(nodes)
+    expect(updates.mock.calls.length).toBeLessThan(words / 2)
+  })
+
+  test('on the lanes is counted', async () => {
+    const [one, other] = (await mesh(world, 2)) as [TestNode, TestNode]
+    const message = { tokens: Array.from({ length: 20 }, (_, at) => ({ id: `token-${at}`, expiresAtMs: 1 })) }
+    for (let count = 0; count < words; count += 1) one.transport.publish('revocations', message)
+    await world.until(() => other.handlers.gossiped.length === words, 'all is heard')
+    const sizeBytes = words * JSON.stringify(message).length
+    expect(one.transport.gossipTraffic().sentBytes).toBeGreaterThan(sizeBytes)
+    expect(other.transport.gossipTraffic().receivedBytes).toBeGreaterThan(sizeBytes)
+  })
+
+  test('is verified once, however many duplicates arrive', async () => {
+    const nodes = await listening(4)
+    const verified = vi.spyOn(crypto, 'verify')
+    await gossip(nodes)
+    const needed = words * (nodes.length - 1)
+    expect(verified.mock.calls.length).toBeGreaterThanOrEqual(needed)
+    // Two duplicates may arrive in one tick. Without deduplication there were 2.8 times as many verifications.
+    expect(verified.mock.calls.length).toBeLessThan(needed * 1.5)
+  })
+})

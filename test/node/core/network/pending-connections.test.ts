@@ -1,0 +1,136 @@
+/** A peer without the cluster secret learns nothing from a node and can't stay connected. */
+import { connect } from 'node:net'
+import type { Socket } from 'node:net'
+import { noise } from '@libp2p/noise'
+import { tcp } from '@libp2p/tcp'
+import { yamux } from '@libp2p/yamux'
+import { createLibp2p } from 'libp2p'
+import type { Libp2p, Stream } from '@libp2p/interface'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { parseAddress, toMultiaddr } from '../../../../node/core/network/address.ts'
+import { encodeFrame } from '../../../../node/core/network/frames.ts'
+import type { Frame } from '../../../../node/core/network/frames.ts'
+import { unauthenticatedConnectionsMax } from '../../../../node/core/network/libp2p-node.ts'
+import { PendingConnections } from '../../../../node/core/network/pending-connections.ts'
+import { Libp2pFixture, freePort } from './real-world.ts'
+import { RawLane, RawPeer } from './raw-peer.ts'
+import { clusterA, buildHello, introduce } from './transport-world.ts'
+import type { TestNode } from './transport-world.ts'
+
+/** libp2p protocol ids. */
+const lanes = ['/souk/main/1', '/souk/bulk/1']
+const gossip = ['/meshsub/1.2.0', '/meshsub/1.1.0', '/meshsub/1.0.0']
+const others = ['/ipfs/id/1.0.0', '/ipfs/id/push/1.0.0', '/ipfs/ping/1.0.0', '/floodsub/1.0.0']
+
+let world: Libp2pFixture
+let stranger: Libp2p
+let member: TestNode
+const sockets = new Set<Socket>()
+beforeEach(async () => {
+  world = new Libp2pFixture()
+  member = await world.node()
+  stranger = await createLibp2p({
+    transports: [tcp()],
+    connectionEncrypters: [noise()],
+    streamMuxers: [yamux()],
+    connectionGater: { denyDialMultiaddr: () => false },
+    connectionMonitor: { enabled: false },
+  })
+})
+afterEach(async () => {
+  for (const socket of sockets) socket.destroy()
+  sockets.clear()
+  await stranger.stop()
+  await world.close()
+})
+
+/** Opens a stream from the unauthenticated peer and records what it receives. */
+async function open(protocol: string): Promise<{ stream: Stream; heard: () => string }> {
+  const connection = await stranger.dial(toMultiaddr(member.p2p))
+  const stream = await connection.newStream(protocol)
+  const pieces: Buffer[] = []
+  stream.addEventListener('message', ({ data }) => pieces.push(Buffer.from(data.subarray())))
+  return { stream, heard: () => Buffer.concat(pieces).toString('latin1') }
+}
+
+describe('a libp2p peer without the secret', () => {
+  test.each(lanes)('receives only a proof and a rejection on %s', async (protocol) => {
+    const connection = await stranger.dial(toMultiaddr(member.p2p))
+    const lane = new RawLane(await connection.newStream(protocol))
+    const frames: Frame[] = [
+      { kind: 'proof', proof: { protocol: 2, signatures: ['x'.repeat(43)] } },
+      { kind: 'hello', hello: buildHello('n2') },
+      { kind: 'request', id: 1, request: { kind: 'members' } },
+      { kind: 'raft', message: { kind: 'heartbeat', term: 9, commitIndex: 0, round: 1 } },
+    ]
+    for (const frame of frames) lane.stream.send(encodeFrame(frame) as Buffer)
+    await world.until(() => connection.status !== 'open', 'the node ends the connection')
+    expect(lane.frames.map(({ kind }) => kind)).toEqual(['proof', 'refused'])
+    const heard = JSON.stringify(lane.frames)
+    for (const word of [clusterA, `"${member.name}"`]) expect(heard).not.toContain(word)
+    expect(member.handlers.asked).toEqual([])
+    expect(member.handlers.raftMessages).toEqual([])
+  })
+
+  test.each(gossip)('is not served %s', async (protocol) => {
+    const { stream, heard } = await open(protocol)
+    await world.until(() => stream.status !== 'open', 'the stream is ended')
+    expect(heard()).toBe('')
+  })
+
+  test.each(others)('does not find %s', async (protocol) => {
+    await expect(open(protocol)).rejects.toThrow(/protocol/i)
+  })
+
+  test('receives no gossip subscriptions', async () => {
+    const greeted: string[] = []
+    for (const protocol of gossip) await stranger.handle(protocol, () => void greeted.push(protocol))
+    const connection = await stranger.dial(toMultiaddr(member.p2p))
+    await world.until(() => connection.status !== 'open', 'the node ends the connection')
+    expect(greeted).toEqual([])
+  })
+})
+
+test('a node serves lanes and gossip, and no other protocol', async () => {
+  const peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, world.secretText)
+  expect([...peer.protocols].sort()).toEqual([...gossip].sort())
+  await peer.stop()
+})
+
+describe('unauthenticated connections', () => {
+  const knock = (): void => {
+    const socket = connect({ ...parseAddress(member.p2p), noDelay: true })
+    sockets.add(socket)
+    socket.on('error', () => undefined)
+    socket.on('close', () => sockets.delete(socket))
+  }
+
+  test('are limited in number and duration, and lock out no member', async () => {
+    for (let count = 0; count < unauthenticatedConnectionsMax * 3; count += 1) knock()
+    await world.until(() => sockets.size <= unauthenticatedConnectionsMax, 'the first give way')
+    const other = await world.node()
+    introduce([member, other])
+    await world.until(() => {
+      knock()
+      return other.transport.connected().length === 1
+    }, 'a member gets in while they go on')
+    await world.until(() => sockets.size === 0, 'all are sent away')
+    expect(member.transport.connected()).toHaveLength(1)
+  })
+
+  test('the host with the most connections loses its oldest', () => {
+    const aborted: string[] = []
+    const strangers = new PendingConnections(3)
+    const come = (host: string, port: number): void => {
+      const address = `${host}:${port}`
+      strangers.add(address, { host, abort: () => void aborted.push(address) })
+    }
+    come('member', 1)
+    for (let port = 1; port <= 4; port += 1) come('flood', port)
+    expect(aborted).toEqual(['flood:1', 'flood:2'])
+    strangers.remove('flood:3')
+    come('other', 1)
+    expect(aborted).toHaveLength(2)
+    expect(strangers.count).toBe(3)
+  })
+})

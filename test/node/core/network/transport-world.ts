@@ -1,0 +1,154 @@
+/** The fixture interface for the `Transport` contract tests. */
+import { requests, topics } from '../../../../node/messages.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { createIncarnationId } from '../../../../node/util/ids.ts'
+import type { ClusterId, MemberId, NodeName } from '../../../../node/util/ids.ts'
+import type { RaftMessage } from '../../../../node/core/raft/types.ts'
+import type {
+  GossipMessage,
+  GossipTopic,
+  GossipVerdict,
+  PeerRequest,
+  PeerRequestKind,
+  PeerRequestOf,
+} from '../../../../node/core/network/messages.ts'
+import type { Hello } from '../../../../node/core/network/handshake.ts'
+import type { PeerInfo, Transport, TransportHandlers } from '../../../../node/core/network/port.ts'
+import type { Logger } from '../../../../node/util/clock.ts'
+
+export const clusterA = 'a'.repeat(32) as ClusterId
+export const clusterB = 'b'.repeat(32) as ClusterId
+
+/** Builds a test node's hello. */
+export function buildHello(node: string, overrides: Partial<Hello> = {}): Hello {
+  const starts = overrides.starts ?? 1
+  const life = createIncarnationId(Buffer.from(`${node} ${starts}`.padEnd(16)))
+  const own = {
+    clusterId: clusterA,
+    node,
+    starts,
+    life,
+    knows: null,
+    lastTerm: 0,
+    lastIndex: 0,
+    successions: [],
+  }
+  return { ...own, ...overrides }
+}
+
+export type LogLine = { level: keyof Logger; message: string; data: Record<string, unknown> }
+
+export function collectingLogger(lines: LogLine[]): Logger {
+  const at =
+    (level: keyof Logger) =>
+    (data: object, message: string): void => {
+      lines.push({ level, message, data: { ...data } })
+    }
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+}
+
+/** Builds a message that is too large for the lanes, so that it uses gossipsub. */
+export function largeGossip(id: string, expiresAtMs: number): GossipMessage<'revocations'> {
+  const padding = Array.from({ length: 99 }, () => ({ id: 'p'.repeat(40), expiresAtMs: 1 }))
+  return { tokens: [{ id, expiresAtMs }, ...padding] }
+}
+
+/** Handlers that record their calls. Tests override what they need. */
+export class RecordingHandlers implements TransportHandlers {
+  readonly connectedTo: PeerInfo[] = []
+  readonly disconnectedFrom: MemberId[] = []
+  readonly raftMessages: { from: MemberId; message: RaftMessage }[] = []
+  readonly requests = requests
+  readonly topics = topics
+  readonly asked: { from: MemberId; request: PeerRequest }[] = []
+  readonly gossiped: { topic: GossipTopic; message: unknown; from: MemberId }[] = []
+  answer: (from: MemberId, request: PeerRequest) => Promise<unknown> = async () => {
+    throw new SoukError('not-found', 'no answer was prepared')
+  }
+  verdict: (from: MemberId) => GossipVerdict = () => 'accept'
+  refuse: (peer: PeerInfo) => SoukError | null = () => null
+  greet: (peer: MemberId) => void = () => undefined
+
+  peerConnected(peer: PeerInfo): void {
+    this.connectedTo.push(peer)
+    this.greet(peer.id)
+  }
+  peerDisconnected(peer: MemberId): void {
+    this.disconnectedFrom.push(peer)
+  }
+  raft(from: MemberId, message: RaftMessage): void {
+    this.raftMessages.push({ from, message })
+  }
+  request<K extends PeerRequestKind>(from: MemberId, request: PeerRequestOf<K>): Promise<never> {
+    this.asked.push({ from, request: request as unknown as PeerRequest })
+    return this.answer(from, request as unknown as PeerRequest) as Promise<never>
+  }
+  gossip(topic: GossipTopic, message: unknown, from: MemberId): GossipVerdict {
+    this.gossiped.push({ topic, message, from })
+    return this.verdict(from)
+  }
+  knows(): null {
+    return null
+  }
+  admit(peer: PeerInfo): void {
+    const fault = this.refuse(peer)
+    if (fault !== null) throw fault
+  }
+}
+
+export type TestNode = {
+  readonly id: MemberId
+  readonly name: NodeName
+  readonly p2p: string
+  readonly transport: Transport
+  readonly handlers: RecordingHandlers
+  readonly log: LogLine[]
+}
+
+export type NodeRequest = {
+  cluster?: ClusterId | null
+  starts?: number
+  /** Reuses the identity and address of an earlier node, as its next incarnation. */
+  like?: TestNode
+}
+
+export interface TransportFixture {
+  /** Starts a node that has no peers yet. */
+  node(options?: NodeRequest): Promise<TestNode>
+  /** Rotates the cluster secret of a running node. All nodes start with the key `first`. */
+  changeKeys(node: TestNode, keys: readonly ('first' | 'next')[]): void
+  /** Stops a node abruptly, like `kill -9`. */
+  kill(node: TestNode): Promise<void>
+  /** Advances time until the promise settles. */
+  settle<T>(promise: Promise<T>): Promise<T>
+  /** Advances time until the condition holds. Throws with `what` on a timeout. */
+  until(condition: () => boolean, what: string): Promise<void>
+  close(): Promise<void>
+}
+
+/**
+ * Starts `count` nodes that know each other, with exactly one connection between each pair.
+ *
+ * Only the later node of a pair dials. If both dialed, the second connection could finish its handshake after the first has
+ * closed, and a test would see a peer connect and disconnect twice.
+ */
+export async function mesh(world: TransportFixture, count: number): Promise<TestNode[]> {
+  const nodes: TestNode[] = []
+  for (let index = 0; index < count; index += 1) nodes.push(await world.node())
+  for (const [index, node] of nodes.entries()) node.transport.setPeers(nodes.slice(0, index).map(toPeer))
+  await world.until(
+    () => nodes.every((node) => node.transport.connected().length === count - 1),
+    `${count} nodes are connected`,
+  )
+  introduce(nodes)
+  return nodes
+}
+
+/** Gives every node all others as peers. Both nodes of a pair may dial at once. */
+export function introduce(nodes: readonly TestNode[]): void {
+  for (const node of nodes) node.transport.setPeers(nodes.filter((other) => other !== node).map(toPeer))
+}
+
+function toPeer({ id, p2p }: TestNode): { id: MemberId; p2p: string } {
+  return { id, p2p }
+}

@@ -1,0 +1,57 @@
+/** Rows of `shop.db` that expire by cluster time, tested on files and in memory. */
+import { describe, expect, test } from 'vitest'
+import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
+import type { CommandId, UserId } from '../../../../node/util/ids.ts'
+import { otherUser, user, storageBackends } from '../../../fixtures/stores.ts'
+
+describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, makeWorld) => {
+  test('revokes sessions in log order: all of an account, or single tokens until they expire', () => {
+    const world = makeWorld()
+    const stores = world.open()
+    const account = (id: UserId, sessionsSince: number): AccountRecord =>
+      ({ id, email: `${id}@x`, passwordHash: 'h', createdAt: 'now', sessionsSince }) as AccountRecord
+    const notice = (index: number) => ({ index, tokens: [{ id: `t${index}`, expiresAtMs: index * 10 }] })
+    stores.shop.transaction((tables) => {
+      tables.accounts.put(account(user, 7))
+      tables.accounts.put(account(otherUser, 3))
+      for (const index of [4, 5, 6]) tables.accounts.appendRevoked(notice(index))
+      tables.accounts.dropRevokedBefore(45)
+    })
+    const { shop } = world.reopen(stores)
+    expect(shop.accounts.loggedOutSince(0, 9)).toEqual([
+      { index: 3, user: otherUser },
+      { index: 7, user },
+    ])
+    expect([shop.accounts.loggedOutSince(3, 9).length, shop.accounts.loggedOutSince(0, 1).length]).toEqual([
+      1, 1,
+    ])
+    expect([shop.accounts.revokedSince(0, 9), shop.accounts.revokedSince(5, 9)]).toEqual([
+      [notice(5), notice(6)],
+      [notice(6)],
+    ])
+  })
+
+  test('retains results for a day of cluster time, and a savepoint rolls back only its own', () => {
+    const world = makeWorld()
+    const stores = world.open()
+    const dayMs = 86_400_000
+    const [first, second, third] = ['c1', 'c2', 'c3'] as CommandId[] as [CommandId, CommandId, CommandId]
+    stores.shop.transaction((tables) => {
+      tables.setLogTimeMs(dayMs)
+      tables.results.putForDay(first, tables.logTimeMs(), { ok: true, value: 1 })
+      const failing = (): void => {
+        tables.results.putForDay(second, tables.logTimeMs(), { ok: true, value: 2 })
+        throw new Error('undone')
+      }
+      expect(() => tables.transaction(failing)).toThrow('undone')
+    })
+    const { shop } = world.reopen(stores)
+    expect([shop.logTimeMs(), shop.results.hasDayCapacity(shop.logTimeMs())]).toEqual([dayMs, true])
+    expect([shop.results.get(first), shop.results.get(second)]).toEqual([{ ok: true, value: 1 }, null])
+    shop.transaction((tables) => {
+      tables.setLogTimeMs(2 * dayMs)
+      tables.results.putForDay(third, tables.logTimeMs(), { ok: true, value: 3 })
+    })
+    expect([shop.results.get(first), shop.results.get(third)]).toEqual([null, { ok: true, value: 3 }])
+  })
+})

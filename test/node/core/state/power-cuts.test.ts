@@ -1,0 +1,108 @@
+/** A power failure rolls back recently applied rows, so the log must retain the entries needed to replay them. */
+import { cpSync, statSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { Counters } from '../../../../node/util/counters.ts'
+import type { Logger } from '../../../../node/util/clock.ts'
+import { productionLimits } from '../../../../node/core/log/limits.ts'
+import { Applier } from '../../../../node/core/state/applier.ts'
+import { openStores } from '../../../../node/core/state/databases.ts'
+import type { OpenedStores } from '../../../../node/core/state/databases.ts'
+import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { memberJoin, options, replace, setCluster, temporaryDirectory } from '../../../fixtures/stores.ts'
+
+const silent = (): void => undefined
+const logger: Logger = { debug: silent, info: silent, warn: silent, error: silent }
+
+function applyAll({ log, shop }: OpenedStores): void {
+  const applier = new Applier({ log, shop, logger, counters: new Counters() })
+  while (applier.applyNext(log.lastIndex()).length > 0);
+}
+
+/** Applies one entry per transaction, as under light load. */
+function changeProduct(stores: OpenedStores, index: number): void {
+  const body =
+    index === 1
+      ? { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1') }
+      : { kind: 'catalog.change', changes: [replace(`lamp-${index}`)], by: 'test' }
+  const atMs = Date.UTC(2026, 0, 1) + index
+  const data = JSON.stringify({ v: 1, id: `c${index}`, atMs, logTimeMs: atMs, body })
+  const append = [{ index, term: 1, kind: 'command' as const, data }]
+  stores.log.persist({ hardState: index === 1 ? { term: 1, vote: null } : null, truncateFrom: null, append })
+  applyAll(stores)
+}
+
+test('wherever the WAL is truncated, the rows are consistent and the log replays the rest', () => {
+  const directory = join(temporaryDirectory(), 'n1')
+  const stores = openStores(directory, options())
+  setCluster(stores)
+  stores.shop.setFeed('log')
+  const writeAheadLog = (of: string): string => join(of, 'shop.db-wal')
+  for (let index = 1; index <= 20; index += 1) changeProduct(stores, index)
+  stores.shop.flush()
+  const flushedBytes = statSync(writeAheadLog(directory)).size
+  for (let index = 21; index <= 40; index += 1) changeProduct(stores, index)
+  const writtenBytes = statSync(writeAheadLog(directory)).size
+  const digest = computeStateDigest(stores.shop)
+  const found = new Set<number>()
+  for (let part = 0; part <= 10; part += 1) {
+    const image = join(temporaryDirectory(), 'n1')
+    cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })
+    const endBytes = flushedBytes + Math.floor(((writtenBytes - flushedBytes) * part) / 10)
+    truncateSync(writeAheadLog(image), endBytes)
+    const after = openStores(image, options())
+    const { index } = after.shop.applied()
+    // The first entry begins the cluster, and each later one is a version.
+    expect(after.shop.versions.current().version).toBe(index - 1)
+    found.add(index)
+    applyAll(after)
+    expect(computeStateDigest(after.shop)).toBe(digest)
+    after.close()
+  }
+  stores.close()
+  expect(Math.min(...found)).toBe(20)
+  expect(Math.max(...found)).toBe(40)
+  expect(found.size).toBeGreaterThan(5)
+})
+
+test('a single node keeps every acknowledged write despite log compaction', async () => {
+  const bounds = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
+  const cluster = await startCluster({ nodes: 1, bounds })
+  const [host] = cluster.hosts as [Host]
+  let version = 0
+  // The last changes follow the last compaction, which fsyncs the rows.
+  for (let change = 0; change < 34; change += 1) version = await cluster.run(changeCatalog(host))
+  expect(host.stores.log.snapshotIndex()).toBeGreaterThan(10)
+  host.kill({ dark: true })
+  expect(host.stores.shop.versions.current().version).toBeLessThan(version)
+  host.start()
+  await cluster.waitFor('the catalog is whole again', () => host.api.catalog.version() === version)
+})
+
+test('members reconnect after all of them lose power', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  await cluster.waitForVoters()
+  const version = await cluster.run(changeCatalog(cluster.primary as Host))
+  for (const host of cluster.hosts) host.kill({ dark: true })
+  for (const host of cluster.hosts) {
+    expect(host.stores.shop.members.all()).toHaveLength(3)
+    host.start()
+  }
+  await cluster.waitFor('all have the catalog', () =>
+    cluster.up.every(({ api }) => api.catalog.version() === version),
+  )
+})
+
+test('a power failure right after a restart rolls back nothing that the new process has read', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const [host] = cluster.hosts as [Host]
+  const { local } = host.stores
+  local.transaction(() => local.carts.setSoldWatermark(1_000), { isFlushed: false })
+  host.kill()
+  host.start()
+  await cluster.waitFor('it is primary again', () => cluster.primary === host)
+  host.kill({ dark: true })
+  expect(host.stores.local.carts.soldWatermark()).toBe(1_000)
+})

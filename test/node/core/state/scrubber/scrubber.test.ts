@@ -1,0 +1,195 @@
+/** The scrubber in simulated clusters: detecting corrupt rows, identifying the node, and repairing it. */
+import { expect, test } from 'vitest'
+import type { Sku } from '../../../../../node/util/ids.ts'
+import { scrubIntervalMs } from '../../../../../node/core/state/scrubber/scrubber.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
+import { stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import type { ClusterSpec, SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import { merge, variant } from '../../../../fixtures/stores.ts'
+import { Customer } from '../../../shop/orders/customer.ts'
+
+type Shop = { cluster: SimulatedCluster; customer: Customer; primary: Host; others: [Host, Host, ...Host[]] }
+
+async function openShop(nodes = 3, choice: ClusterSpec = {}): Promise<Shop> {
+  const cluster = await stockedCluster(nodes, choice)
+  cluster.mayLog = /shop\.db is damaged/
+  const customer = new Customer(cluster, nodes)
+  await customer.add()
+  await customer.place('first', { note: 'Ring twice' })
+  const account = { id: cluster.account(), email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
+  const primary = cluster.primary as Host
+  const { log } = primary.parts
+  await cluster.run(log.propose(log.freshCommandId(), { kind: 'account.create', account }))
+  await cluster.runFor(1_000)
+  return {
+    cluster,
+    customer,
+    primary,
+    others: cluster.hosts.filter((host) => host !== primary) as Shop['others'],
+  }
+}
+
+/** Changes rows without running triggers, like a failing disk. */
+function damage(host: Host, sql: string): void {
+  const { database } = host.stores.connections.shop
+  const triggers = database
+    .prepare<[], { name: string; sql: string }>("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'")
+    .all()
+  for (const { name } of triggers) database.exec(`DROP TRIGGER ${name}`)
+  expect(database.prepare(sql).run().changes).toBeGreaterThan(0)
+  for (const trigger of triggers) database.exec(trigger.sql)
+}
+
+function readRows(host: Host, table: string): unknown[] {
+  const filter = table === 'meta' ? "WHERE key = 'order_number'" : ''
+  return host.stores.connections.shop.all(`SELECT * FROM ${table} ${filter}`)
+}
+
+const isHalted = (host: Host): boolean => host.api.cluster.view().halted !== null
+const countDivergences = (host: Host): number => host.parts.counters.value('state_divergences_total')
+const countPasses = (host: Host): number => host.parts.counters.value('scrub_passes_total')
+
+const wrongTotal = `UPDATE orders SET json = replace(json, '"total":1000', '"total":3000')`
+const wrongHash = `UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`
+
+test.for([
+  ['orders', wrongTotal],
+  ['accounts', wrongHash],
+  ['order_contacts', "UPDATE order_contacts SET note = 'Ring twicd'"],
+  ['sold', 'DELETE FROM sold'],
+  ['order_hours', 'UPDATE order_hours SET total = total + 64'],
+  ['erased_accounts', "INSERT INTO erased_accounts VALUES ('a0', 1)"],
+  ['meta', "UPDATE meta SET value = '0' WHERE key = 'order_number'"],
+] as const)('a voter with damage in %s stops serving, and is repaired', async ([table, sql]) => {
+  const { cluster, primary, others } = await openShop()
+  const [victim, other] = others
+  const intact = readRows(victim, table)
+  damage(victim, sql)
+  expect(readRows(victim, table)).not.toEqual(intact)
+  await cluster.waitFor('it halts', () => isHalted(victim))
+  expect(victim.api.cluster.ready().reason).toContain("differ from the majority's")
+  await cluster.waitFor('it is repaired', () => !isHalted(victim))
+  expect(readRows(victim, table)).toEqual(intact)
+  expect([victim, primary, other].map(countDivergences)).toEqual([1, 0, 0])
+})
+
+test('a later pass finds damage at the primary while orders are placed', async () => {
+  const { cluster, customer, primary, others } = await openShop()
+  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+  const [order] = primary.stores.shop.orders.page({ limit: 1 }).items
+  if (order === undefined) throw new Error('no order was placed')
+  await cluster.runFor(scrubIntervalMs - 2_000)
+  damage(primary, wrongTotal)
+  for (let count = 0; countDivergences(primary) === 0 && count < 100; count += 1) {
+    await customer.add('SHADE')
+    await customer.place(`more-${count}`)
+    await cluster.runFor(100)
+  }
+  expect(isHalted(primary)).toBe(true)
+  expect(await cluster.run(primary.api.orders.get(order.id))).toMatchObject({ order: { total: 1_000 } })
+  await cluster.waitFor('it is repaired', () => !isHalted(primary))
+  expect(primary.stores.shop.orders.get(order.id)?.total).toBe(1_000)
+  expect(others.map(countDivergences)).toEqual([0, 0])
+})
+
+test('a damaged primary does not pass its damage on to a voter that is being repaired', async () => {
+  const { cluster, primary, others } = await openShop()
+  const [victim, healthy] = others
+  const readBoth = (host: Host): unknown[] => [readRows(host, 'orders'), readRows(host, 'accounts')]
+  const intact = readBoth(healthy)
+  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+  damage(primary, wrongTotal)
+  damage(victim, wrongHash)
+  // The victim's next pass comes long before the primary's.
+  victim.kill()
+  victim.start()
+  await cluster.waitFor('the victim halts', () => isHalted(victim))
+  await cluster.waitFor('both are repaired', () => !cluster.hosts.some(isHalted))
+  expect(cluster.hosts.map(readBoth)).toEqual([intact, intact, intact])
+  expect([victim, primary, healthy].map(countDivergences)).toEqual([1, 1, 0])
+})
+
+test('without a majority no node is repaired, and an error is logged', async () => {
+  const { cluster, primary, others } = await openShop()
+  cluster.mayLog = /no majority agrees/
+  others[1].kill()
+  damage(others[0], wrongTotal)
+  await cluster.waitFor('both have finished a pass', () => cluster.up.every((host) => countPasses(host) > 0))
+  expect(cluster.violations).toHaveLength(2)
+  expect([primary, others[0]].map(isHalted)).toEqual([false, false])
+  await cluster.waitFor('the status names both', () =>
+    primary.api.cluster
+      .view()
+      .condition.troubles.some(({ kind, nodes }) => kind === 'damaged' && nodes.length === 2),
+  )
+})
+
+test('a non-voter with a wrong price installs a catalog snapshot', async () => {
+  const { cluster } = await openShop(4, { eligible: 3 })
+  const victim = cluster.host('n4')
+  const intact = readRows(victim, 'variants')
+  damage(victim, "UPDATE variants SET price = 3000 WHERE sku = 'LAMP'")
+  await cluster.waitFor('it is not ready', () => !victim.api.cluster.ready().ready)
+  await cluster.waitFor('it is ready again', () => victim.api.cluster.ready().ready)
+  expect(readRows(victim, 'variants')).toEqual(intact)
+  expect(victim.stores.shop.products.sku('LAMP' as Sku)?.price).toBe(1_000)
+})
+
+test('rows that keep changing back and forth cause no false positive', async () => {
+  const { cluster, primary } = await openShop(4, { eligible: 3 })
+  for (let count = 0; cluster.hosts.some((host) => countPasses(host) === 0); count += 1) {
+    const change = merge('lamp', { variants: [variant('LAMP', 1_000 + (count % 2))] })
+    await cluster.run(primary.api.catalog.change([change], 'test'))
+    await cluster.runFor(40)
+  }
+  expect(cluster.hosts.map(countDivergences)).toEqual([0, 0, 0, 0])
+})
+
+test('damage that SQLite found is repaired by a snapshot, once, and the last healthy voter never halts', async () => {
+  const { cluster, primary, others } = await openShop()
+  const replaceFile = (host: Host): Promise<boolean> =>
+    cluster.run(host.parts.scrubber.replaceDamagedFile('for the test'))
+  expect(await replaceFile(others[0])).toBe(true)
+  await cluster.waitFor('it is repaired', () => !isHalted(others[0]))
+  expect(countDivergences(others[0])).toBe(1)
+  expect(await replaceFile(others[0])).toBe(false)
+  await cluster.waitFor('the shop can do without the primary', () => primary.parts.scrubber.isDispensable())
+  others[0].kill()
+  await cluster.waitFor('the shop needs it', () => !primary.parts.scrubber.isDispensable())
+  others[1].kill()
+  await cluster.waitFor('they are missed', () =>
+    others.every(({ id }) => !primary.parts.failureDetector.alive(id)),
+  )
+  expect(await replaceFile(primary)).toBe(false)
+  expect(isHalted(primary)).toBe(false)
+})
+
+test('voters that all find damage at the same moment do not all halt', async () => {
+  const { cluster, customer } = await openShop()
+  await cluster.run(
+    Promise.all(cluster.hosts.map(({ parts }) => parts.scrubber.replaceDamagedFile('for the test'))),
+  )
+  await cluster.waitFor('none is halted', () => !cluster.hosts.some(isHalted))
+  await customer.add()
+  expect(await customer.place('second')).toMatchObject({ order: { status: 'placed' } })
+})
+
+test('if each voter is outvoted in another table, one stays in service, and the status names it', async () => {
+  const { cluster, primary, others } = await openShop()
+  damage(others[0], wrongHash)
+  damage(others[1], "UPDATE order_contacts SET note = 'Ring twicd'")
+  damage(primary, 'DELETE FROM sold')
+  const readTroubles = (): string[] => primary.api.cluster.view().condition.troubles.map(({ kind }) => kind)
+  await cluster.waitFor('the status tells of it', () => readTroubles().includes('damaged'))
+  expect([primary, ...others].map(isHalted)).toEqual([false, true, true])
+})
+
+test('a file with the columns of a newer release is not compared', async () => {
+  const { cluster, primary, others } = await openShop()
+  const { database } = others[0].stores.connections.shop
+  const version = Number(database.pragma('user_version', { simple: true }))
+  database.exec(`ALTER TABLE orders ADD COLUMN later TEXT; PRAGMA user_version = ${version + 1}`)
+  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+  await cluster.runFor(2_000)
+  expect(cluster.hosts.map(countDivergences)).toEqual([0, 0, 0])
+})

@@ -1,0 +1,81 @@
+/** A snapshot that is slow to create, send or install is not restarted. */
+import { afterEach, expect, test, vi } from 'vitest'
+import { pause } from '../../../../node/util/timing.ts'
+import { MemorySink } from '../../../../node/core/state/snapshots/sink.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+
+afterEach(() => void vi.restoreAllMocks())
+
+/** Delays each snapshot without changing its content. Returns the kinds that were started. */
+function delaySnapshots(host: Host, delayMs: number): string[] {
+  const { shop, clock } = host.parts
+  const snapshot = shop.snapshot.bind(shop)
+  const begun: string[] = []
+  shop.snapshot = async (kind) => {
+    begun.push(kind)
+    const source = await snapshot(kind)
+    await pause(clock, delayMs)
+    return source
+  }
+  return begun
+}
+
+async function startVoterAndNonVoter(): Promise<{ cluster: SimulatedCluster; from: Host; to: Host }> {
+  const cluster = await stockedCluster(2, { eligible: 1 })
+  return { cluster, from: cluster.host('n1'), to: cluster.host('n2') }
+}
+
+const installed = (host: Host): number => host.parts.counters.value('snapshots_installed_total')
+
+test('a catalog snapshot that takes longer than the request timeout is created only once', async () => {
+  const { cluster, from, to } = await startVoterAndNonVoter()
+  const begun = delaySnapshots(from, 50_000)
+  const before = installed(to)
+  await cluster.run(to.parts.snapshots.pullCatalog(from.id))
+  expect([begun, installed(to)]).toEqual([['catalog'], before + 1])
+})
+
+test('the versions after a catalog snapshot are retained while it is made and installed', async () => {
+  const { cluster, from, to } = await startVoterAndNonVoter()
+  delaySnapshots(from, 2_000)
+  vi.spyOn(MemorySink.prototype, 'install').mockImplementation(() => pause(to.parts.clock, 45_000))
+  const pulled = to.parts.snapshots.pullCatalog(from.id)
+  for (const delayMs of [1_000, 42_000]) {
+    await cluster.runFor(delayMs)
+    expect(from.parts.snapshots.snapshotStore.pinnedVersion()).toBe(1)
+  }
+  await cluster.run(pulled)
+})
+
+test('a snapshot arrives over a link that is too slow for a chunk of the largest size', async () => {
+  const { cluster, from, to } = await startVoterAndNonVoter()
+  const { snapshotStore: shelf } = from.parts.snapshots
+  const sizeBytes = 600_000
+  shelf.read = async (_member, _id, offset, sizeBytesMax) => {
+    const bytes = new Uint8Array(Math.min(sizeBytesMax, sizeBytes - offset))
+    // 50 kB a second.
+    await pause(from.parts.clock, bytes.length / 50)
+    return bytes
+  }
+  const chunks = await cluster.run(Array.fromAsync(to.parts.snapshots.read(from.id, 'id', sizeBytes)))
+  expect(Buffer.concat(chunks)).toHaveLength(sizeBytes)
+})
+
+test('a new voter gets a full snapshot that is slow to make while the catalog and the log move on', async () => {
+  const bounds = { logEntriesMax: 4, logStepEntriesMax: 2, snapshotChunkSizeBytes: 64 * 1024 }
+  const cluster = await stockedCluster(2, { bounds })
+  const primary = cluster.primary as Host
+  for (let count = 0; count < 10; count += 1) await cluster.run(changeCatalog(primary))
+  const begun = delaySnapshots(primary, 15_000)
+  const newcomer = cluster.addHost()
+  newcomer.start()
+  for (let second = 0; second < 50 && !cluster.voters().includes(newcomer.name); second += 1) {
+    await cluster.run(changeCatalog(primary))
+    await cluster.runFor(1_000)
+  }
+  expect(cluster.voters()).toContain(newcomer.name)
+  // The broadcast overtakes the first snapshot, and the catalog never moves backward.
+  expect(begun).toEqual(['full', 'full'])
+})

@@ -1,0 +1,91 @@
+/** A node killed while creating or installing a snapshot keeps the old rows or the new, and no temporary files. */
+import { cpSync, mkdirSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import { openStores } from '../../../../node/core/state/databases.ts'
+import {
+  TestStateMachine,
+  memoryStores,
+  options,
+  replace,
+  setCluster,
+  temporaryDirectory,
+} from '../../../fixtures/stores.ts'
+
+/** Copies the directory as a crash image. Files may vanish during the copy. */
+function copyCrashImage(directory: string): string {
+  const image = join(temporaryDirectory(), 'image')
+  mkdirSync(image, { mode: 0o700 })
+  for (const name of readdirSync(directory).filter((one) => !one.endsWith('-shm'))) {
+    try {
+      cpSync(join(directory, name), join(image, name), { recursive: true })
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    }
+  }
+  return image
+}
+
+function listTemporaryFiles(directory: string): string[] {
+  return readdirSync(directory).filter((name) => /incoming|snapshot/.test(name))
+}
+
+test('killed at any moment of an installation: the old rows or the new ones', async () => {
+  const source = memoryStores()
+  const applying = new TestStateMachine(source.shop).begin()
+  for (let number = 0; number < 40; number += 1) applying.change(replace(`new-${number}`))
+  const directory = join(temporaryDirectory(), 'n1')
+  const stores = openStores(directory, options())
+  setCluster(stores)
+  const own = new TestStateMachine(stores.shop).begin()
+  own.change(replace('old'))
+  const before = stores.shop.versions.current()
+  const after = source.shop.versions.current()
+  const copy = await source.shop.snapshot('full')
+  const sink = stores.shop.receive('full')
+  await sink.write(await copy.read(0, copy.sizeBytes))
+  let ended = false
+  const installing = sink.install().finally(() => (ended = true))
+  const images = [copyCrashImage(directory)]
+  let seen = listTemporaryFiles(directory).join()
+  while (!ended) {
+    await setImmediate()
+    const now = listTemporaryFiles(directory).join()
+    if (now === seen) continue
+    seen = now
+    images.push(copyCrashImage(directory))
+  }
+  await installing
+  images.push(copyCrashImage(directory))
+  const found = new Set<number>()
+  for (const image of images) {
+    const reopened = openStores(image, options())
+    expect([before, after]).toContainEqual(reopened.shop.versions.current())
+    expect(reopened.shopWasRebuilt).toBe(false)
+    expect(listTemporaryFiles(image)).toEqual([])
+    found.add(reopened.shop.versions.current().version)
+    reopened.close()
+  }
+  expect([...found].sort((a, b) => a - b)).toEqual([before.version, after.version])
+  expect(listTemporaryFiles(directory)).toEqual([])
+  stores.close()
+})
+
+test('closing during creation or validation changes nothing, and the next start cleans up', async () => {
+  const source = memoryStores()
+  new TestStateMachine(source.shop).begin().change(replace('new'))
+  const directory = join(temporaryDirectory(), 'n1')
+  const stores = openStores(directory, options())
+  setCluster(stores)
+  const copy = await source.shop.snapshot('catalog')
+  const sink = stores.shop.receive('catalog')
+  await sink.write(await copy.read(0, copy.sizeBytes))
+  const outcomes = Promise.allSettled([stores.shop.snapshot('full'), sink.install()])
+  stores.close()
+  expect((await outcomes).map(({ status }) => status)).toEqual(['rejected', 'rejected'])
+  const reopened = openStores(directory, options())
+  expect(reopened.shop.versions.current().version).toBe(0)
+  expect(listTemporaryFiles(directory)).toEqual([])
+  reopened.close()
+})

@@ -1,0 +1,146 @@
+/** `SnapshotStore`: sharing, pinning, access control and expiry. */
+import { expect, test } from 'vitest'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { MemberId } from '../../../../node/util/ids.ts'
+import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
+import { SnapshotStore } from '../../../../node/core/state/snapshots/store.ts'
+import { SnapshotTransfer } from '../../../../node/core/state/snapshots/transfer.ts'
+import { TestStateMachine, memoryStores, replace } from '../../../fixtures/stores.ts'
+import type { Clock, Random } from '../../../../node/util/clock.ts'
+
+const [a, b, c] = ['a', 'b', 'c'] as MemberId[] as [MemberId, MemberId, MemberId]
+
+/** Creates a `SnapshotStore` over an in-memory database, with a manual clock. */
+function setUp() {
+  const { shop } = memoryStores()
+  const applying = new TestStateMachine(shop).begin()
+  applying.change(replace('lamp'))
+  let nowMs = 0
+  const timers = new Set<{ atMs: number; callback: () => void }>()
+  const clock: Clock = {
+    isStopped: false,
+    monotonicMs: () => nowMs,
+    wallMs: () => nowMs,
+    timer: (delayMs, callback) => {
+      const timer = { atMs: nowMs + delayMs, callback }
+      timers.add(timer)
+      return () => timers.delete(timer)
+    },
+    defer: (callback) => callback(),
+  }
+  let drawn = 0
+  const random: Random = { next: () => 0.5, bytes: (count) => new Uint8Array(count).fill((drawn += 1)) }
+  const made: SnapshotSource[] = []
+  const closed: SnapshotSource[] = []
+  const counting: typeof shop = Object.assign(Object.create(shop) as typeof shop, {
+    snapshot: async (kind: 'full' | 'catalog') => {
+      const source = await shop.snapshot(kind)
+      const close = source.close.bind(source)
+      source.close = async () => {
+        closed.push(source)
+        await close()
+      }
+      made.push(source)
+      return source
+    },
+  })
+  const ignore = (): void => undefined
+  const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
+  const options = { clock, random, logger, shop: counting }
+  const shelf = new SnapshotStore(options)
+  const pass = (ms: number): void => {
+    nowMs += ms
+    for (const timer of timers) {
+      if (timer.atMs > nowMs) continue
+      timers.delete(timer)
+      timer.callback()
+    }
+  }
+  return { shelf, options, applying, made, closed, pass }
+}
+
+test('concurrent readers share one snapshot, which is deleted with its last reader', async () => {
+  const { shelf, made, closed } = setUp()
+  const [first, second] = await Promise.all([shelf.open('full', a), shelf.open('full', b)])
+  const third = await shelf.open('full', c)
+  expect([made.length, new Set([first.id, second.id, third.id]).size]).toEqual([1, 3])
+  await shelf.open('catalog', a)
+  expect(made).toHaveLength(2)
+  for (const { id } of [first, second]) shelf.close(id)
+  expect(closed).toEqual([])
+  shelf.close(third.id)
+  expect(closed).toEqual([first.source])
+})
+
+test('a snapshot can be read only by the member it was opened for', async () => {
+  const { shelf } = setUp()
+  const { id, source } = await shelf.open('full', a)
+  expect(await shelf.read(a, id, 0, 8)).toEqual(await source.read(0, 8))
+  await expect(shelf.read(b, id, 0, 8)).rejects.toThrow(SoukError)
+  shelf.close(id)
+  await expect(shelf.read(a, id, 0, 8)).rejects.toThrow('no such snapshot')
+})
+
+test('entries after a snapshot are pinned while it is read, and until its reader expires', async () => {
+  const { shelf, applying, pass } = setUp()
+  const { id } = await shelf.open('full', a)
+  const index = applying.index
+  applying.change(replace('chair'))
+  pass(10_000)
+  await shelf.open('catalog', b)
+  expect([shelf.pinnedIndex(), shelf.pinnedVersion()]).toEqual([index, 1])
+  pass(25_000)
+  expect([shelf.pinnedIndex(), shelf.pinnedVersion()]).toEqual([null, 2])
+  await expect(shelf.read(a, id, 0, 8)).rejects.toThrow('no such snapshot')
+  pass(10_000)
+  expect(shelf.pinnedVersion()).toBeNull()
+})
+
+test('entries after a snapshot stay pinned however long the receiver takes to install it', async () => {
+  const { shelf, options, applying, pass } = setUp()
+  // The member has read the whole snapshot, and responds once it is installed.
+  const ask = (_to: MemberId, _request: unknown, { timeoutMs }: { timeoutMs: number }): Promise<never> =>
+    new Promise((_resolve, reject) => {
+      options.clock.timer(timeoutMs, () => reject(new SoukError('outcome-unknown', 'no answer')))
+    })
+  const rpc = { ask, answer: () => undefined }
+  const snapshots = new SnapshotTransfer({
+    ...options,
+    shelf,
+    rpc,
+    failureDetector: { alive: () => true },
+  } as unknown as ConstructorParameters<typeof SnapshotTransfer>[0])
+  const { id } = await shelf.open('full', a)
+  await shelf.read(a, id, 0, 8)
+  snapshots.send(a).catch(() => undefined)
+  for (let passedMs = 0; passedMs < 50_000; passedMs += 10_000) {
+    await new Promise(setImmediate)
+    pass(10_000)
+  }
+  expect(shelf.pinnedIndex()).toBe(applying.index)
+})
+
+test('a returning reader resumes its full snapshot; a rejected snapshot is not shared', async () => {
+  const { shelf, applying, made, pass } = setUp()
+  const first = await shelf.open('full', a)
+  pass(20_000)
+  expect((await shelf.open('full', a)).id).toBe(first.id)
+  applying.change(replace('chair'))
+  shelf.reject(first.id)
+  const second = await shelf.open('full', a)
+  expect([made.length, second.source.catalog.version]).toEqual([2, 2])
+})
+
+test('an old snapshot is not shared, and the number of snapshots is limited', async () => {
+  const { shelf, made, pass } = setUp()
+  const ids: string[] = []
+  for (const member of ['1', '2', '3', '4'] as MemberId[]) {
+    ids.push((await shelf.open('full', member)).id)
+    pass(11_000)
+    for (const id of ids) shelf.keepAlive(id)
+  }
+  await expect(shelf.open('full', a)).rejects.toMatchObject({ code: 'overloaded' })
+  expect(made).toHaveLength(4)
+  shelf.stop()
+  expect(shelf.pinnedIndex()).toBeNull()
+})

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest'
+import { createIdleCollector, processHeap } from '../../../node/process/idle-gc.ts'
+
+const mebibyte = 1024 * 1024
+
+test('garbage is collected once when the node goes idle after a busy period', () => {
+  const heap = { bytes: 60 * mebibyte, collections: 0 }
+  const look = createIdleCollector({
+    sizeBytes: () => heap.bytes,
+    collect: () => {
+      heap.bytes = 50 * mebibyte
+      heap.collections += 1
+    },
+  })
+  const looks = (count: number, loadPercent: number): number => {
+    for (let done = 0; done < count; done += 1) look(loadPercent)
+    return heap.collections
+  }
+  expect(looks(60, 1)).toBe(1)
+  heap.bytes = 120 * mebibyte
+  expect(looks(60, 1)).toBe(1)
+  expect(looks(60, 50)).toBe(1)
+  expect(looks(5, 1)).toBe(1)
+  expect(looks(1, 50)).toBe(1)
+  expect(looks(60, 1)).toBe(2)
+  heap.bytes += 5 * mebibyte
+  expect(looks(60, 50)).toBe(2)
+  expect(looks(60, 1)).toBe(2)
+})
+
+test('collecting shrinks this process’s heap', () => {
+  const { sizeBytes, collect } = processHeap()
+  let garbage: unknown[] = Array.from({ length: 1_000_000 }, (_, place) => ({ place }))
+  const fullBytes = sizeBytes()
+  expect(garbage.length).toBe(1_000_000)
+  garbage = []
+  collect()
+  expect(sizeBytes()).toBeLessThan(fullBytes)
+})

@@ -1,0 +1,354 @@
+import { topics } from '../../../../node/messages.ts'
+import { describe, expect, test, vi } from 'vitest'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { CommandId, MemberId, UserId } from '../../../../node/util/ids.ts'
+import { dayMs, createGuestId, isGuest } from '../../../../node/util/ids.ts'
+import type { NodeApi } from '../../../../node/api.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+import { startCluster, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+
+const email = 'ada@example.test'
+const password = 'correct horse'
+
+type Users = NodeApi['users']
+
+async function begin(nodes = 1): Promise<{ cluster: SimulatedCluster; users: Users }> {
+  const cluster = await startCluster({ nodes })
+  return { cluster, users: cluster.host('n1').api.users }
+}
+
+/** Checks a token of a user who has no other revocations. */
+function isRevoked(users: Users, id: string): boolean {
+  return users.isRevoked({ id, user: 'gnobody' as UserId, since: 0 })
+}
+
+describe('guests', () => {
+  test('get an id and a home server', async () => {
+    const cluster = await startCluster({ nodes: 2 })
+    const { user, assignment } = await cluster.run(cluster.host('n1').api.users.createGuest())
+    expect(user.kind).toBe('guest')
+    expect(isGuest(user.id)).toBe(true)
+    expect(assignment.serverSet).toContainEqual(assignment.home)
+  })
+
+  test('get an id whose server set has a live member, in a bounded number of attempts', async () => {
+    const nodeConfig = { serverSetSize: 1 }
+    const cluster = await stockedCluster(2, { hasOwnVoters: true, nodeConfig })
+    const [dead, alive, asked] = cluster.hosts as [Host, Host, Host]
+    dead.kill()
+    await cluster.waitFor('its death is known', () => !asked.parts.failureDetector.alive(dead.id))
+    for (let count = 0; count < 20; count += 1) {
+      const { assignment } = await cluster.run(asked.api.users.createGuest())
+      expect(assignment.home.node).toBe(alive.name)
+    }
+    alive.kill()
+    const { homes } = asked.parts
+    const draw = vi.spyOn(homes, 'serverSet')
+    await expect(cluster.run(asked.api.users.createGuest())).rejects.toMatchObject({ code: 'no-home' })
+    expect(draw.mock.calls.length).toBeGreaterThan(1)
+    expect(draw.mock.calls.length).toBeLessThan(200)
+  })
+
+  test('expire after the limit; accounts never do', async () => {
+    const { cluster, users } = await begin()
+    cluster.setLogTime(0)
+    const bornDaysAgo = (days: number): UserId =>
+      createGuestId(wallStartMs + cluster.nowMs - days * dayMs, cluster.random.bytes(12))
+    expect([0, 30, 31, 400].map((days) => users.isExpired(bornDaysAgo(days)))).toEqual([
+      false,
+      false,
+      true,
+      true,
+    ])
+    expect(users.isExpired(cluster.account())).toBe(false)
+  })
+})
+
+describe('accounts', () => {
+  test('one account per normalized e-mail; login works on another node', async () => {
+    const cluster = await startCluster({ nodes: 2 })
+    const [one, two] = cluster.hosts.map(({ api }) => api.users) as [Users, Users]
+    const { user } = await cluster.run(one.register({ email: ' Ada@Example.test ', password, name: ' Ada ' }))
+    expect(user).toEqual({ id: user.id, kind: 'account', email: 'ada@example.test', name: 'Ada' })
+    await expect(
+      cluster.run(two.register({ email: 'ADA@example.TEST', password: 'another one' })),
+    ).rejects.toMatchObject({ code: 'email-taken' })
+    const again = await cluster.run(two.logIn({ email: 'ada@EXAMPLE.test', password }))
+    expect(again.user).toEqual(user)
+    expect((await cluster.run(two.describe(user.id))).user).toEqual(user)
+  })
+
+  test('decomposed and composed letters are the same e-mail', async () => {
+    const { cluster, users } = await begin()
+    await cluster.run(users.register({ email: 'rene\u0301@example.test', password }))
+    await expect(
+      cluster.run(users.register({ email: 'ren\u00e9@example.test', password })),
+    ).rejects.toMatchObject({ code: 'email-taken' })
+  })
+
+  test('a retry with the same id gets the same account', async () => {
+    const { cluster, users } = await begin()
+    const input = { email, password, id: 'account:1' as CommandId }
+    const first = await cluster.run(users.register(input))
+    expect((await cluster.run(users.register(input))).user).toEqual(first.user)
+  })
+
+  test('a retry after an erasure creates one new account; a retry after a password change is rejected', async () => {
+    const { cluster, users } = await begin()
+    const input = { email, password, id: 'account:1' as CommandId }
+    const erased = (await cluster.run(users.register(input))).user.id
+    await cluster.run(users.deleteAccount({ user: erased, password }))
+    const { user } = await cluster.run(users.register(input))
+    expect(user.id).not.toBe(erased)
+    expect((await cluster.run(users.register(input))).user).toEqual(user)
+    await cluster.run(users.changePassword({ user: user.id, current: password, password: 'battery staple' }))
+    await expect(cluster.run(users.register(input))).rejects.toMatchObject({ code: 'email-taken' })
+  })
+
+  test('a registration that commits but finds no home server is not reported as rejected, and can be retried', async () => {
+    const { cluster, users } = await begin(3)
+    const input = { email, password, id: 'register-1' as CommandId }
+    const { homes } = cluster.host('n1').parts
+    const assign = vi.spyOn(homes, 'assign').mockRejectedValue(new SoukError('no-home', 'nobody'))
+    await expect(cluster.run(users.register(input))).rejects.toMatchObject({ code: 'outcome-unknown' })
+    assign.mockRestore()
+    const { user } = await cluster.run(users.register(input))
+    expect((await cluster.run(users.logIn({ email: input.email, password }))).user).toEqual(user)
+  })
+
+  test('invalid input never reaches the log', async () => {
+    const { cluster, users } = await begin()
+    const run = vi.spyOn(cluster.host('n1').parts.log, 'propose')
+    for (const wrong of ['x', `${'x'.repeat(260)}@example.test`]) {
+      await expect(cluster.run(users.register({ email: wrong, password }))).rejects.toMatchObject({
+        code: 'invalid-request',
+      })
+    }
+    expect(run.mock.calls).toEqual([])
+  })
+
+  test('an unknown e-mail is indistinguishable from a wrong password', async () => {
+    const { cluster, users } = await begin()
+    await cluster.run(users.register({ email, password }))
+    const verify = vi.spyOn(cluster.host('n1').parts.hasher, 'verify')
+    const failing = async (address: string, given: string): Promise<unknown> => {
+      verify.mockClear()
+      const end = cluster.run(users.logIn({ email: address, password: given })).catch((one: unknown) => one)
+      const error: unknown = await end
+      // The same work is done in either case.
+      expect(verify).toHaveBeenCalledTimes(1)
+      return error
+    }
+    const wrongPassword = await failing('ada@example.test', 'wrong')
+    const wrongAddress = await failing('bob@example.test', password)
+    const overlong = await failing(`${'x'.repeat(300)}@example.test`, password)
+    expect(wrongPassword).toMatchObject({ code: 'unauthorized' })
+    expect(wrongAddress).toEqual(wrongPassword)
+    expect(overlong).toEqual(wrongPassword)
+  })
+
+  test('without a quorum, login fails and profiles come from a stale read', async () => {
+    const { cluster, users } = await begin(2)
+    const { user } = await cluster.run(users.register({ email, password }))
+    await cluster.waitForVoters()
+    cluster.host('n2').kill()
+    await expect(cluster.run(users.logIn({ email, password }))).rejects.toMatchObject({
+      code: 'no-primary',
+    })
+    expect((await cluster.run(users.describe(user.id))).user).toEqual(user)
+  })
+
+  test('describing a deleted account fails', async () => {
+    const cluster = await startCluster({ nodes: 1 })
+    const user = cluster.account()
+    await expect(cluster.run(cluster.host('n1').api.users.describe(user))).rejects.toMatchObject({
+      code: 'unauthorized',
+    })
+  })
+})
+
+describe('account changes', () => {
+  test('changing the password requires the current one', async () => {
+    const cluster = await startCluster({ nodes: 2 })
+    const [one, two] = cluster.hosts.map(({ api }) => api.users) as [Users, Users]
+    const { user } = await cluster.run(one.register({ email, password }))
+    const change = (current: string): Promise<number> =>
+      cluster.run(two.changePassword({ user: user.id, current, password: 'battery staple' }))
+    await expect(change('wrong')).rejects.toMatchObject({ code: 'forbidden' })
+    await change(password)
+    await expect(change(password)).rejects.toMatchObject({ code: 'forbidden' })
+    await expect(cluster.run(one.logIn({ email, password }))).rejects.toMatchObject({
+      code: 'unauthorized',
+    })
+    await cluster.run(one.logIn({ email, password: 'battery staple' }))
+  })
+
+  test('one of two concurrent password changes is rejected', async () => {
+    const { cluster, users } = await begin()
+    const { user } = await cluster.run(users.register({ email, password }))
+    const change = (by: string) =>
+      users.changePassword({ user: user.id, current: password, password: `battery ${by}` })
+    const outcomes = await cluster.run(Promise.allSettled([change('one'), change('other')]))
+    expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'conflict' } }])
+  })
+
+  test('erasure requires the password and frees the e-mail', async () => {
+    const { cluster, users } = await begin(2)
+    const { user } = await cluster.run(users.register({ email, password }))
+    await expect(
+      cluster.run(users.deleteAccount({ user: user.id, password: 'wrong' })),
+    ).rejects.toMatchObject({
+      code: 'forbidden',
+    })
+    await cluster.run(users.deleteAccount({ user: user.id, password }))
+    await expect(cluster.run(users.describe(user.id))).rejects.toMatchObject({ code: 'unauthorized' })
+    await expect(cluster.run(users.deleteAccount({ user: user.id, password }))).rejects.toMatchObject({
+      code: 'unauthorized',
+    })
+    const again = await cluster.run(users.register({ email, password }))
+    expect(again.user.id).not.toBe(user.id)
+  })
+
+  test('are not available to guests', async () => {
+    const { cluster, users } = await begin()
+    await expect(
+      cluster.run(users.changePassword({ user: cluster.guest(), current: password, password })),
+    ).rejects.toMatchObject({ code: 'forbidden' })
+  })
+})
+
+describe('a guest’s cart', () => {
+  async function absorbing() {
+    const cluster = await startCluster({ nodes: 1 })
+    cluster.setLogTime(0)
+    const { api, parts } = cluster.host('n1')
+    const absorbs = vi.spyOn(parts.carts, 'absorbGuest').mockResolvedValue()
+    return { cluster, users: api.users, absorbs }
+  }
+
+  test('is merged at registration and at login, unless it has expired', async () => {
+    const { cluster, users, absorbs } = await absorbing()
+    const [first, second] = [cluster.guest(), cluster.guest()]
+    const old = createGuestId(wallStartMs - 31 * dayMs, cluster.random.bytes(12))
+    const { user } = await cluster.run(users.register({ email, password, guest: first }))
+    await cluster.run(users.logIn({ email, password, guest: second }))
+    await cluster.run(users.logIn({ email, password, guest: old }))
+    expect(absorbs.mock.calls).toEqual([
+      [first, user.id],
+      [second, user.id],
+    ])
+  })
+
+  test('is merged later if its home server is unreachable; the login succeeds', async () => {
+    const { cluster, users, absorbs } = await absorbing()
+    absorbs.mockRejectedValue(new SoukError('no-home', 'away'))
+    const guest = cluster.guest()
+    const { user } = await cluster.run(users.register({ email, password, guest }))
+    await cluster.runFor(20_000)
+    absorbs.mockReset().mockResolvedValue()
+    expect(await cluster.until(() => absorbs.mock.calls.length > 0)).toBe(true)
+    await cluster.runFor(60_000)
+    expect(absorbs.mock.calls).toEqual([[guest, user.id]])
+  })
+})
+
+describe('logout', () => {
+  test('takes effect locally at once, survives a restart, and spreads to other nodes', async () => {
+    const cluster = await startCluster({ nodes: 2 })
+    const [one, two] = cluster.hosts as [Host, Host]
+    one.api.users.revoke('token', wallStartMs + dayMs)
+    expect([one, two].map(({ api }) => isRevoked(api.users, 'token'))).toEqual([true, false])
+    await cluster.waitFor('the other knows', () => isRevoked(two.api.users, 'token'))
+    for (const host of cluster.hosts) {
+      host.kill()
+      expect(isRevoked(host.start().api.users, 'token')).toBe(true)
+    }
+    expect(isRevoked(one.api.users, 'other')).toBe(false)
+  })
+
+  test('spreads by gossip without a primary, and reaches the log once there is one, even after a crash', async () => {
+    const cluster = await stockedCluster(2, { hasOwnVoters: true })
+    const [one, two, ...voters] = cluster.hosts as [Host, Host, ...Host[]]
+    const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
+    for (const voter of voters) voter.kill()
+    for (const id of ids) one.api.users.revoke(id, wallStartMs + dayMs)
+    await cluster.waitFor('all are told', () => ids.every((id) => isRevoked(two.api.users, id)))
+    for (const host of [one, two]) host.kill()
+    one.start()
+    const run = vi.spyOn(one.parts.log, 'propose')
+    for (const voter of voters) voter.start()
+    const isLogged = (): boolean => voters.every(({ api }) => ids.every((id) => isRevoked(api.users, id)))
+    expect(await cluster.until(isLogged)).toBe(true)
+    await cluster.runFor(10_000)
+    const publish = vi.spyOn(one.parts.transport, 'publish')
+    run.mockClear()
+    await cluster.runFor(10_000)
+    expect(publish.mock.calls.filter(([topic]) => topic === 'revocations')).toEqual([])
+    expect(run.mock.calls.filter(([, { kind }]) => kind === 'tokens.revoke')).toEqual([])
+  })
+
+  test('invalid revocations are neither stored nor relayed; valid ones are never dropped', async () => {
+    const cluster = await startCluster({ nodes: 1 })
+    const { api, parts } = cluster.host('n1')
+    const hear = (...tokens: { id: string; expiresAtMs: number }[]) =>
+      parts.rpc.validate('revocations', { tokens }, 'other' as MemberId)
+    const laterMs = wallStartMs + dayMs
+    expect(hear()).toBe('ignore')
+    expect(hear({ id: 'a', expiresAtMs: wallStartMs - 10_000 })).toBe('ignore')
+    expect(hear({ id: 'b', expiresAtMs: 1e300 })).toBe('ignore')
+    expect(topics.revocations.safeParse({ tokens: [{ id: '', expiresAtMs: laterMs }] }).success).toBe(false)
+    expect(isRevoked(api.users, 'b')).toBe(false)
+    for (let batch = 0; batch < 300; batch += 1)
+      hear(
+        ...Array.from({ length: 100 }, (_, number) => ({ id: `t-${batch}-${number}`, expiresAtMs: laterMs })),
+      )
+    expect(['t-0-0', 't-299-99'].map((id) => isRevoked(api.users, id))).toEqual([true, true])
+  })
+
+  test('expired revocations are purged after the grace period', async () => {
+    const { cluster, users } = await begin()
+    users.revoke('token', wallStartMs + 1_000)
+    cluster.setLogTime(6 * dayMs)
+    await cluster.runFor(1_300_000)
+    expect(isRevoked(users, 'token')).toBe(true)
+    cluster.setLogTime(8 * dayMs)
+    expect(await cluster.until(() => !isRevoked(users, 'token'), 1_300_000)).toBe(true)
+  })
+})
+
+describe('events', () => {
+  test('reach the user’s listeners until they unsubscribe', async () => {
+    const cluster = await startCluster({ nodes: 1 })
+    const [ada, bob] = [cluster.guest(), cluster.guest()]
+    const { events } = cluster.host('n1').parts
+    const heard: string[] = []
+    const listener = (): void => void heard.push('ada')
+    const stops = [events.subscribe(ada, listener), events.subscribe(ada, listener)]
+    events.subscribe(bob, () => heard.push('bob'))
+    const event = { kind: 'order', data: { id: 'o' } } as never
+    events.emit(ada, event)
+    expect(heard).toEqual(['ada', 'ada'])
+    for (const stop of [...stops, ...stops]) stop()
+    expect(events.hasListener(ada)).toBe(false)
+    events.emit(ada, event)
+    events.stop()
+    events.emit(bob, event)
+    expect(heard).toEqual(['ada', 'ada'])
+  })
+
+  test('a throwing listener does not block the others, and its error surfaces', async () => {
+    const { events } = (await startCluster({ nodes: 1 })).host('n1').parts
+    const heard: string[] = []
+    const ada = 'gada' as UserId
+    events.subscribe(ada, () => {
+      throw new Error('a bug')
+    })
+    const stop = events.subscribe(ada, ({ kind }) => heard.push(kind))
+    const event = { kind: 'order', data: { id: 'o' } } as never
+    expect(() => events.emit(ada, event)).toThrow('a bug')
+    expect(heard).toEqual(['order'])
+    stop()
+  })
+})

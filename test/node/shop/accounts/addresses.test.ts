@@ -1,0 +1,156 @@
+/** Saved addresses, and the orders of linked guests. */
+import { describe, expect, test } from 'vitest'
+import type { Address } from '../../../../node/shop/accounts/account.ts'
+import { addressesMax } from '../../../../node/shop/accounts/account.ts'
+import type { CommandBody } from '../../../../node/core/log/commands.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { createStateMachine, orderId, otherUser, replace, user, variant } from '../../../fixtures/stores.ts'
+import { newCustomer } from '../orders/customer.ts'
+
+const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
+const address: Address = {
+  name: 'Ada',
+  address: 'Lane 1',
+  postalCode: '10117',
+  city: 'Berlin',
+  country: 'DE',
+}
+const erase = { kind: 'account.delete', user, previousHash: 'h1' } as const
+const guest = `g1-${'0'.repeat(24)}` as UserId
+
+describe('commands', () => {
+  test('addresses are saved, replaced and deleted, and erased with the account', () => {
+    const world = createStateMachine()
+    const { shop } = world
+    const run = (body: CommandBody) => world.run(body)
+    const save = (id: string, more: Address = {}): CommandBody => ({
+      kind: 'address.save',
+      user,
+      address: { ...address, ...more, id },
+    })
+    expect(run(save('home')).result).toMatchObject({ code: 'not-found' })
+    run({ kind: 'account.create', account })
+    const before = shop.accounts.digest()
+    run(save('home'))
+    run(save('work', { city: 'Potsdam' }))
+    run(save('home', { phone: '030 1' }))
+    expect(shop.belongings.addresses(user)).toEqual([
+      { ...address, phone: '030 1', id: 'home' },
+      { ...address, city: 'Potsdam', id: 'work' },
+    ])
+    for (let count = 2; count < addressesMax; count += 1) run(save(`a${count}`))
+    expect([run(save('more')).result, run(save('home')).result]).toMatchObject([
+      { code: 'conflict' },
+      { ok: true },
+    ])
+    for (const { id } of shop.belongings.addresses(user)) run({ kind: 'address.delete', user, id })
+    expect(shop.accounts.digest()).toBe(before)
+    run(save('home'))
+    run(erase)
+    expect([shop.belongings.addresses(user), shop.accounts.digest()]).toEqual([[], '0'.repeat(64)])
+  })
+
+  test('a guest’s orders, including later ones, belong to the first linked account', () => {
+    const world = createStateMachine()
+    const { shop } = world
+    const run = (body: CommandBody) => world.run(body)
+    world.change(replace('lamp', { variants: [variant('lamp-sku')] }))
+    const contact = { name: 'Ada' }
+    world.place({ user: guest, contact })
+    run({ kind: 'account.create', account })
+    run({ kind: 'account.create', account: { ...account, id: otherUser, email: 'eve@example.test' } })
+    run({ kind: 'guest.adopt', guest, account: user })
+    run({ kind: 'guest.adopt', guest, account: otherUser })
+    world.place({ id: orderId(2), tags: ['k:late' as never], user: guest, contact })
+    const ordersOf = (owner: UserId): string[] =>
+      shop.orders.page({ user: owner, limit: 9 }).items.map(({ id }) => id)
+    expect([ordersOf(user), ordersOf(otherUser)]).toEqual([[orderId(2), orderId(1)], []])
+    const cancel = { kind: 'order.status', order: orderId(1), status: 'cancelled', by: 'user' } as const
+    expect(run({ ...cancel, user: otherUser }).result).toMatchObject({ code: 'not-found' })
+    expect(run({ ...cancel, user }).result).toMatchObject({ ok: true })
+    run(erase)
+    // An order can ship after its customer was erased.
+    run({ kind: 'order.ship', order: orderId(2), seen: 'placed', shipment: { tracking: '0034' } })
+    const { items } = shop.orders.page({ limit: 9 })
+    expect(items).toHaveLength(2)
+    for (const order of items) expect([order.contact, order.shipment]).toEqual([undefined, undefined])
+  })
+})
+
+test('a guest who registers after ordering sees the order on any node', async () => {
+  const customer = await newCustomer(2)
+  const { cluster } = customer
+  await customer.add()
+  const { order } = await customer.place('key-1', { contact: { name: 'Ada' } })
+  const registration = { email: account.email, password: 'correct horse', guest: customer.user }
+  const { user: own } = await cluster.run(customer.home.api.users.register(registration))
+  for (const { api } of cluster.hosts) {
+    const { items } = await cluster.run(api.orders.list({ user: own.id, limit: 9 }))
+    expect(items).toMatchObject([{ id: order.id, user: own.id, contact: { name: 'Ada' } }])
+    expect((await cluster.run(api.orders.get(order.id, own.id))).order.user).toBe(own.id)
+  }
+  expect(await cluster.run(customer.home.api.orders.cancel(own.id, order.id))).toMatchObject({
+    status: 'cancelled',
+    user: own.id,
+  })
+})
+
+test('erasing an account deletes its guest’s cart', async () => {
+  const customer = await newCustomer(2)
+  const { cluster } = customer
+  await customer.add()
+  customer.loseVoters()
+  const { order } = await customer.place('key-1', { contact: { name: 'Ada' } })
+  expect(order.status).toBe('pending')
+  customer.regainVoters()
+  await cluster.waitFor('the order is decided', () => customer.outbox().length === 0)
+  const password = 'correct horse'
+  const { users } = customer.home.api
+  const registration = { email: account.email, password, guest: customer.user }
+  const { user: own } = await cluster.run(users.register(registration))
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
+  const holders = (): Host[] => customer.homes.filter(({ parts }) => parts.carts.peek(customer.user) !== null)
+  expect(holders()).toHaveLength(2)
+  await cluster.run(users.deleteAccount({ user: own.id, password }))
+  expect(await cluster.until(() => holders().length === 0)).toBe(true)
+})
+
+test('while a member runs an older release, addresses are one text and there is no address book', async () => {
+  const customer = await newCustomer()
+  const { cluster, home } = customer
+  const older = customer.voters[1] as Host
+  older.kill()
+  const { log } = home.parts
+  await cluster.run(log.propose(log.freshCommandId(), { kind: 'member.update', id: older.id, level: 6 }))
+  const isOlder = () => home.parts.members.list().some(({ level }) => level === 6)
+  await cluster.waitFor('the home knows', isOlder)
+  await customer.add()
+  const request = { contact: { ...address, email: 'ada@example.test' } }
+  const { order } = await customer.place('key-1', request)
+  const text = 'Lane 1\n10117 Berlin\nDE'
+  expect(order.contact).toEqual({ name: 'Ada', email: 'ada@example.test', address: text })
+  const own = (
+    await cluster.run(home.api.users.register({ email: 'ada@example.test', password: 'x'.repeat(9) }))
+  ).user
+  expect(await cluster.run(home.api.addresses.list(own.id))).toEqual([])
+  older.start()
+  await cluster.waitFor('all run this release', () => !isOlder())
+  // The same request is the same order, before and after the upgrade.
+  expect((await customer.place('key-1', request)).order.id).toBe(order.id)
+})
+
+test('an account sees its guest’s pending order, which still gets placed', async () => {
+  const customer = await newCustomer()
+  const { cluster, home } = customer
+  cluster.mayLog = /Orders are waiting/
+  const own = cluster.account()
+  await customer.add()
+  customer.loseVoters()
+  const { order } = await customer.place('key-1')
+  await cluster.run(home.parts.carts.absorbGuest(customer.user, own))
+  const found = await cluster.run(home.api.orders.get(order.id, own))
+  expect(found.order).toMatchObject({ status: 'pending', user: own })
+  customer.regainVoters()
+  await cluster.waitFor('it is placed', () => customer.decided()[0]?.status === 'placed')
+})

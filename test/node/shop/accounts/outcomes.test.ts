@@ -1,0 +1,43 @@
+/** A node reports the true outcome of a change to an account. */
+import { expect, test } from 'vitest'
+import { dayMs } from '../../../../node/util/ids.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+
+const email = 'ada@example.test'
+const password = 'correct horse'
+
+test('a password change succeeds on a node whose disk is too full to apply it', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  const primary = cluster.primary as Host
+  const asked = cluster.hosts.find((host) => host !== primary) as Host
+  const elsewhere = primary.api.users
+  const { user } = await cluster.run(elsewhere.register({ email, password }))
+  asked.running.disk.fill(['shop'])
+  const next = 'battery staple'
+  const change = asked.api.users.changePassword({
+    user: user.id,
+    current: password,
+    password: next,
+  })
+  await cluster.run(change)
+  const { user: known } = await cluster.run(elsewhere.logIn({ email, password: next }))
+  expect(known.id).toBe(user.id)
+})
+
+test('a gossiped logout reaches all nodes even if its origin never returns', async () => {
+  const cluster = await startCluster({ nodes: 6, eligible: 3 })
+  const [a, b, c, asked, other, away] = cluster.hosts as [Host, Host, Host, Host, Host, Host]
+  const session = { id: 'stolen', user: 'gx' as UserId, since: 0 }
+  const isOverAt = (host: Host): boolean => host.api.users.isRevoked(session)
+  const primary = cluster.primary as Host
+  const second = [a, b, c].find((host) => host !== primary) as Host
+  for (const host of [away, primary, second]) host.kill()
+  asked.api.users.revoke('stolen', asked.running.clock.wallMs() + 30 * dayMs)
+  await cluster.waitFor('it is heard of', () => isOverAt(other))
+  asked.kill()
+  for (const host of [primary, second, away]) host.start()
+  await cluster.waitFor('all know it', () => [a, b, c, other, away].every(isOverAt))
+  expect(asked.isUp).toBe(false)
+})

@@ -1,0 +1,369 @@
+/** Anti-entropy: through the primary, to new members, away from old ones, and from guests to accounts. */
+import { describe, expect, test } from 'vitest'
+import type { CartDocument } from '../../../../crdt/cart.ts'
+import { dayMs } from '../../../../node/util/ids.ts'
+import type { Sku, UserId } from '../../../../node/util/ids.ts'
+import { cartsPerMessageMax } from '../../../../node/shop/carts/messages.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { slowDown } from '../../../fixtures/slow-disk.ts'
+import { storedCart } from '../../../fixtures/stored-cart.ts'
+
+let cluster: SimulatedCluster
+
+const settled = (): boolean => cluster.areCartsSettled()
+
+const holders = (user: UserId): string[] =>
+  cluster.hosts.filter((node) => node.stores.local.carts.head(user) !== null).map(({ name }) => name)
+const serverSetNames = (user: UserId): string[] =>
+  cluster
+    .serverSet(user)
+    .map(({ name }) => name)
+    .sort()
+
+async function shoppers(count: number): Promise<UserId[]> {
+  const users = Array.from({ length: count }, () => cluster.guest())
+  for (const user of users) await cluster.add(user, cluster.host('n1'))
+  await cluster.waitFor('all is delivered', settled)
+  return users
+}
+
+describe('sync', () => {
+  test('the primary relays a change to a member that the home server can’t reach', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const user = cluster.guest()
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    await cluster.waitFor('all is delivered', settled)
+    const other = cluster.serverSet(user).find((one) => one !== node) as Host
+    cluster.cut(node, other)
+    await cluster.add(user, node)
+    expect(node.parts.carts.counts().undelivered).toBe(1)
+    expect(await cluster.until(() => other.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
+    expect(await cluster.until(settled, 10_000)).toBe(true)
+  })
+
+  test('batches the changes of many carts into one message per destination', async () => {
+    // Its capacity makes it the home server of nearly all these users.
+    cluster = await stockedCluster(4, { hasOwnVoters: true, capacities: [100] })
+    const cartsCount = cartsPerMessageMax
+    const home = cluster.host('n1')
+    const users = Array.from({ length: cartsCount }, () => cluster.findGuestWithServerSet('n1'))
+    for (const user of users) await cluster.run(home.parts.homes.adopt(user, { epoch: 1, home: home.id }))
+    for (const user of users) await cluster.add(user, home)
+    await cluster.waitFor('all is delivered', settled)
+    await cluster.runFor(10_000)
+    cluster.sent.length = 0
+    // Cut off one member, so that the primary has to relay.
+    const far = cluster.host('n2')
+    cluster.cut(home, far)
+    await Promise.all(users.map(async (user) => await cluster.add(user, home)))
+    await cluster.runFor(1.5 * home.nodeConfig.cartSyncIntervalMs)
+    const syncs = cluster.sent.filter(({ request, from }) => request.kind === 'cart-sync' && from === home.id)
+    const brought = new Set(
+      syncs
+        .flatMap(({ request }) => (request.kind === 'cart-sync' ? request.items : []))
+        .map(({ user }) => user),
+    )
+    // Some users may have been rebalanced meanwhile.
+    const stayed = users.filter((user) => home.parts.homes.isHome(user))
+    expect(stayed.filter((user) => !brought.has(user))).toEqual([])
+    expect(brought.size).toBeGreaterThan(0.9 * cartsCount)
+    // A round sends one probe and one batch for up to 100 carts. A second round may overlap with the changes.
+    expect(syncs.length).toBeLessThanOrEqual(4)
+    const primary = cluster.primary as Host
+    const brings = cluster.hosts.map(
+      (member) =>
+        cluster.sent.filter(
+          ({ request, from, to }) => request.kind === 'cart-push' && from === primary.id && to === member.id,
+        ).length,
+    )
+    const all = cluster.sent.filter(({ request }) => request.kind === 'cart-sync')
+    expect(Math.max(...brings)).toBeLessThanOrEqual(all.length)
+    expect(brings[cluster.hosts.indexOf(far)]).toBeGreaterThan(0)
+  })
+
+  test('a primary outside the server set keeps no replica', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const user = cluster.guest()
+    await cluster.add(user, cluster.host('n1'))
+    const isSynced = (): boolean => cluster.sent.some(({ request }) => request.kind === 'cart-sync')
+    expect(await cluster.until(isSynced, 10_000)).toBe(true)
+    expect(await cluster.until(settled, 20_000)).toBe(true)
+    expect(holders(user)).toEqual(['n1', 'n2', 'n3'])
+  })
+
+  test('goes directly while there is no primary', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const voters = cluster.hosts.slice(3)
+    for (const voter of voters) voter.kill()
+    const user = cluster.guest()
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    const set = serverSetNames(user)
+    const lagging = cluster.host(set.find((name) => name !== node.name) as string)
+    lagging.kill()
+    await cluster.add(user, node)
+    lagging.start()
+    expect(await cluster.until(() => lagging.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
+  })
+
+  test('sends nothing while nothing changes, even if a member is down', async () => {
+    cluster = await stockedCluster(3)
+    const user = cluster.guest()
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    const other = cluster.hosts.find((one) => one !== node && one.name !== 'n1') as Host
+    other.kill()
+    await cluster.add(user, node)
+    await cluster.runFor(20_000)
+    cluster.sent.length = 0
+    await cluster.runFor(600_000)
+    expect(cluster.sent.filter(({ request }) => request.kind.startsWith('cart-')).length).toBeLessThan(5)
+    expect(node.parts.carts.counts().undelivered).toBe(1)
+  })
+
+  test('the next member replicates what a crashed home server could not', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const user = cluster.guest()
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    await cluster.waitFor('all is delivered', settled)
+    const [near, far] = cluster.serverSet(user).filter((one) => one !== node) as [Host, Host]
+    far.kill()
+    await cluster.add(user, node)
+    node.kill()
+    far.start()
+    expect(await cluster.until(() => far.parts.carts.localView(user)?.total === 2_000, 30_000)).toBe(true)
+    expect(near.parts.carts.localView(user)?.total).toBe(2_000)
+  })
+})
+
+describe('members', () => {
+  test('a new member gets the carts of a removed home server, even those of idle users', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const gone = cluster.host('n2')
+    const users = await shoppers(24)
+    const served = users.filter((user) => gone.parts.homes.record(user)?.home === gone.id)
+    const newcomer = await cluster.replace(gone)
+    // The new member is first in these sets, so it is responsible for carts that it does not have yet.
+    const kept = served.filter((user) => newcomer.parts.homes.serverSet(user)[0] === newcomer.id)
+    expect(kept.length).toBeGreaterThan(0)
+    const isThere = (user: UserId): boolean => newcomer.stores.local.carts.head(user) !== null
+    expect(await cluster.until(() => kept.every(isThere), 60_000)).toBe(true)
+  })
+
+  test('a new member gets a cart from members that disagree about its home server', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const user = cluster.findGuestWithServerSet('n1')
+    cluster.host('n1').loadPercent = 90
+    await cluster.runFor(3_000)
+    const { home } = await cluster.add(user, cluster.host('n2'))
+    const [away, other] = [cluster.host('n1'), cluster.host(home.name === 'n2' ? 'n3' : 'n2')]
+    await cluster.waitFor('all is delivered', settled)
+    home.kill()
+    expect(await cluster.findHome(user, other)).toBe(other)
+    home.start()
+    expect(await cluster.until(settled)).toBe(true)
+    away.kill()
+    // It becomes the home server again; all replicas are current, so nothing is sent.
+    const record = { epoch: 3, home: home.id }
+    for (const { parts } of [home, other]) await cluster.run(parts.homes.adopt(user, record))
+    await cluster.bringBack(away)
+    // This member still believes that the other, live one is the home server.
+    expect(away.parts.homes.record(user)?.home).toBe(other.id)
+    const newcomer = await cluster.replace(home)
+    expect(await cluster.until(() => newcomer.parts.carts.localView(user) !== null)).toBe(true)
+  })
+
+  test('former members drop their replicas only after the new members have them', async () => {
+    cluster = await stockedCluster(3)
+    const users = await shoppers(12)
+    for (let count = 0; count < 2; count += 1) await cluster.join()
+    const isMoved = (): boolean =>
+      users.every((user) => String(holders(user)) === String(serverSetNames(user)))
+    expect(await cluster.until(() => settled() && isMoved(), 120_000)).toBe(true)
+    expect(users.some((user) => serverSetNames(user).includes('n4'))).toBe(true)
+    for (const user of users) {
+      const node = await cluster.findHome(user, cluster.host('n4'))
+      expect(serverSetNames(user)).toContain(node.name)
+      expect(await cluster.run(node.parts.carts.view(user))).toMatchObject({ total: 1_000, complete: true })
+    }
+  })
+
+  test('a slow disk does not stall a node that drops many replicas', async () => {
+    cluster = await stockedCluster(3)
+    const users = await shoppers(40)
+    for (const host of cluster.hosts) slowDown(cluster, host, 500)
+    await cluster.join()
+    const beganAtMs = cluster.nowMs
+    await cluster.waitFor('each cart is where it belongs', () =>
+      users.every((user) => String(holders(user)) === String(serverSetNames(user))),
+    )
+    expect(cluster.nowMs - beganAtMs).toBeLessThan(10_000)
+  })
+
+  test('hands off the carts of shoppers who order continuously', async () => {
+    cluster = await stockedCluster(3)
+    const users = await shoppers(6)
+    const at = cluster.host('n1')
+    for (const host of [cluster.addHost(), cluster.addHost()]) host.start()
+    const isMoved = (): boolean =>
+      users.some((user) => serverSetNames(user).some((name) => name === 'n4' || name === 'n5')) &&
+      users.every((user) => String(holders(user)) === String(serverSetNames(user)))
+    for (let turn = 0; turn < 60 && !isMoved(); turn += 1) {
+      for (const user of users) {
+        await cluster.add(user, at)
+        await cluster.run(at.api.orders.place(user, { key: `${turn}`, hash: '*' }))
+      }
+      await cluster.runFor(500)
+    }
+    expect(isMoved()).toBe(true)
+  })
+
+  test('a node rejects a cart of a server set that it is not in', async () => {
+    cluster = await stockedCluster(5)
+    const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    const cart = storedCart(node.stores.local, user) as CartDocument
+    const bytes = Buffer.from(cart.encode()).toString('base64')
+    const item = { user, record: null, hash: cart.contentHash(), bytes, before: null, holders: [node.id] }
+    const membersVersion = node.parts.members.version()
+    const push = cluster.request(node, cluster.host('n4'), {
+      kind: 'cart-push',
+      items: [item],
+      membersVersion,
+    })
+    const answer = await cluster.run(push)
+    expect(answer).toEqual({ acks: [], records: [], membersVersion })
+    expect(holders(user)).not.toContain('n4')
+    const pull = cluster.request(cluster.host('n5'), node, { kind: 'cart-pull', user, membersVersion })
+    await expect(cluster.run(pull)).rejects.toMatchObject({ code: 'conflict' })
+  })
+
+  test('invalid bytes are rejected and counted, and change nothing', async () => {
+    cluster = await stockedCluster(3)
+    const user = cluster.guest()
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    const other = cluster.hosts.find((one) => one !== node) as Host
+    const before = node.stores.local.carts.head(user)?.hash
+    for (const bytes of ['', 'AAAA', Buffer.from('hello world, this is no cart').toString('base64')]) {
+      const item = { user, record: null, bytes, hash: 'x', before: null, holders: [other.id] }
+      const push = cluster.request(other, node, { kind: 'cart-push', items: [item], membersVersion: 1 })
+      expect((await cluster.run(push)).acks).toEqual([])
+    }
+    expect(node.parts.counters.value('cart_updates_refused_total')).toBe(3)
+    expect(node.stores.local.carts.head(user)?.hash).toBe(before)
+    expect((await cluster.add(user, node)).acks).toBeGreaterThanOrEqual(2)
+  })
+
+  test('a draining node hands off all its users without loss', async () => {
+    cluster = await stockedCluster(3)
+    const users = await shoppers(10)
+    const leaving = cluster.host('n2')
+    expect(leaving.stores.local.records.count(leaving.id)).toBeGreaterThan(0)
+    await cluster.setDraining(leaving, true)
+    expect(await cluster.until(() => leaving.parts.homes.drained(), 20_000)).toBe(true)
+    leaving.kill()
+    for (const user of users) {
+      const node = await cluster.findHome(user, cluster.host('n1'))
+      expect((await cluster.run(node.parts.carts.view(user))).total).toBe(1_000)
+    }
+  })
+
+  test('idle users are rebalanced away from an overloaded node, and don’t move back', async () => {
+    cluster = await stockedCluster(2, { nodeConfig: { idleAfterMs: 5_000 } })
+    const [busy, idle] = cluster.hosts as [Host, Host]
+    idle.kill()
+    for (let count = 0; count < 60; count += 1) await cluster.add(cluster.guest(), busy)
+    idle.start()
+    await cluster.runFor(60_000)
+    const moved = idle.stores.local.records.count(idle.id)
+    expect(moved).toBeGreaterThan(10)
+    expect(moved).toBeLessThan(31)
+    expect(busy.parts.counters.value('migrations_total')).toBe(moved)
+    await cluster.runFor(60_000)
+    expect(idle.stores.local.records.count(idle.id)).toBe(moved)
+  })
+})
+
+describe('guests', () => {
+  test('merging into the account’s cart is idempotent, and includes late additions', async () => {
+    cluster = await stockedCluster(5)
+    const guest = cluster.findGuestWithServerSet('n1', 'n2')
+    const account = cluster.account()
+    const { home: guestHome } = await cluster.add(guest, cluster.host('n3'), 2)
+    await cluster.add(account, cluster.host('n4'), 1)
+    await cluster.run(cluster.host('n5').parts.carts.absorbGuest(guest, account))
+    await cluster.run(cluster.host('n2').parts.carts.absorbGuest(guest, account))
+    const home = await cluster.findHome(account, cluster.host('n1'))
+    expect((await cluster.run(home.parts.carts.view(account))).total).toBe(3_000)
+    expect(guestHome.parts.carts.peek(guest)?.forwardedTo).toBe(account)
+    await cluster.run(guestHome.parts.carts.change(guest, { kind: 'add', sku: 'SHADE' as Sku, quantity: 1 }))
+    expect(await cluster.until(() => home.parts.carts.localView(account)?.total === 3_250, 20_000)).toBe(true)
+  })
+
+  test('a merge completes later if the guest’s server set was unreachable at login, even if that node crashes', async () => {
+    cluster = await stockedCluster(6, { nodeConfig: { serverSetSize: 2 } })
+    const guest = cluster.findGuestWithServerSet('n1', 'n2')
+    await cluster.add(guest, cluster.host('n1'), 2)
+    await cluster.waitFor('all is delivered', settled)
+    let account = cluster.account()
+    while (serverSetNames(account).some((name) => ['n1', 'n2', 'n5'].includes(name)))
+      account = cluster.account()
+    await cluster.add(account, cluster.host('n3'), 1)
+    for (const name of ['n1', 'n2']) cluster.host(name).kill()
+    const merging = cluster.run(cluster.host('n5').parts.carts.absorbGuest(guest, account))
+    await expect(merging).rejects.toMatchObject({ code: 'no-home' })
+    const home = await cluster.findHome(account, cluster.host('n6'))
+    // The account's home server knows that a merge is pending.
+    expect((await cluster.run(home.parts.carts.view(account))).complete).toBe(false)
+    for (const node of [cluster.host('n5'), home]) node.kill()
+    for (const node of cluster.hosts) if (!node.isUp) node.start()
+    const hasArrived = (): boolean =>
+      cluster.hosts.some((node) => {
+        const view = node.parts.homes.isHome(account) ? node.parts.carts.localView(account) : null
+        return view?.total === 3_000 && view.complete
+      })
+    expect(await cluster.until(hasArrived, 60_000)).toBe(true)
+    const next = await cluster.findHome(account, cluster.host('n6'))
+    expect(await cluster.run(next.parts.carts.view(account))).toMatchObject({ total: 3_000, complete: true })
+    expect(await cluster.until(() => settled() && holders(guest).length === 2, 60_000)).toBe(true)
+  })
+
+  test('includes changes that only a previous home server of the guest had', async () => {
+    cluster = await stockedCluster(3)
+    const guest = cluster.guest()
+    const { home: first } = await cluster.add(guest, cluster.host('n1'))
+    await cluster.waitFor('all is delivered', settled)
+    const others = cluster.hosts.filter((node) => node !== first)
+    for (const other of others) other.kill()
+    await cluster.add(guest, first)
+    first.kill()
+    for (const other of others) other.start()
+    const account = cluster.account()
+    const at = others[0] as Host
+    await cluster.run(at.parts.carts.absorbGuest(guest, account))
+    first.start()
+    const total = (): number => {
+      const views = cluster.hosts.flatMap((node) =>
+        node.parts.homes.isHome(account) ? [node.parts.carts.localView(account)] : [],
+      )
+      return Math.max(...views.map((view) => view?.total ?? 0))
+    }
+    expect(await cluster.until(() => total() === 2_000, 60_000)).toBe(true)
+  })
+
+  test('expired guests’ carts are deleted by cluster time, not by a wall clock', async () => {
+    cluster = await stockedCluster(3)
+    const guest = cluster.guest()
+    const account = cluster.account()
+    await cluster.add(guest, cluster.host('n1'))
+    await cluster.add(account, cluster.host('n1'))
+    await cluster.waitFor('all is delivered', settled)
+    for (const node of cluster.hosts) node.setClock(400 * dayMs)
+    cluster.setLogTime(37 * dayMs)
+    await cluster.runFor(120_000)
+    expect(holders(guest)).toHaveLength(3)
+    cluster.setLogTime(38 * dayMs)
+    expect(await cluster.until(() => holders(guest).length === 0)).toBe(true)
+    expect(holders(account)).toHaveLength(3)
+  })
+})

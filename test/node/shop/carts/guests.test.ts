@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest'
+import type { CartContext } from '../../../../node/shop/carts/context.ts'
+import { GuestMerger } from '../../../../node/shop/carts/guests.ts'
+import type { CartStore } from '../../../../node/shop/carts/store.ts'
+import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
+import type { Homes } from '../../../../node/core/homes/homes.ts'
+import { dayMs } from '../../../../node/util/ids.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+
+let cluster: SimulatedCluster
+
+const deleted = (node: Host): number => node.parts.counters.value('guests_deleted_total')
+
+test('expired guests without a cart are deleted in batches and counted', async () => {
+  cluster = await stockedCluster(1)
+  const node = cluster.host('n1')
+  const { local } = node.stores
+  const record = { epoch: 1, home: node.id }
+  for (let count = 0; count < 1_200; count += 1)
+    local.records.put({ user: cluster.guest(), record, lastActiveAtMs: 0 })
+  cluster.setLogTime(20 * dayMs)
+  const young = cluster.guest()
+  local.records.put({ user: young, record, lastActiveAtMs: 0 })
+  cluster.setLogTime(38 * dayMs)
+  const sizes = new Set<number>()
+  await cluster.until(() => {
+    sizes.add(deleted(node))
+    return deleted(node) === 1_200
+  })
+  expect([...sizes]).toEqual([0, 500, 1_000, 1_200])
+  expect(local.records.page(null, 10).map(({ user }) => user)).toEqual([young])
+})
+
+test('a late change is merged from this member’s replica, not from the guest’s home server', async () => {
+  const scheduler = new Scheduler()
+  const [guest, account] = ['g1-1' as UserId, 'a1' as UserId]
+  const late = Buffer.from('what the guest’s home lacks')
+  const cart = { user: guest, hash: 'new', document: { forwardedTo: account, encode: () => late } }
+  const asked: object[] = []
+  const context = {
+    clock: new SimClock(scheduler),
+    logger: { error: () => undefined, debug: () => undefined },
+    rpc: {
+      answer: () => undefined,
+      ask: async (to: string, request: object) => {
+        asked.push({ to, ...request })
+        return { bytes: null }
+      },
+    },
+    stores: { local: { carts: { guestsBefore: () => [] }, endedSessions: { isErased: () => false } } },
+    clusterTime: { keptMs: () => 0 },
+    nodeConfig: { guestCartDays: 30 },
+    counters: { add: () => undefined },
+  } as unknown as CartContext
+  const homes = { looksAfter: () => true, find: async () => ({ home: 'accounts-home' }) } as unknown as Homes
+  const shelf = { get: () => cart } as unknown as CartStore
+  const guests = new GuestMerger(context, homes, shelf, {} as never)
+  guests.start()
+  guests.check(cart as unknown as StoredCart)
+  await scheduler.runFor(3_000)
+  const copy = late.toString('base64')
+  expect(asked).toEqual([{ to: 'accounts-home', kind: 'guest-merge', guest, account, copy }])
+})

@@ -1,0 +1,120 @@
+/** Malformed replication RPCs lose no data and crash no node (guarantee P9). */
+import { strict as assert } from 'node:assert'
+import { expect, test } from 'vitest'
+import { CartDocument } from '../../../../crdt/cart.ts'
+import type { Sku, UserId } from '../../../../node/util/ids.ts'
+import type { CartAck, CartItem } from '../../../../node/shop/carts/messages.ts'
+import { decodeFrames, generator, mutate, sampleCart } from '../../../crdt/malformed.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { storedCart } from '../../../fixtures/stored-cart.ts'
+import { cases, seed } from '../../../harness/settings.ts'
+
+const updates = cases(3_000)
+const kinds = ['cart-push', 'cart-sync'] as const
+
+let cluster: SimulatedCluster
+
+function createItem(user: UserId, bytes: Uint8Array, hash: string, before: string | null = null): CartItem {
+  return { user, record: null, bytes: Buffer.from(bytes).toString('base64'), hash, before, holders: [] }
+}
+
+/** Returns the cart as stored on disk. */
+const stored = (node: Host, user: UserId): Buffer =>
+  Buffer.from(storedCart(node.stores.local, user)?.encode() ?? [])
+
+test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () => {
+  // Disable anti-entropy, which could change the cart or cause rejections during a round.
+  cluster = await stockedCluster(3, { seed, nodeConfig: { cartSyncIntervalMs: 3_600_000 } })
+  const draw = generator(seed)
+  const user = cluster.guest()
+  const [node, peer] = cluster.hosts as [Host, Host]
+  const { doc, next } = sampleCart(user)
+  const whole = createItem(user, doc.encode(), doc.contentHash())
+  await cluster.run(cluster.request(peer, node, { kind: 'cart-push', items: [whole], membersVersion: 1 }))
+  // Let the sample cart's pending order commit.
+  await cluster.runFor(10_000)
+  const frames = decodeFrames(next)
+  const counts = { refused: 0, unchanged: 0, taken: 0 }
+  for (let round = 0; round < updates; round += 1) {
+    const where = `round ${round}`
+    const kind = kinds[draw(kinds.length)] as (typeof kinds)[number]
+    const bytes = mutate(frames[draw(frames.length)] as (typeof frames)[number], draw)
+    const before = stored(node, user)
+    const refusals = node.parts.counters.value('cart_updates_refused_total')
+    const hash = draw(2) === 0 ? doc.contentHash() : 'no hash'
+    // Half of the items claim to be a delta on the stored content.
+    const present = node.stores.local.carts.head(user)?.hash ?? null
+    const items = [createItem(user, bytes, hash, draw(2) === 0 ? present : null)]
+    await cluster.run(cluster.request(peer, node, { kind, items, membersVersion: 1 }).catch(() => null))
+    const isRefused = node.parts.counters.value('cart_updates_refused_total') > refusals
+    const after = stored(node, user)
+    if (after.equals(before)) counts[isRefused ? 'refused' : 'unchanged'] += 1
+    else {
+      counts.taken += 1
+      assert.equal(isRefused, false, `refused and changed, ${where}`)
+      const opened = CartDocument.load(after, { clientId: 1 })
+      assert.deepEqual(opened.intents(), doc.intents(), where)
+    }
+  }
+  assert.deepEqual(cluster.violations, [])
+  const found = JSON.stringify(counts)
+  assert.ok(counts.refused > updates / 2, found)
+  assert.ok(counts.unchanged > 0 && counts.taken > 0, found)
+  expect((await cluster.add(user, node)).acks).toBeGreaterThanOrEqual(2)
+})
+
+test('a rejected item does not affect the rest of its batch', async () => {
+  cluster = await stockedCluster(3)
+  const [node, peer] = cluster.hosts as [Host, Host]
+  const users = [cluster.guest(), cluster.guest(), cluster.guest()] as const
+  const items = users.map((user) => {
+    const { doc } = sampleCart(user)
+    return createItem(user, doc.encode(), doc.contentHash())
+  })
+  items[1] = createItem(users[1], Buffer.from('no cart'), 'no hash')
+  for (const kind of kinds) {
+    const { acks } = await cluster.run(cluster.request(peer, node, { kind, items, membersVersion: 1 }))
+    const own = acks.filter(({ member }) => member === node.id).map(({ user }) => user)
+    assert.deepEqual(own, [users[0], users[2]], kind)
+  }
+  expect(users.map((user) => node.stores.local.carts.head(user) !== null)).toEqual([true, false, true])
+})
+
+test('a redelivered batch, in any order, changes nothing and is acknowledged again', async () => {
+  cluster = await stockedCluster(3)
+  const [node, peer] = cluster.hosts as [Host, Host]
+  const users = Array.from({ length: 5 }, () => cluster.guest())
+  const items = users.map((user) => {
+    const { doc } = sampleCart(user)
+    return createItem(user, doc.encode(), doc.contentHash())
+  })
+  const send = async (batch: CartItem[]): Promise<CartAck[]> => {
+    const request = { kind: 'cart-push', items: batch, membersVersion: 1 } as const
+    return (await cluster.run(cluster.request(peer, node, request))).acks
+  }
+  const first = await send(items)
+  expect(first).toHaveLength(users.length)
+  const before = users.map((user) => stored(node, user))
+  expect(await send(items.toReversed())).toEqual(first.toReversed())
+  expect(users.map((user) => stored(node, user))).toEqual(before)
+})
+
+test('a delta with a wrong claimed hash is not appended unchecked', async () => {
+  cluster = await stockedCluster(3)
+  const user = cluster.guest()
+  const { home } = await cluster.add(user, cluster.host('n1'))
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
+  const [node, peer] = cluster.hosts.filter((host) => host !== home) as [Host, Host]
+  const copy = storedCart(node.stores.local, user) as CartDocument
+  const before = copy.contentHash()
+  const { update } = copy.edit({ kind: 'add', sku: 'LAMP' as Sku, quantity: 3 }, 'abcdefghijkl')
+  const send = async (hash: string) => {
+    const items = [createItem(user, update as Uint8Array, hash, before)]
+    return await cluster.run(cluster.request(peer, node, { kind: 'cart-push', items, membersVersion: 1 }))
+  }
+  // It is merged like any other update, so the claimed hash does not matter.
+  expect((await send('0'.repeat(64))).acks).toMatchObject([{ needFull: false }])
+  expect(storedCart(node.stores.local, user)?.contents().lines).toEqual([{ sku: 'LAMP', quantity: 4 }])
+})

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import type { CartContext } from '../../../../node/shop/carts/context.ts'
+import { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
+import type { CartItem } from '../../../../node/shop/carts/messages.ts'
+import type { CartStore } from '../../../../node/shop/carts/store.ts'
+import type { Homes } from '../../../../node/core/homes/homes.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+
+test('many large concurrent edits are split into messages that fit a frame', async () => {
+  const scheduler = new Scheduler()
+  const messages: (readonly CartItem[])[] = []
+  const ask = async (member: string, { items }: { items: readonly CartItem[] }): Promise<unknown> => {
+    messages.push(items)
+    const acks = items.map(({ user }) => ({ user, member, needFull: false }))
+    return await Promise.resolve({ acks, records: [], membersVersion: 1 })
+  }
+  const context = {
+    selfId: 'me',
+    clock: new SimClock(scheduler),
+    members: { get: () => null, version: () => 1, learn: async () => undefined },
+    rpc: { answer: () => undefined, ask },
+  } as unknown as CartContext
+  const asker = { isKnownDead: () => false }
+  const homes = { serverSet: () => ['me', 'other'], record: () => null, asker } as unknown as Homes
+  const shelf = {
+    get: () => ({ delivered: { other: 'before' } }),
+    noteDelivered: () => undefined,
+  } as unknown as CartStore
+  const hooks = { merged: () => undefined, delivered: () => undefined }
+  const copies = new CartReplicator(context, homes, shelf, hooks)
+
+  const change = { before: 'before', after: 'after', delta: new Uint8Array(100_000) }
+  const users = Array.from({ length: 150 }, (_, number) => `user ${number}` as UserId)
+  const pushes = Promise.all(users.map((user) => copies.push(user, change, 2)))
+  expect(await scheduler.settle(pushes, 1_000)).toEqual(users.map(() => 2))
+  expect(messages.flat().map(({ user }) => user)).toEqual(users)
+  for (const items of messages) expect(JSON.stringify(items).length).toBeLessThan(frameSizeBytesMax)
+})

@@ -1,0 +1,38 @@
+/** Retrying a set, remove or clear that first ran on a home server with an incomplete cart. */
+import { expect, test } from 'vitest'
+import type { Sku } from '../../../../node/util/ids.ts'
+import type { CartChange, CartView } from '../../../../node/shop/carts/cart.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+
+let cluster: SimulatedCluster
+
+const sku = 'LAMP' as Sku
+
+test.each<[string, CartChange]>([
+  ['clear', { kind: 'clear' }],
+  ['remove', { kind: 'remove', sku }],
+  ['set', { kind: 'set', sku, quantity: 5 }],
+])('%s: the retry reports the cart as incomplete', async (_kind, change) => {
+  cluster = await stockedCluster(3)
+  const user = cluster.guest()
+  const { home } = await cluster.add(user, cluster.host('n1'))
+  const [next, third] = cluster.hosts.filter((node) => node !== home) as [Host, Host]
+  await cluster.waitFor('the next home has it', () => next.parts.carts.localView(user)?.total === 1_000)
+  next.kill()
+  await cluster.add(user, home)
+  home.kill()
+  next.start()
+  cluster.cut(next, third)
+  await cluster.findHome(user, next)
+  const ask = async (key: string): Promise<CartView> =>
+    (await cluster.run(next.parts.carts.change(user, change, key))).cart
+  expect((await ask('first')).complete).toBe(false)
+  cluster.heal()
+  expect(await cluster.until(() => next.parts.carts.localView(user)?.complete === true, 20_000)).toBe(true)
+  const wanted = change.kind === 'set' ? 5_000 : 0
+  expect(await ask('first')).toMatchObject({ complete: false, total: wanted + 1_000 })
+  expect(await ask('second')).toMatchObject({ complete: true, total: wanted })
+  expect(await ask('second')).toMatchObject({ complete: true, total: wanted })
+})

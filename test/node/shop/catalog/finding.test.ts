@@ -1,0 +1,153 @@
+/** Search matching and ranking, which must be identical on every node. */
+import { expect, test } from 'vitest'
+import type { SearchFallback, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
+import { memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
+
+function openCatalog(...products: readonly Product[]): ShopDatabase {
+  const { shop } = memoryStores()
+  put(shop, ...products)
+  return shop
+}
+
+type Found = { readonly handles: string[]; readonly nearest: SearchFallback | null }
+function find(shop: ShopDatabase, q: string, more: Partial<ProductQuery> = {}): Found {
+  const { items, nearest } = shop.lists.page({ q, sort: 'relevance', limit: 50, ...more })
+  return { handles: items.map((text) => (JSON.parse(text) as Product).handle), nearest }
+}
+
+const titled = (handle: string, title: string, more: Partial<Product> = {}): Product =>
+  product(handle, 1, { title, ...more })
+
+test.each([
+  ['backpacks', 'Backpack'],
+  ['backpack', 'Two backpacks'],
+  ['dresses', 'Summer dress'],
+  ['dress', 'Dresses'],
+  ['berries', 'Berry bowl'],
+  ['knives', 'Chef’s knife'],
+  ['scarf', 'Wool scarves'],
+  ['women’s watch', 'Watches for women'],
+  ['Schuhe', 'Ein Schuh'],
+  ['Rucksack', 'Rucksäcke'],
+  ['Häuser', 'Haus für Vögel'],
+  ['Lampen', 'Lampe'],
+  ['weiss', 'Weiß'],
+  ['creme brulee', 'Crème brûlée'],
+  ['back pack', 'Backpack'],
+])('“%s” finds “%s”', (typed, title) => {
+  const shop = openCatalog(titled('meant', title), titled('other', 'Something else'))
+  expect(find(shop, typed)).toEqual({ handles: ['meant'], nearest: null })
+})
+
+test('a word with a similar prefix is not treated as an inflection', () => {
+  const shop = openCatalog(titled('lens', 'Lens'), titled('long', 'Length of rope'))
+  for (const typed of ['lens', 'lenses']) expect(find(shop, typed).handles).toEqual(['lens'])
+})
+
+test.each([
+  ['backpak', 'backpack'],
+  ['bakcpack', 'backpack'],
+  ['hedphones', 'headphones'],
+  ['lmap', 'lamp'],
+  ['red lmap', 'red lamp'],
+  ['tshirt', 't shirt'],
+  ['bakpa', 'backpack'],
+])('“%s” is corrected to “%s”', (typed, meant) => {
+  const titles = ['Backpack', 'Headphones', 'Red lamp', 'T-Shirt', 'Lap desk']
+  const shop = openCatalog(...titles.map((title, place) => titled(`p${place}`, title)))
+  expect(find(shop, typed).handles).toEqual([])
+  expect(find(shop, typed, { nearest: true }).nearest).toEqual({ q: meant, fits: 'all' })
+})
+
+test('corrects only a limited number of misspelled words per query', () => {
+  const shop = openCatalog(
+    titled('pack', 'Backpack'),
+    titled('phones', 'Headphones'),
+    titled('lamp', 'Red lamp'),
+  )
+  const { nearest } = find(shop, 'bakcpack hedphones lmap hedphones', { nearest: true })
+  expect(nearest).toEqual({ q: 'backpack headphones lamp hedphones', fits: 'some' })
+})
+
+test('falls back to the products with the most words when none has all', () => {
+  const shop = openCatalog(
+    titled('two', 'Green velvet sofa'),
+    titled('one', 'Green chair'),
+    titled('none', 'Kettle'),
+    titled('draft', 'Green velvet kayak', { status: 'draft' }),
+  )
+  const near = find(shop, 'green velvet kayak', { nearest: true, status: 'active' })
+  expect(near).toEqual({ handles: ['two'], nearest: { q: 'green velvet kayak', fits: 'some' } })
+  expect(find(shop, 'qqqqqq', { nearest: true })).toEqual({ handles: [], nearest: null })
+})
+
+test('never suggests a word from a draft or deleted product', () => {
+  const shop = openCatalog(titled('secret', 'Rocket', { status: 'draft' }), titled('old', 'Rockat'))
+  shop.transaction(({ products }) => products.delete(product('old', 1).handle))
+  expect(find(shop, 'rockit', { nearest: true, status: 'active' }).nearest).toBeNull()
+})
+
+test('finds products by SKU, by handle, and by a SKU prefix that contains a digit', () => {
+  const shop = openCatalog(
+    titled('brass-lamp', 'Lamp', { variants: [variant('LMP-0815-S'), variant('LMP-0815-M')] }),
+    titled('other', 'Lump', { variants: [variant('LMP')] }),
+  )
+  for (const typed of ['LMP-0815-S', 'lmp-0815-m', 'LMP-08', 'brass-lamp', 'Brass-Lamp'])
+    expect([typed, find(shop, typed).handles]).toEqual([typed, ['brass-lamp']])
+  expect(find(shop, 'LMP').handles).toEqual(['other'])
+})
+
+test('ranks matches by field: title, vendor, category, tags, description', () => {
+  const shop = openCatalog(
+    titled('text', 'Aa', { description: 'lamp' }),
+    titled('tag', 'Ab', { tags: ['lamp'] }),
+    titled('category', 'Ac', { category: 'lamp' }),
+    titled('vendor', 'Ad', { vendor: 'Lamp & Co' }),
+    titled('begins', 'Lampshade'),
+    titled('title', 'A very fine lamp'),
+  )
+  for (const typed of ['lamp', 'lamps'])
+    expect(find(shop, typed).handles).toEqual(['title', 'begins', 'vendor', 'category', 'tag', 'text'])
+})
+
+test('synonyms match each other, including phrases, and the longest phrase wins', () => {
+  const shop = openCatalog(
+    titled('sofa', 'Sofa'),
+    titled('couch', 'Couches'),
+    titled('paper', 'Toilet paper'),
+    titled('roll', 'Loo roll'),
+    titled('bread', 'Roll'),
+  )
+  shop.ranking.setSynonyms([
+    ['sofa', 'couch'],
+    ['loo roll', 'toilet paper'],
+    ['roll', 'bun'],
+  ])
+  expect(find(shop, 'sofas').handles.sort()).toEqual(['couch', 'sofa'])
+  expect(find(shop, 'couch').handles.sort()).toEqual(['couch', 'sofa'])
+  expect(find(shop, 'loo rolls').handles.sort()).toEqual(['paper', 'roll'])
+  expect(find(shop, 'toilet').handles).toEqual(['paper'])
+})
+
+test('two nodes with the same catalog return the same results, regardless of their history', () => {
+  const now = [
+    titled('a', 'Blue lamp'),
+    titled('b', 'Blue lamps'),
+    titled('c', 'Back pack'),
+    titled('d', 'Bluse'),
+  ]
+  const one = openCatalog(...now)
+  const other = openCatalog(
+    titled('x', 'Backpack blume'),
+    titled('a', 'Backpack'),
+    titled('d', 'Blues blues'),
+  )
+  for (const q of ['blue', 'backpack']) find(other, q, { nearest: true })
+  other.transaction(({ products }) => products.delete(product('x', 1).handle))
+  put(other, ...now)
+  expect(find(one, 'back pack').handles).toEqual(['c'])
+  for (const q of ['back pack', 'blues', 'bluem', 'blua lamp', 'pack lamp'])
+    expect([q, find(other, q, { nearest: true })]).toEqual([q, find(one, q, { nearest: true })])
+})

@@ -1,0 +1,59 @@
+/** Cluster-wide lookup of import jobs. */
+import { RpcRouter } from '../../../../node/core/network/rpc.ts'
+import { expect, test } from 'vitest'
+import { ImportFinder } from '../../../../node/shop/catalog/import-finder.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { MemberId } from '../../../../node/util/ids.ts'
+
+type Node = { id: MemberId; finder: ImportFinder; rpc: RpcRouter; isUp: boolean }
+
+/** Creates connected nodes with one import job each. */
+function nodes(...names: string[]): Node[] {
+  const all: Node[] = names.map((name) => {
+    const context = {
+      selfId: name as MemberId,
+      members: { list: () => all.map(({ id }) => ({ id })) },
+      // The failure detector takes a while to notice a crash.
+      failureDetector: { alive: () => true },
+      rpc: new RpcRouter(name as MemberId, {
+        request: async (to, request) => {
+          const asked = all.find(({ id, isUp }) => id === to && isUp)
+          if (asked === undefined) throw new SoukError('internal', 'not connected')
+          return await asked.rpc.dispatch(name as MemberId, request)
+        },
+      }),
+    }
+    const finder = new ImportFinder(context as unknown as ConstructorParameters<typeof ImportFinder>[0])
+    finder.register(
+      (id) => (id === null || id === `of ${name}` ? [{ id: `of ${name}` }] : []),
+      (id, by) => Promise.resolve(id === `file of ${name}` ? `${id} for ${by}` : null),
+    )
+    return { id: name as MemberId, finder, rpc: context.rpc, isUp: true }
+  })
+  return all
+}
+
+test('finds a job by id, and lists the jobs of all responding nodes', async () => {
+  const all = nodes('a', 'b', 'c')
+  for (const { finder } of all) {
+    expect(await finder.find('of b')).toEqual([{ id: 'of b' }])
+    expect(await finder.find('of d')).toEqual([])
+  }
+  const [a, b] = all as [Node, Node]
+  b.isUp = false
+  // The unreachable node may have the job, so "not found" would be wrong.
+  await expect(a.finder.find('of b')).rejects.toMatchObject({ code: 'overloaded' })
+  expect(await a.finder.find(null)).toEqual([{ id: 'of a' }, { id: 'of c' }])
+})
+
+test('a previewed file is imported by the node that stores it', async () => {
+  const [a, b] = nodes('a', 'b') as [Node, Node]
+  expect(await a.finder.importPreviewed('file of a', 'Ada')).toBe('file of a for Ada')
+  expect(await a.finder.importPreviewed('file of b', 'Ada')).toBe('file of b for Ada')
+  expect(await a.finder.importPreviewed('file of nobody', 'Ada')).toBeNull()
+  b.isUp = false
+  // The node may have started the import before its response was lost.
+  await expect(a.finder.importPreviewed('file of b', 'Ada')).rejects.toMatchObject({
+    code: 'outcome-unknown',
+  })
+})

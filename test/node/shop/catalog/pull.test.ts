@@ -1,0 +1,38 @@
+/** Catching up with the catalog by paginated pulls, in a simulated cluster. */
+import { expect, test } from 'vitest'
+import { versionsPerPullMax } from '../../../../node/shop/catalog/messages.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { replace } from '../../../fixtures/stores.ts'
+
+test('a new member catches up with more versions than fit in one response', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const primary = cluster.primary as Host
+  for (let count = 0; count <= versionsPerPullMax + 100; count += 50) {
+    const some = Array.from({ length: 50 }, () => changeCatalog(primary))
+    await cluster.run(Promise.all(some))
+  }
+  const { version } = primary.parts.catalogFeed.state()
+  expect(version).toBeGreaterThan(versionsPerPullMax)
+  const newcomer = cluster.addHost()
+  newcomer.start()
+  const has = (): boolean => newcomer.life?.replica.parts.catalogFeed.state().version === version
+  await cluster.waitFor('the newcomer has them all', has)
+})
+
+test('a member that missed a broadcast pulls the version as soon as it is announced', async () => {
+  const cluster = await startCluster({ nodes: 2, hasOwnVoters: true })
+  await cluster.waitForVoters()
+  const pulls = (): number => cluster.host('n1').running.replica.parts.counters.value('catalog_pulls_total')
+  const pullsBefore = pulls()
+  const products = Array.from({ length: 100 }, (_, number) => replace(`thing-${number}`))
+  const transport = cluster.network.node((cluster.primary as Host).id)!
+  const publish = transport.publish.bind(transport)
+  transport.publish = (topic, message, to) => {
+    if (topic !== 'catalog') publish(topic, message, to)
+  }
+  const startMs = cluster.nowMs
+  await cluster.changeCatalog(...products)
+  expect(cluster.nowMs - startMs).toBeLessThan(400)
+  expect(pulls()).toBe(pullsBefore + 1)
+})

@@ -1,0 +1,203 @@
+/**
+ * Property test of the in-memory columns: after any changes, rollbacks and snapshot installations, lists, searches and
+ * facets equal the result of sorting and filtering the stored products.
+ */
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type { ProductPage, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
+import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
+import { openMemory } from '../../../../node/core/sqlite/open.ts'
+import type { OpenedStores } from '../../../../node/core/state/databases.ts'
+import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
+import { shopSchema } from '../../../../node/core/state/shop-schema.ts'
+import { handle, memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
+import { cases } from '../../../harness/settings.ts'
+
+const runs = { numRuns: cases(60) }
+const names = fc.integer({ min: 1, max: 12 }).map((number) => `p${number}`)
+const some = <const T>(...values: T[]) => fc.constantFrom(...values)
+
+const changed: fc.Arbitrary<Product> = fc
+  .record({
+    name: names,
+    version: fc.integer({ min: 1, max: 4 }),
+    title: some('Lamp', 'lamp', 'Åse', 'a lamp', '😀', '\ufffd'),
+    category: some('', 'lights', 'seats'),
+    vendor: some('acme', 'brio'),
+    tags: fc.subarray(['new', 'sale', 'blue']),
+    status: some('active', 'active', 'draft', 'archived'),
+    price: fc.integer({ min: 0, max: 3 }),
+  })
+  .map(({ name, version, price, ...more }) =>
+    product(name, version, { ...more, variants: [variant(name, price)] }),
+  )
+
+const queries: fc.Arbitrary<ProductQuery> = fc.record(
+  {
+    sort: some('title', 'price', '-price', 'newest'),
+    limit: fc.integer({ min: 1, max: 4 }),
+    q: some('lamp'),
+    category: some('lights', 'seats', 'none'),
+    vendor: some('acme', 'brio'),
+    tag: some('new', 'sale'),
+    status: some('active', 'draft'),
+    minPrice: fc.integer({ min: 0, max: 3 }),
+    maxPrice: fc.integer({ min: 0, max: 3 }),
+  },
+  { requiredKeys: ['sort', 'limit'] },
+)
+
+type Step = {
+  readonly kind: 'commit' | 'roll back' | 'replace'
+  readonly puts: readonly Product[]
+  readonly deleted: readonly string[]
+  readonly looks: boolean
+  readonly query: ProductQuery
+}
+const steps: fc.Arbitrary<Step[]> = fc.array(
+  fc.record({
+    kind: some('commit', 'commit', 'commit', 'roll back', 'replace'),
+    puts: fc.array(changed, { maxLength: 5 }),
+    deleted: fc.array(names, { maxLength: 3 }),
+    looks: fc.boolean(),
+    query: queries,
+  }),
+  { minLength: 1, maxLength: 12 },
+)
+
+const order = (a: string | number, b: string | number): number => (a < b ? -1 : a > b ? 1 : 0)
+const price = (one: Product): number => one.variants[0]?.price.amount ?? 0
+
+/** The reference implementation, computed from the stored products and their creation versions. */
+function queryModel({ shop, connections }: OpenedStores, query: ProductQuery): string[] {
+  const rows = connections.shop.all<{ handle: string; created: number }>(
+    'SELECT handle, created_version AS created FROM products',
+  )
+  const created = new Map(rows.map((row) => [row.handle, row.created]))
+  const keys = {
+    title: (one: Product) => titleKey(one.title),
+    price,
+    '-price': price,
+    newest: (one: Product) => created.get(one.handle) ?? 0,
+    relevance: () => 0,
+  }
+  const key = keys[query.sort]
+  const sign = query.sort === '-price' || query.sort === 'newest' ? -1 : 1
+  return [...shop.products.texts()]
+    .map((text) => JSON.parse(text) as Product)
+    .filter((one) => query.q === undefined || one.title.toLowerCase().includes(query.q))
+    .filter((one) => query.status === undefined || one.status === query.status)
+    .filter((one) => query.category === undefined || one.category === query.category)
+    .filter((one) => query.vendor === undefined || one.vendor === query.vendor)
+    .filter((one) => query.tag === undefined || one.tags.includes(query.tag))
+    .filter(
+      (one) =>
+        price(one) >= (query.minPrice ?? 0) && price(one) <= (query.maxPrice ?? Number.POSITIVE_INFINITY),
+    )
+    .sort((a, b) => sign * (order(key(a), key(b)) || order(a.handle, b.handle)))
+    .map((one) => JSON.stringify(one))
+}
+
+function readAllPages(shop: ShopDatabase, query: ProductQuery): { items: string[]; totals: number[] } {
+  const items: string[] = []
+  const totals = new Set<number>()
+  for (let cursor: string | null = ''; cursor !== null;) {
+    const page: ProductPage = shop.lists.page(cursor === '' ? query : { ...query, cursor })
+    items.push(...page.items)
+    totals.add(page.total)
+    cursor = page.next
+  }
+  return { items, totals: [...totals] }
+}
+
+function expectMatchesModel(stores: OpenedStores, query: ProductQuery): void {
+  const items = queryModel(stores, query)
+  expect(readAllPages(stores.shop, query)).toEqual({ items, totals: [items.length] })
+  const { category: _category, ...others } = query
+  const categories = Map.groupBy(
+    queryModel(stores, others).map((text) => (JSON.parse(text) as Product).category),
+    (name) => name,
+  )
+  const facets = stores.shop.facets.compute(query).category
+  const named = [...categories.keys()].filter((name) => name !== '')
+  expect(facets.map(({ name }) => name)).toEqual(expect.arrayContaining(named))
+  for (const { name, count } of facets) expect(count, `${name}`).toBe(categories.get(name)?.length ?? 0)
+}
+
+class RollbackError extends Error {}
+
+function applyStep(stores: OpenedStores, { kind, puts, deleted, looks, query }: Step): void {
+  if (kind === 'replace') {
+    const other = memoryStores()
+    put(other.shop, ...puts)
+    const image = other.connections.shop.serialize()
+    stores.connections.shop.replace(openMemory('shop.db', shopSchema, image))
+    return
+  }
+  try {
+    stores.shop.transaction(({ products }) => {
+      for (const one of puts) products.put(one)
+      for (const name of deleted) products.delete(handle(name))
+      if (looks) expectMatchesModel(stores, query)
+      if (kind === 'roll back') throw new RollbackError()
+    })
+  } catch (error) {
+    if (!(error instanceof RollbackError)) throw error
+  }
+}
+
+test('every list equals the sorted and filtered stored products after any sequence of changes', () => {
+  fc.assert(
+    fc.property(steps, (taken) => {
+      const stores = memoryStores()
+      for (const step of taken) {
+        applyStep(stores, step)
+        expectMatchesModel(stores, step.query)
+      }
+      stores.close()
+    }),
+    runs,
+  )
+})
+
+test('a large catalog is loaded in steps, including changes made between steps', () => {
+  const stores = memoryStores()
+  const { shop } = stores
+  const count = 11_000
+  shop.transaction(({ products }) => {
+    for (let number = 0; number < count; number += 1)
+      products.put(product(`p${number}`, 1, { variants: [variant(`s${number}`, number % 7)] }))
+  })
+  expect(shop.lists.prepare()).toBe(true)
+  put(shop, product('p3', 2, { title: 'zzz' }), product('new', 2, { title: 'zzzz' }))
+  shop.transaction(({ products }) => products.delete(handle('p4')))
+  expect(shop.lists.prepare()).toBe(true)
+  const query = { sort: 'title', limit: 1_000 } as const
+  expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
+  expect(shop.lists.prepare()).toBe(false)
+
+  // A large change is also loaded in steps, without reloading the other products.
+  shop.transaction(({ products }) => {
+    for (let number = 0; number < 5_100; number += 1) products.delete(handle(`p${number * 2}`))
+  })
+  expect([1, 2, 3].map(() => shop.lists.prepare())).toEqual([true, true, false])
+  expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
+})
+
+test('products stored by an older release are found by all their fields', () => {
+  const migrations = shopSchema.migrations.slice(0, 7)
+  const earlier = openMemory('shop.db', { ...shopSchema, migrations }, undefined)
+  const lamp = product('lamp', 1, { tags: ['new', 'a "b"'], category: 'lights' })
+  earlier
+    .prepare(
+      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, json)
+       VALUES ('lamp', 'lamp', 'lights', '', 'active', 1000, 1, ?)`,
+    )
+    .run(JSON.stringify(lamp))
+  const stores = memoryStores()
+  stores.connections.shop.replace(openMemory('shop.db', shopSchema, earlier.serialize()))
+  const query = { sort: 'title', limit: 2, category: 'lights' } as const
+  for (const tag of lamp.tags) expect(stores.shop.lists.page({ ...query, tag }).total).toBe(1)
+  expect(stores.shop.lists.page({ ...query, tag: 'old' }).total).toBe(0)
+})

@@ -1,0 +1,82 @@
+/** Applying a product takes time linear in its size, so no input can stall the voters. */
+import { parseCommand } from '../../../../node/core/state/commands.ts'
+import { describe, expect, test } from 'vitest'
+import type { CommandBody } from '../../../../node/core/log/commands.ts'
+import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'
+import { parseQueryWords } from '../../../../node/shop/catalog/search/terms.ts'
+import { titleKey, stripHtml } from '../../../../node/shop/catalog/normalize.ts'
+import {
+  createStateMachine,
+  fields,
+  handle,
+  memoryStores,
+  merge,
+  sku,
+  variant,
+} from '../../../fixtures/stores.ts'
+import { expectLinear } from '../../../fixtures/linear.ts'
+
+/** Parses and applies a log entry, as a voter does. */
+function applies(bodyOf: (text: string) => CommandBody): (text: string) => void {
+  const shop = createStateMachine()
+  return (text) => {
+    const data = JSON.stringify({ v: 1, id: 'x', atMs: 1, body: bodyOf(text) })
+    const parsed = parseCommand(JSON.parse(data))
+    if (!('command' in parsed)) throw new Error(parsed.reason)
+    const { result } = shop.run(parsed.command.body)
+    expect(result).toMatchObject({ value: { outcomes: [{ outcome: 'created' }, { outcome: 'updated' }] } })
+  }
+}
+
+let made = 0
+
+function changing(patch: (text: string) => ProductPatch | ProductFields): (text: string) => void {
+  return applies((text) => {
+    made += 1
+    const base = fields('Lamp', { variants: [variant(`sku-${made}`)] })
+    const change = merge(`lamp-${made}`, { ...base, ...patch(text) })
+    // Changes the title afterwards, so that the diff is computed too.
+    const again = merge(`lamp-${made}`, { title: 'Another lamp' })
+    return { kind: 'catalog.change', changes: [change, again], by: 'test' }
+  })
+}
+
+describe('applying takes linear time', () => {
+  test('for any description', async () => {
+    await expectLinear(changing((description) => ({ description })))
+  })
+
+  test('for many tags, and for many option names and values', async () => {
+    const parts = (text: string): string[] => Array.from(text, (letter, place) => `${letter}${place}`)
+    const pieces = ['x']
+    await expectLinear(
+      changing((text) => ({ tags: parts(text.slice(0, text.length / 400)) })),
+      pieces,
+    )
+    const named = (text: string) =>
+      Object.fromEntries(parts(text.slice(0, text.length / 10)).map((name) => [name, name]))
+    await expectLinear((text) => {
+      const shop = createStateMachine()
+      const price = { amount: 1, currency: 'USD' }
+      const lamp = { title: 'Lamp', variants: [{ sku: sku('a'), options: named(text), price }] }
+      expect(shop.change(merge('lamp', lamp)).version).not.toBeUndefined()
+    }, pieces)
+  })
+})
+
+describe('text processing takes linear time', () => {
+  test('stripping HTML from a description', async () => {
+    await expectLinear(stripHtml)
+  })
+
+  test('sort keys of titles', async () => {
+    await expectLinear(titleKey)
+  })
+
+  test('parsing a search query', async () => {
+    await expectLinear(parseQueryWords)
+    const { shop } = memoryStores()
+    await expectLinear((q) => shop.lists.page({ q, nearest: true, limit: 24, sort: 'relevance' }))
+    await expectLinear((text) => shop.products.text(handle(text)))
+  })
+})

@@ -1,0 +1,98 @@
+/** The effect of erasure commands on orders. */
+import { expect, test } from 'vitest'
+import { ordersPerCommandMax } from '../../../../node/shop/erasure/erasure.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import type { CommandBody } from '../../../../node/core/log/commands.ts'
+import type { OrderStep } from '../../../../node/shop/orders/order.ts'
+import { createStateMachine, orderId, replace, tag, user, variant } from '../../../fixtures/stores.ts'
+
+const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
+const contact = { name: 'Ada' }
+const order = orderId(1)
+const guest = (number: number): UserId => `g1-${String(number).padStart(24, '0')}` as UserId
+
+function openShop() {
+  const voter = createStateMachine()
+  voter.change(replace('lamp', { variants: [variant('lamp-sku')] }))
+  voter.run({ kind: 'account.create', account })
+  const place = (number: number, more = {}): unknown =>
+    voter.place({ id: orderId(number), tags: [tag(`w.${number}`)], contact, note: 'Ring', ...more })
+  const personal = (number = 1): unknown[] => {
+    const found = voter.shop.orders.get(orderId(number))
+    return [found?.contact, found?.note, found?.shipment, found?.erasure].filter(Boolean)
+  }
+  return { voter, place, personal }
+}
+
+const pending = [contact, 'Ring', 'pending']
+const change = (to: OrderStep, reference: string = to): CommandBody => ({
+  kind: 'order.change',
+  order,
+  to,
+  reference,
+  shipment: { tracking: '0034' },
+})
+const closings: [string, CommandBody[]][] = [
+  ['shipped', [change('paid'), change('shipped')]],
+  ['shipped on invoice', [change('shipped')]],
+  ['cancelled', [change('cancelled')]],
+  ['refunded', [change('paid'), change('refunded')]],
+  ['cancelled, then refunded', [change('paid'), change('cancelled'), change('refunded')]],
+  ['paid twice', [change('paid'), change('paid', 'again'), change('shipped'), change('refunded')]],
+  ['by order.status', [{ kind: 'order.status', order, status: 'cancelled', by: 'admin' }]],
+  ['by order.ship', [{ kind: 'order.ship', order, seen: 'placed', shipment: { tracking: '0034' } }]],
+]
+const erasures: CommandBody[] = [
+  { kind: 'account.erase', user, previousHash: 'h1' },
+  { kind: 'orders.erase', orders: [order] },
+]
+
+test.each(closings)('an open order keeps its contact until it is closed: %s', (_name, steps) => {
+  for (const erasure of erasures) {
+    const { voter, place, personal } = openShop()
+    place(1)
+    voter.run(erasure)
+    for (const step of steps) {
+      expect(personal()).toEqual(expect.arrayContaining(pending))
+      expect(voter.run(step).result.ok).toBe(true)
+    }
+    expect(personal()).toEqual([])
+    expect(voter.shop.accounts.erasedIndex()).toBe(voter.index)
+  }
+})
+
+test('an order committed after its account was erased keeps its contact only if it is placed', () => {
+  const { voter, place, personal } = openShop()
+  voter.run({ kind: 'account.erase', user })
+  place(1)
+  place(2, { verdict: 'cart-changed' })
+  expect([personal(1), personal(2)]).toEqual([pending, []])
+  expect(voter.shop.accounts.erasedIndex()).toBe(voter.index)
+})
+
+test('erases nothing if the password was changed concurrently', () => {
+  const { voter, place, personal } = openShop()
+  place(1)
+  expect(voter.run({ kind: 'account.erase', user, previousHash: 'h0' }).result.ok).toBe(false)
+  expect(personal()).toEqual([contact, 'Ring'])
+})
+
+test('erases many orders and guests in bounded batches, and misses none', () => {
+  const { voter, place } = openShop()
+  const { shop } = voter
+  const guests = Array.from({ length: 300 }, (_, number) => guest(number))
+  for (const one of guests) voter.run({ kind: 'guest.adopt', guest: one, account: user })
+  const users = [...Array<UserId>(450).fill(user), ...Array<UserId>(250).fill(guest(7)), guest(299)]
+  users.forEach((one, number) => place(number, { user: one, verdict: 'cart-changed' }))
+  place(999, { user: guest(999), verdict: 'cart-changed' })
+  const left = (): number => shop.orders.contactsAfter(0, 1_000).length
+  let command: CommandBody = { kind: 'account.erase', user }
+  do {
+    const before = left()
+    voter.run(command)
+    expect(before - left()).toBeLessThanOrEqual(ordersPerCommandMax)
+    command = { kind: 'erasure.continue' }
+  } while (shop.erasures.nextJob() !== null)
+  expect(left()).toBe(1)
+  expect(shop.erasures.since(0, 99).flatMap((erasure) => erasure.guests)).toEqual(guests)
+})

@@ -1,0 +1,176 @@
+/** The feed delivers each event once, in one order, on every node and across failovers. */
+import { expect, test } from 'vitest'
+import type { FeedPage, ShopEvent } from '../../../../node/shop/events/event.ts'
+import type { ClusterId, OrderId, UserId } from '../../../../node/util/ids.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order.ts'
+import { forkTimeline } from '../../../../node/core/state/fork.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { createStateMachine, handle, replace, variant } from '../../../fixtures/stores.ts'
+
+const password = 'correct horse'
+
+async function waitForFeed(cluster: SimulatedCluster): Promise<void> {
+  await cluster.waitFor('the feed has begun', () =>
+    cluster.up.every(
+      ({ stores }) => stores.shop.replicationMode() !== 'log' || stores.shop.events.isStarted(),
+    ),
+  )
+}
+
+/** Reads all events after a cursor, each page from a different node. */
+async function readAll(cluster: SimulatedCluster, after: number | null, limit = 3): Promise<ShopEvent[]> {
+  const events: ShopEvent[] = []
+  for (let turn = 0, place = after; ; turn += 1) {
+    const { api } = cluster.up[turn % cluster.up.length] as Host
+    const page: FeedPage = await cluster.run(api.feed.read({ after: place, types: [], limit }))
+    events.push(...page.events)
+    place = page.next
+    if (page.isEnd) return events
+  }
+}
+
+async function order(cluster: SimulatedCluster, user: UserId, key: string): Promise<OrderId> {
+  const { api } = cluster.up[0] as Host
+  await cluster.add(user, cluster.up[0] as Host)
+  const request = { key, hash: '*', contact: { name: 'Ada' } }
+  return (await cluster.run(api.orders.place(user, request))).order.id
+}
+
+test('an order event names the transition, and a new tracking number is not a second shipment', async () => {
+  const cluster = await stockedCluster(3)
+  await waitForFeed(cluster)
+  const { api } = cluster.hosts[0] as Host
+  const start = await cluster.run(api.feed.read({ after: 'latest', types: [], limit: 1 }))
+  const id = await order(cluster, cluster.guest(), 'one')
+  const changes: OrderChange[] = [
+    { to: 'shipped', shipment: { tracking: '1' } },
+    { to: 'shipped', shipment: { tracking: '2' }, revision: 3 },
+    { to: 'paid', reference: 'pi_1' },
+    { to: 'refunded', reference: 're_1' },
+  ]
+  for (const change of changes) await cluster.run(api.orders.change(id, change))
+  const events = await readAll(cluster, start.next)
+  expect(events.map(({ type, order: then }) => [type, then?.status, then?.payment])).toEqual([
+    ['order.placed', 'placed', undefined],
+    ['order.shipped', 'shipped', undefined],
+    ['order.changed', 'shipped', undefined],
+    ['order.paid', 'shipped', 'paid'],
+    ['order.refunded', 'refunded', 'refunded'],
+  ])
+})
+
+test('any node serves order, account and product events, with orders as of the event', async () => {
+  const cluster = await stockedCluster(5, { eligible: 3 })
+  await waitForFeed(cluster)
+  const { api } = cluster.hosts[4] as Host
+  const start = await cluster.run(api.feed.read({ after: 'latest', types: [], limit: 1 }))
+  expect(start.events).toEqual([])
+  const account = await cluster.run(api.users.register({ email: 'ada@example.test', password }))
+  const ada = account.user.id
+  const placed = await order(cluster, ada, 'one')
+  await cluster.run(api.orders.change(placed, { to: 'shipped' }))
+  await cluster.changeCatalog(replace('lamp', { variants: [variant('LAMP', 900)] }))
+  const next = `${password} battery`
+  await cluster.run(api.users.changePassword({ user: ada, current: password, password: next }))
+  const events = await readAll(cluster, start.next)
+  expect(events.map(({ type, subject }) => [type, subject])).toEqual([
+    ['account.created', ada],
+    ['order.placed', placed],
+    ['order.shipped', placed],
+    ['product.updated', 'lamp'],
+    ['account.password-changed', ada],
+  ])
+  // Both status and history are as of the event.
+  expect(events.slice(1, 3).map(({ order: then }) => then?.status)).toEqual(['placed', 'shipped'])
+  expect(events[1]?.order?.history.map(({ status }) => status)).toEqual(['pending', 'placed'])
+  expect(events[1]?.order?.contact).toEqual({ name: 'Ada' })
+  const filtered = await cluster.run(
+    api.feed.read({ after: start.next, types: ['order.shipped', 'account'], limit: 10 }),
+  )
+  expect(filtered.events.map(({ type }) => type)).toEqual([
+    'account.created',
+    'order.shipped',
+    'account.password-changed',
+  ])
+
+  // Erased data disappears from every event.
+  await cluster.run(api.users.deleteAccount({ user: ada, password: next }))
+  const after = await readAll(cluster, start.next)
+  expect(after.at(-1)?.type).toBe('account.deleted')
+  expect(JSON.stringify(after)).not.toMatch(/Ada|ada@example/)
+})
+
+test('a reader that switches nodes sees one event order across failovers', async () => {
+  const cluster = await stockedCluster(3)
+  await waitForFeed(cluster)
+  const guests = [cluster.guest(), cluster.guest()] as const
+  const placed: string[] = []
+  const read: ShopEvent[] = await readAll(cluster, null)
+  for (let turn = 0; turn < 4; turn += 1) {
+    for (const [index, guest] of guests.entries())
+      placed.push(await order(cluster, guest, `${turn}-${index}`))
+    read.push(...(await readAll(cluster, read.at(-1)?.number ?? null, 2)))
+    const dead = cluster.primary as Host
+    dead.kill()
+    await cluster.waitFor('there is another primary', () => cluster.primary !== null)
+    placed.push(await order(cluster, guests[0], `${turn}-failover`))
+    await cluster.bringBack(dead)
+    await cluster.waitForVoters()
+  }
+  read.push(...(await readAll(cluster, read.at(-1)?.number ?? null)))
+  const orders = read.filter(({ type }) => type === 'order.placed')
+  expect(orders.map(({ subject }) => subject)).toEqual(placed)
+  expect(read.map(({ number }) => number)).toEqual(read.map((_event, index) => index + 1))
+  const rows = cluster.up.map(({ stores }) => JSON.stringify(stores.shop.events.after(0, 1_000)))
+  expect(new Set(rows).size).toBe(1)
+})
+
+test('rejects a cursor that has expired or is from another shop', async () => {
+  const cluster = await stockedCluster(1)
+  await waitForFeed(cluster)
+  const { stores, api } = cluster.hosts[0] as Host
+  // The feed retains two million events, so this expires the first.
+  stores.shop.events.skipTo(2_000_001)
+  const read = (after: number | null) => cluster.run(api.feed.read({ after, types: [], limit: 10 }))
+  const { events } = await read(null)
+  const newest = events.at(-1)?.number
+  await expect(read(0)).rejects.toMatchObject({ code: 'too-old', data: { newest } })
+  expect((await read(1)).events).toEqual(events)
+  await expect(read((newest ?? 0) + 1)).rejects.toMatchObject({ code: 'other-timeline', data: { newest } })
+})
+
+test('numbers skipped by a restore do not count toward the retention limit', () => {
+  const { shop } = createStateMachine()
+  shop.transaction((tables) => {
+    const { events } = tables
+    events.start()
+    for (const id of ['7', 'a'].map((digit) => digit.repeat(32) as ClusterId))
+      forkTimeline(tables, { id, parent: id, members: [] })
+    const [, second] = events.after(0, 3)
+    // Three events so far. Without a timeline, skipped numbers count as events.
+    events.skipTo(events.newest() + 2_000_000 - 3)
+    expect(events.oldest()).toBe(1)
+    events.skipTo(events.newest() + 1)
+    expect(events.oldest()).toBe(second?.number)
+  })
+})
+
+test('voters upgraded at different times assign the same event numbers', () => {
+  const [one, other] = [createStateMachine(), createStateMachine()]
+  for (const voter of [one, other]) voter.change(replace('lamp'))
+  const entry = { handle: handle('lamp'), version: 1, at: '', by: '', node: null, fields: [] }
+  other.shop.transaction(({ history }) => history.append([{ ...entry, change: 'updated' }]))
+  for (const voter of [one, other]) {
+    voter.run({ kind: 'feed.begin' }, 'feed.begin')
+    voter.place()
+    voter.run({ kind: 'feed.begin' }, 'once more')
+  }
+  const rows = [one, other].map(({ shop }) => shop.events.after(0, 10))
+  expect(rows[0]?.map(({ number, type }) => [number, type])).toEqual([
+    [1, 'shop.opened'],
+    [2, 'order.placed'],
+  ])
+  expect(rows[1]).toEqual(rows[0])
+})

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import {
+  isValidImageFile,
+  computeImageName,
+  encodeImageFile,
+  readSize,
+} from '../../../../node/shop/images/file.ts'
+import type { ReadRange } from '../../../../node/shop/images/file.ts'
+import { formatImageUrl, parseImageUrl, findImageNames } from '../../../../node/shop/images/image.ts'
+
+const sizes = [160, 320, 640].map((width) => ({
+  width,
+  height: width / 2,
+  bytes: Buffer.alloc(width, width % 251),
+}))
+const { name, file } = encodeImageFile(sizes)
+const createRangeReader =
+  (bytes: Uint8Array): ReadRange =>
+  async (start, sizeBytes) =>
+    bytes.subarray(start, start + sizeBytes)
+
+test('the smallest size that is wide enough is read, or else the largest', async () => {
+  const widthFor = async (width: number): Promise<unknown> => {
+    const found = await readSize(name, width, createRangeReader(file))
+    return found && [found.width, found.height, found.bytes.byteLength]
+  }
+  expect(await widthFor(1)).toEqual([160, 80, 160])
+  expect(await widthFor(320)).toEqual([320, 160, 320])
+  expect(await widthFor(321)).toEqual([640, 320, 640])
+  expect(await widthFor(5_000)).toEqual([640, 320, 640])
+  expect(await readSize(name, 1, async () => null)).toBeNull()
+})
+
+test('rejects a modified, truncated or extended file', async () => {
+  expect([isValidImageFile(name, file), computeImageName(file)]).toEqual([true, name])
+  for (const at of [0, 5, 200, file.byteLength - 1]) {
+    const changed = Buffer.from(file)
+    changed.writeUInt8(changed.readUInt8(at) ^ 1, at)
+    expect([at, isValidImageFile(name, changed)]).toEqual([at, false])
+  }
+  expect(isValidImageFile(name, file.subarray(0, -1))).toBe(false)
+  expect(isValidImageFile(name, Buffer.concat([file, Buffer.alloc(1)]))).toBe(false)
+  expect(computeImageName(Buffer.from([0, 0, 0, 2, 0x7b, 0x7d]))).toBeNull()
+  expect(computeImageName(Buffer.alloc(0))).toBeNull()
+  const damaged = Buffer.from(file)
+  damaged.writeUInt8(0, file.byteLength - 1)
+  expect((await readSize(name, 160, createRangeReader(damaged)))?.width).toBe(160)
+  expect(await readSize(name, 640, createRangeReader(damaged))).toBeNull()
+})
+
+test('an image URL encodes name and size, and is found in a product’s JSON', () => {
+  const address = { name, width: 640, height: 320 }
+  const src = formatImageUrl(address)
+  expect(parseImageUrl(src)).toEqual(address)
+  expect(parseImageUrl(`https://shop.example${src}`)).toBeNull()
+  expect(parseImageUrl('/pictures/../640x320.webp')).toBeNull()
+  const text = JSON.stringify({ images: [{ src }], description: `<img src="https://shop.example${src}">` })
+  expect(findImageNames(text)).toEqual([name, name])
+})

@@ -1,0 +1,364 @@
+/** Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and P4). */
+import { describe, expect, test } from 'vitest'
+import type { CommandBody } from '../../../../node/core/log/commands.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { OrderIntent } from '../../../../crdt/cart.ts'
+import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
+import type { TestStateMachine } from '../../../fixtures/stores.ts'
+import {
+  createStateMachine,
+  intent,
+  merge,
+  orderId,
+  otherUser,
+  replace,
+  sku,
+  tag,
+  user,
+  variant,
+} from '../../../fixtures/stores.ts'
+import { computeOrdersDigest } from './digest.ts'
+
+function lampShop(): TestStateMachine {
+  const shop = createStateMachine()
+  shop.change(
+    replace('lamp', { variants: [variant('lamp-sku'), { ...variant('lamp-red', 1_500), title: 'Red' }] }),
+    replace('draft', { status: 'draft', variants: [variant('draft-sku')] }),
+  )
+  return shop
+}
+
+function toOrder(outcome: ApplyOutcome): OrderRecord {
+  if (!outcome.result.ok) throw new Error(outcome.result.message)
+  const { tags: _tags, ...order } = outcome.result.value as OrderRecord & { tags?: unknown }
+  return order
+}
+
+function status(to: 'shipped' | 'cancelled', by: 'user' | 'admin', more = {}): CommandBody {
+  return { kind: 'order.status', order: orderId(1), status: to, by, ...more }
+}
+
+describe('placing', () => {
+  test('makes an order with number, titles, total and history, and sells the tags', () => {
+    const shop = lampShop()
+    const lines = [
+      { sku: sku('lamp-sku'), quantity: 2, unitPrice: 1_000 },
+      { sku: sku('lamp-red'), quantity: 1, unitPrice: 1_500, title: 'old' },
+    ]
+    const outcome = shop.place({
+      lines,
+      tags: [tag('a'), tag('b'), tag('a')],
+      contact: { name: 'Ada' },
+      note: 'n',
+    })
+    const order = toOrder(outcome)
+    expect(order).toEqual({
+      id: orderId(1),
+      number: 'S-000001',
+      user,
+      status: 'placed',
+      bodyHash: 'body',
+      currency: 'USD',
+      lines: [
+        { sku: 'lamp-sku', title: 'lamp', quantity: 2, unitPrice: 1_000 },
+        { sku: 'lamp-red', title: 'lamp – Red', quantity: 1, unitPrice: 1_500 },
+      ],
+      total: 3_500,
+      catalogVersion: 1,
+      createdAt: '2026-01-01T00:00:00.000Z',
+      placedAt: '2026-01-01T00:00:03.000Z',
+      history: [
+        { status: 'pending', at: '2026-01-01T00:00:00.000Z', by: 'user' },
+        { status: 'placed', at: '2026-01-01T00:00:03.000Z', by: 'system' },
+      ],
+    })
+    expect(outcome.decided).toEqual({ ...order, contact: { name: 'Ada' }, note: 'n' })
+    expect(shop.shop.orders.get(orderId(1))).toEqual(outcome.decided)
+    expect([shop.shop.orders.soldTo(tag('a')), shop.shop.orders.soldTo(tag('b'))]).toEqual([
+      orderId(1),
+      orderId(1),
+    ])
+    expect(shop.shop.orders.updatesSince(0, 9)).toMatchObject([
+      { order: orderId(1), tags: ['a', 'b'], status: 'placed' },
+    ])
+    expect(toOrder(shop.place({ id: orderId(2), tags: [tag('c')] })).number).toBe('S-000002')
+  })
+
+  test('is final: a later intent with the same id gets the first result', () => {
+    const shop = lampShop()
+    const first = toOrder(shop.place())
+    const again = shop.place({ bodyHash: 'other', lines: [], tags: [tag('z')] })
+    expect([toOrder(again), again.decided]).toEqual([first, undefined])
+    expect(shop.shop.orders.state().count).toBe(1)
+    const refused = toOrder(shop.place({ id: orderId(2) }))
+    shop.change(merge('lamp', { title: 'L' }))
+    expect(toOrder(shop.place({ id: orderId(2), tags: [tag('new')] }))).toEqual(refused)
+  })
+
+  const refusals: [string, Partial<OrderIntent>, Partial<OrderRecord>][] = [
+    ['what home refused', { verdict: 'cart-changed', lines: [], tags: [] }, { reason: 'cart-changed' }],
+    ['an empty cart as home saw it', { verdict: 'empty-cart' }, { reason: 'empty-cart' }],
+    ['no lines', { lines: [] }, { reason: 'empty-cart' }],
+    ['no tags', { tags: [] }, { reason: 'empty-cart' }],
+    [
+      'another price',
+      { lines: [{ sku: sku('lamp-sku'), quantity: 1, unitPrice: 999 }] },
+      { reason: 'price-changed', changes: [{ sku: 'lamp-sku', old: 999, new: 1_000 }], total: 999 },
+    ],
+    [
+      'drafts and unknown SKUs',
+      {
+        lines: ['draft-sku', 'gone', 'lamp-sku'].map((name) => ({
+          sku: sku(name),
+          quantity: 1,
+          unitPrice: 1_000,
+        })),
+      },
+      {
+        reason: 'not-for-sale',
+        changes: [
+          { sku: 'draft-sku', old: 1_000, new: null },
+          { sku: 'gone', old: 1_000, new: null },
+        ],
+      },
+    ],
+    ['another currency', { currency: 'EUR' }, { reason: 'price-changed' }],
+    [
+      'sold entries',
+      { tags: [tag('sold'), tag('free')] },
+      { reason: 'already-sold', soldTo: orderId(9), soldTags: { sold: orderId(9) } },
+    ],
+    [
+      'entries that were sold to a guest before',
+      { user: otherUser, tags: [tag('sold')] },
+      { reason: 'already-sold', soldTo: orderId(9) },
+    ],
+  ]
+  test.each(refusals)('refuses %s', (_name, more, expected) => {
+    const shop = lampShop()
+    shop.place({ id: orderId(9), tags: [tag('sold')] })
+    const order = toOrder(shop.place(more))
+    expect(order).toMatchObject({ ...expected, status: 'refused', number: null })
+    expect(order.history.map((entry) => entry.status)).toEqual(['pending', 'refused'])
+    expect(shop.shop.orders.soldTo(tag('free'))).toBeNull()
+    expect(shop.shop.orders.updatesSince(0, 9).at(-1)).toMatchObject({
+      order: orderId(1),
+      tags: [],
+      reason: expected.reason,
+    })
+  })
+
+  test('refuses a total that is not a safe integer', () => {
+    const shop = createStateMachine()
+    shop.change(replace('gold', { variants: [variant('gold', 1_000_000_000)] }))
+    const line = { sku: sku('gold'), quantity: 1_000_000, unitPrice: 1_000_000_000 }
+    expect(toOrder(shop.place({ lines: Array.from({ length: 10 }, () => line) }))).toMatchObject({
+      status: 'refused',
+      reason: 'cart-changed',
+      total: 0,
+    })
+    expect(toOrder(shop.place({ id: orderId(2), lines: [line] })).total).toBe(1e15)
+  })
+
+  test('stores no personal data for deduplication', () => {
+    const shop = lampShop()
+    const body: CommandBody = {
+      kind: 'order.place',
+      intent: intent({ contact: { name: 'Ada' }, note: 'Ada' }),
+    }
+    const first = shop.run(body, 'same')
+    expect(JSON.stringify(first.result)).not.toContain('Ada')
+    expect(shop.run(body, 'same').result).toEqual(first.result)
+  })
+})
+
+describe('status', () => {
+  test('an administrator ships a placed order, which is final', () => {
+    const shop = lampShop()
+    shop.place()
+    expect(toOrder(shop.run(status('shipped', 'admin')))).toMatchObject({
+      status: 'shipped',
+      number: 'S-000001',
+    })
+    for (const body of [
+      status('cancelled', 'admin'),
+      status('shipped', 'admin'),
+      status('cancelled', 'user', { user }),
+    ])
+      expect(shop.run(body).result).toMatchObject({ ok: false, code: 'conflict' })
+    expect(shop.shop.orders.get(orderId(1))?.history.at(-1)).toMatchObject({ status: 'shipped', by: 'admin' })
+    expect(shop.shop.orders.updatesSince(0, 9)).toMatchObject([{ status: 'shipped', tags: ['w.1'] }])
+  })
+
+  test('only the owner can cancel as a shopper, and cancelling is idempotent', () => {
+    const shop = lampShop()
+    shop.place()
+    expect(shop.run(status('cancelled', 'user', { user: otherUser })).result).toMatchObject({
+      code: 'not-found',
+    })
+    expect(shop.run(status('cancelled', 'user')).result).toMatchObject({ code: 'not-found' })
+    expect(shop.run(status('shipped', 'user', { user })).result).toMatchObject({ code: 'forbidden' })
+    const cancelled = toOrder(shop.run(status('cancelled', 'user', { user })))
+    expect(cancelled.status).toBe('cancelled')
+    expect(toOrder(shop.run(status('cancelled', 'user', { user })))).toEqual(cancelled)
+    expect(shop.run(status('cancelled', 'admin')).result).toMatchObject({ ok: false, code: 'conflict' })
+    expect(toOrder(shop.place({ id: orderId(2) })).reason).toBe('already-sold')
+  })
+
+  test('an order cancelled before it was placed stays cancelled', () => {
+    const shop = lampShop()
+    expect(shop.run(status('cancelled', 'admin')).result).toMatchObject({ code: 'not-found' })
+    const cancelled = toOrder(shop.run(status('cancelled', 'user', { user })))
+    expect(cancelled).toMatchObject({ status: 'cancelled', number: null, lines: [], user })
+    expect(toOrder(shop.place())).toEqual(cancelled)
+    expect(shop.shop.orders.soldTo(tag('w.1'))).toBeNull()
+    expect(toOrder(shop.place({ id: orderId(2) })).status).toBe('placed')
+  })
+
+  test('a refused order allows no transition', () => {
+    const shop = lampShop()
+    shop.place({ lines: [] })
+    expect(shop.run(status('shipped', 'admin')).result).toMatchObject({
+      code: 'conflict',
+      data: { status: 'refused' },
+    })
+    expect(shop.run(status('cancelled', 'user', { user })).result).toMatchObject({ code: 'conflict' })
+  })
+})
+
+describe('shipping', () => {
+  const ship = (seen: 'placed' | 'shipped', shipment: object): CommandBody => ({
+    kind: 'order.ship',
+    order: orderId(1),
+    seen,
+    shipment,
+  })
+
+  test('stores the tracking number apart from the order, and allows corrections', () => {
+    const shop = lampShop()
+    shop.place()
+    const shipped = shop.run(ship('placed', { carrier: 'DHL', tracking: '0034' }))
+    expect(toOrder(shipped)).toMatchObject({ status: 'shipped', history: [{}, {}, { status: 'shipped' }] })
+    expect(toOrder(shipped)).not.toHaveProperty('shipment')
+    expect(shop.shop.orders.get(orderId(1))?.shipment).toEqual({ carrier: 'DHL', tracking: '0034' })
+    // A request based on the unshipped order must not overwrite the shipment.
+    expect(shop.run(ship('placed', { tracking: 'other' })).result).toMatchObject({ code: 'conflict' })
+    shop.run(ship('shipped', { carrier: 'DHL', tracking: '0035' }))
+    const corrected = shop.shop.orders.get(orderId(1))
+    expect([corrected?.shipment?.tracking, corrected?.history.length]).toEqual(['0035', 3])
+    shop.run(ship('shipped', {}))
+    expect(shop.shop.orders.get(orderId(1))).not.toHaveProperty('shipment')
+    expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 9 }).items))
+  })
+
+  test('is idempotent, and reports an unknown order as not found', () => {
+    const shop = lampShop()
+    expect(shop.run(ship('placed', {})).result).toMatchObject({ code: 'not-found' })
+    shop.place({ contact: { name: 'Ada' } })
+    const first = shop.run(ship('placed', { tracking: '1' }), 'same')
+    expect(shop.run(ship('placed', { tracking: '1' }), 'same').result).toEqual(first.result)
+    expect(shop.shop.orders.get(orderId(1))).toMatchObject({
+      contact: { name: 'Ada' },
+      shipment: { tracking: '1' },
+    })
+  })
+})
+
+test('the summary has hourly counts and best sellers, without cancelled orders', () => {
+  const shop = lampShop()
+  const lines = [{ sku: sku('lamp-red'), quantity: 2, unitPrice: 1_500 }]
+  shop.place({ lines, tags: [tag('a')] })
+  shop.place({ id: orderId(2), tags: [tag('b')] })
+  shop.place({ id: orderId(3), lines: [] })
+  const before = shop.shop.orders.summary('2026-01-01T00')
+  expect(before).toMatchObject({
+    toShip: 2,
+    hours: [{ hour: '2026-01-01T00', placed: 2, refused: 1, total: 5_000 }],
+    best: [{ sku: 'lamp-red', quantity: 2, total: 3_000 }, { sku: 'lamp-sku' }],
+    lookedAt: 2,
+  })
+  shop.run(status('cancelled', 'user', { user }))
+  const { toShip, hours, best } = shop.shop.orders.summary('2026-01-01T00')
+  expect([toShip, hours[0]?.placed, hours[0]?.total, best.length]).toEqual([1, 1, 2_000, 1])
+  expect(shop.shop.orders.summary('2026-01-01T01')).toMatchObject({
+    toShip: 1,
+    hours: [],
+    best: [],
+    lookedAt: 0,
+  })
+})
+
+test('orders can be paged oldest first', () => {
+  const shop = lampShop()
+  for (const number of [1, 2, 3]) shop.place({ id: orderId(number), tags: [tag(`t${number}`)] })
+  for (const more of [{}, { from: '2026-01-01' }]) {
+    const query = { limit: 2, oldest: true, ...more } as const
+    const first = shop.shop.orders.page(query)
+    const second = shop.shop.orders.page({ ...query, cursor: first.next ?? '' })
+    expect([...first.items, ...second.items].map(({ id }) => id)).toEqual([1, 2, 3].map(orderId))
+    expect(() => shop.shop.orders.page({ limit: 2, cursor: first.next ?? '' })).toThrow('cursor')
+  }
+})
+
+test('the running digest always matches the rows', () => {
+  const shop = lampShop()
+  shop.place()
+  shop.place({ id: orderId(2), lines: [] })
+  shop.run(status('cancelled', 'user', { user }))
+  shop.run({ ...(status('cancelled', 'user', { user }) as object), order: orderId(3) } as CommandBody)
+  expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 100 }).items))
+  expect(shop.shop.orders.state().count).toBe(3)
+})
+
+describe('accounts', () => {
+  const account = { id: user, email: 'Ada@Example.com', passwordHash: 'h1', createdAt: 'now' }
+
+  test('an e-mail is unique whatever its case', () => {
+    const shop = createStateMachine()
+    expect(shop.run({ kind: 'account.create', account }).result).toEqual({ ok: true, value: { user } })
+    const other = { ...account, id: otherUser, email: 'ADA@example.COM' }
+    expect(shop.run({ kind: 'account.create', account: other }).result).toMatchObject({ code: 'email-taken' })
+    const sameId = { ...account, email: 'b@example.com' }
+    expect(shop.run({ kind: 'account.create', account: sameId }).result).toMatchObject({ code: 'conflict' })
+    shop.run({ kind: 'account.password', user, previousHash: 'h1', passwordHash: 'h2' })
+    expect(shop.shop.accounts.get(user)?.passwordHash).toBe('h2')
+    for (const kind of ['account.password', 'account.delete'] as const) {
+      const stale = { kind, user, previousHash: 'h1', passwordHash: 'x' } as CommandBody
+      expect(shop.run(stale).result).toMatchObject({ code: 'conflict' })
+      expect(shop.run({ ...stale, user: otherUser } as CommandBody).result).toMatchObject({
+        code: 'not-found',
+      })
+    }
+    expect(shop.shop.accounts.get(user)?.passwordHash).toBe('h2')
+  })
+
+  test('deletion erases contacts, keeps orders and their digest, frees the e-mail', () => {
+    const shop = lampShop()
+    shop.run({ kind: 'account.create', account })
+    shop.place({ contact: { name: 'Ada' }, note: 'n' })
+    const digest = shop.shop.orders.state()
+    shop.run({ kind: 'account.delete', user, previousHash: 'h1' })
+    const [erased] = shop.shop.accounts.erasedSince(shop.shop.orders.newestIndex(), 9)
+    expect(erased).toEqual({ user, index: shop.shop.accounts.newestIndex() })
+    // An order that was in flight is stored without personal data.
+    shop.place({ id: orderId(2), tags: [tag('late')], contact: { name: 'Ada' }, note: 'late' })
+    const late = shop.shop.orders.get(orderId(2))
+    expect([late?.status, late?.contact, late?.note]).toEqual(['placed', undefined, undefined])
+    const order = shop.shop.orders.get(orderId(1))
+    expect([order?.status, order?.contact, order?.note]).toEqual(['placed', undefined, undefined])
+    expect(digest.count).toBe(1)
+    expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 100 }).items))
+    expect(shop.run({ kind: 'account.create', account: { ...account, id: otherUser } }).result.ok).toBe(true)
+  })
+
+  test('the id of an erased account can never be reused', () => {
+    const shop = createStateMachine()
+    shop.run({ kind: 'account.create', account })
+    shop.run({ kind: 'account.delete', user, previousHash: 'h1' })
+    expect(shop.run({ kind: 'account.create', account }).result).toMatchObject({ code: 'conflict' })
+    expect(shop.run({ kind: 'account.delete', user, previousHash: 'h1' }).result).toMatchObject({
+      code: 'not-found',
+    })
+    expect(shop.shop.accounts.erasedSince(0, 9)).toHaveLength(1)
+  })
+})

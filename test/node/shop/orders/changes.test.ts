@@ -1,0 +1,172 @@
+/** Order transitions: no payment is lost, and none is applied twice. */
+import { describe, expect, test } from 'vitest'
+import { computeOrdersDigest } from './digest.ts'
+import { toLegacyCommand, toLegacyQuery } from '../../../../node/shop/orders/legacy.ts'
+import type { OrderChange, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
+import type { TestStateMachine } from '../../../fixtures/stores.ts'
+import { createStateMachine, orderId, otherUser, replace, user, variant } from '../../../fixtures/stores.ts'
+
+function placed(): TestStateMachine {
+  const shop = createStateMachine()
+  shop.change(replace('lamp', { variants: [variant('lamp-sku')] }))
+  shop.place()
+  return shop
+}
+
+const change = (
+  shop: TestStateMachine,
+  to: OrderChange['to'],
+  more: Partial<OrderChange> = {},
+  id?: string,
+) => shop.run({ kind: 'order.change', order: orderId(1), to, by: 'Ada', ...more }, id)
+
+/** Applies a space-separated list of transitions, each with its own reference. */
+function walk(shop: TestStateMachine, path: string): ApplyOutcome | null {
+  const steps = path.split(' ') as OrderChange['to'][]
+  return steps.reduce<ApplyOutcome | null>(
+    (_before, to, place) => change(shop, to, { reference: `${to} ${place}` }),
+    null,
+  )
+}
+
+const orderIn = (shop: TestStateMachine): OrderRecord => shop.shop.orders.get(orderId(1)) as OrderRecord
+
+describe('an order', () => {
+  const ways: [string, OrderRecord['status'], OrderRecord['payment']][] = [
+    ['paid', 'paid', 'paid'],
+    ['paid shipped', 'shipped', 'paid'],
+    ['shipped', 'shipped', undefined],
+    ['shipped paid', 'shipped', 'paid'],
+    ['shipped paid refunded', 'refunded', 'refunded'],
+    ['cancelled', 'cancelled', undefined],
+    ['paid cancelled', 'cancelled', 'refund-due'],
+    ['paid cancelled refunded', 'refunded', 'refunded'],
+    ['cancelled paid', 'cancelled', 'refund-due'],
+    ['paid refunded', 'refunded', 'refunded'],
+    ['paid paid', 'paid', 'refund-due'],
+    ['paid paid refunded', 'paid', 'paid'],
+    ['paid paid cancelled refunded', 'cancelled', 'refund-due'],
+    ['paid refunded paid', 'refunded', 'refund-due'],
+  ]
+  test.each(ways)('%s: it is %s, and its payment %s', (path, status, payment) => {
+    const shop = placed()
+    const outcome = walk(shop, path)
+    expect([outcome?.result.ok, orderIn(shop).status, orderIn(shop).payment]).toEqual([true, status, payment])
+    expect(outcome?.decided).toEqual(orderIn(shop))
+    expect(
+      orderIn(shop)
+        .history.map((entry) => entry.status)
+        .join(' '),
+    ).toBe(`pending placed ${path}`)
+    expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([orderIn(shop)]))
+    const counts = ['placed', 'paid', 'shipped'].includes(status)
+    const [hour] = shop.shop.orders.summary('2026').hours
+    expect([hour?.placed, hour?.total]).toEqual(counts ? [1, 2_000] : [0, 0])
+    const listed = payment === undefined ? [] : shop.shop.orders.page({ limit: 9, payment }).items
+    expect(listed).toHaveLength(payment === undefined ? 0 : 1)
+    const open = (['any', 'unpaid', 'paid'] as const).map((which) =>
+      shop.shop.orders.page({ limit: 9, open: which }),
+    )
+    expect(open.map(({ items }) => items.length)).toEqual(status === 'paid' ? [1, 0, 1] : [0, 0, 0])
+  })
+
+  const dead: [string, OrderChange['to'][]][] = [
+    ['', ['refunded']],
+    ['shipped', ['shipped', 'cancelled', 'refunded']],
+    ['cancelled', ['shipped', 'cancelled', 'refunded']],
+    ['paid refunded', ['shipped', 'cancelled', 'refunded']],
+  ]
+  test.each(dead)('after “%s” can’t become %j', (path, steps) => {
+    const shop = placed()
+    if (path !== '') walk(shop, path)
+    const before = orderIn(shop)
+    for (const to of steps)
+      expect(change(shop, to, { reference: 'new' }).result).toMatchObject({
+        code: 'conflict',
+        data: { status: before.status },
+      })
+    expect(orderIn(shop)).toEqual(before)
+  })
+})
+
+test('a payment is idempotent per reference, and each retry gets the first result', () => {
+  const shop = placed()
+  const first = change(shop, 'paid', { reference: 'pi_1' }).result
+  expect(first).toMatchObject({ ok: true, value: { status: 'paid', payment: 'paid' } })
+  change(shop, 'cancelled')
+  change(shop, 'paid', { reference: 'pi_2' })
+  expect(change(shop, 'paid', { reference: 'pi_1', revision: 2 }).result).toEqual(first)
+  expect(orderIn(shop).history).toHaveLength(5)
+  expect(change(shop, 'paid').result).toMatchObject({ code: 'conflict' })
+})
+
+test('a change with a stale revision is rejected', () => {
+  const shop = placed()
+  change(shop, 'paid', { reference: 'pi_1', revision: 2 })
+  expect(change(shop, 'shipped', { revision: 2 }).result).toMatchObject({ code: 'precondition-failed' })
+  expect(change(shop, 'shipped', { revision: 3, shipment: { tracking: '1' } }).result.ok).toBe(true)
+  const corrected = { shipment: { tracking: '2' } }
+  expect(change(shop, 'shipped', corrected).result).toMatchObject({ code: 'conflict' })
+  expect(change(shop, 'shipped', { ...corrected, revision: 4 }).result.ok).toBe(true)
+  expect([orderIn(shop).shipment, orderIn(shop).history.length]).toEqual([{ tracking: '2' }, 5])
+})
+
+test('the history records actor and reference; shoppers can only cancel, and only their own orders', () => {
+  const shop = placed()
+  change(shop, 'paid', { reference: 'pi_1' })
+  expect(orderIn(shop).history.at(-1)).toMatchObject({ by: 'admin', name: 'Ada', reference: 'pi_1' })
+  const asShopper = (to: OrderChange['to'], who = user) =>
+    shop.run({ kind: 'order.change', order: orderId(1), to, user: who }).result
+  expect(asShopper('cancelled', otherUser)).toMatchObject({ code: 'not-found' })
+  expect(asShopper('shipped')).toMatchObject({ code: 'forbidden' })
+  expect(asShopper('cancelled')).toMatchObject({ value: { status: 'cancelled', payment: 'refund-due' } })
+  expect(asShopper('cancelled')).toMatchObject({ value: { history: { length: 4 } } })
+  expect(orderIn(shop).history.at(-1)).toEqual({ status: 'cancelled', at: expect.any(String), by: 'user' })
+})
+
+test('an order that was never placed accepts no payment', () => {
+  const shop = placed()
+  shop.place({ id: orderId(2), lines: [] })
+  const paid = { kind: 'order.change', to: 'paid', reference: 'pi_1' } as const
+  expect(shop.run({ ...paid, order: orderId(2) }).result).toMatchObject({ code: 'conflict' })
+  expect(shop.run({ ...paid, order: orderId(3) }).result).toMatchObject({ code: 'not-found' })
+  const cancelled = { kind: 'order.change', to: 'cancelled', order: orderId(3), user } as const
+  expect(shop.run(cancelled).result).toMatchObject({ value: { status: 'cancelled', number: null } })
+  expect(shop.run({ ...paid, order: orderId(3) }).result).toMatchObject({ code: 'conflict' })
+})
+
+test('the history of a looping integration is bounded, and all payments can still be refunded', () => {
+  const shop = placed()
+  for (let count = 2; count < 100; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
+  expect(orderIn(shop).history).toHaveLength(100)
+  expect(change(shop, 'paid', { reference: 'one more' }).result).toMatchObject({ code: 'conflict' })
+  for (let count = 2; count < 100; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
+  expect(orderIn(shop)).toMatchObject({ status: 'refunded', payment: 'refunded' })
+})
+
+test('while a server runs 0.3, shipping and cancelling work and payments are rejected', () => {
+  const order = orderIn(placed())
+  const shipment = { tracking: '1' }
+  const about = { order: order.id }
+  expect(toLegacyCommand({ to: 'cancelled', by: 'Ada' }, order)).toMatchObject({
+    kind: 'order.status',
+    ...about,
+  })
+  expect(toLegacyCommand({ to: 'shipped', revision: 2 }, order)).toMatchObject({
+    status: 'shipped',
+    by: 'admin',
+  })
+  expect(toLegacyCommand({ to: 'shipped', shipment }, order)).toMatchObject({ seen: 'placed', shipment })
+  const shipped = { ...order, status: 'shipped' } as const
+  expect(toLegacyCommand({ to: 'shipped', shipment, revision: 2 }, shipped)).toMatchObject({
+    seen: 'shipped',
+  })
+  expect(() => toLegacyCommand({ to: 'shipped', revision: 1 }, order)).toThrow('changed since')
+  expect(() => toLegacyCommand({ to: 'paid', reference: 'pi_1' }, order)).toThrow('0.4.0')
+  expect(toLegacyQuery({ limit: 9, open: 'any' })).toEqual({ limit: 9, status: 'placed' })
+  expect([toLegacyQuery({ limit: 9, open: 'paid' }), toLegacyQuery({ limit: 9, payment: 'paid' })]).toEqual([
+    null,
+    null,
+  ])
+})

@@ -1,0 +1,15 @@
+import { RunningDigest } from '../../../../node/util/digest.ts'
+import type { Digest } from '../../../../node/util/ids.ts'
+import { orderText } from '../../../../node/shop/orders/digest.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+
+/** Recomputes the orders' count and digest from the records. */
+export function computeOrdersDigest(orders: Iterable<OrderRecord>): { count: number; digest: Digest } {
+  const digest = new RunningDigest()
+  let count = 0
+  for (const order of orders) {
+    digest.add(orderText(order))
+    count += 1
+  }
+  return { count, digest: digest.toDigest() }
+}

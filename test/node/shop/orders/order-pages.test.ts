@@ -1,0 +1,159 @@
+/** Order lists: every combination of filters is complete, and no read examines more than a fixed number of orders. */
+import { expect, test, vi } from 'vitest'
+import type { UserId } from '../../../../node/util/ids.ts'
+import { ordersExaminedMax } from '../../../../node/shop/orders/order-pages.ts'
+import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
+import { findUnboundedSteps } from '../../../fixtures/query-plans.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { memoryStores, orderId, otherUser, user } from '../../../fixtures/stores.ts'
+
+type Filter = Omit<OrderPageQuery, 'limit' | 'cursor'>
+
+const guest = `g20000-${'3'.repeat(24)}` as UserId
+const at = (second: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString()
+
+/** Many orders share a `createdAt`, and its order differs from the log's. */
+function createOrder(number: number): OrderRecord {
+  return {
+    id: orderId(number),
+    number: `S-${number}`,
+    user: [user, guest, otherUser][number % 3] as UserId,
+    status: (['placed', 'paid', 'shipped', 'shipped', 'shipped'] as const)[number % 5] ?? 'placed',
+    ...(number % 2 === 0 ? { payment: 'paid' } : {}),
+    bodyHash: 'b',
+    currency: 'USD',
+    lines: [],
+    total: number % 7,
+    catalogVersion: 1,
+    createdAt: at(number % 11),
+    history: [],
+  }
+}
+
+function insertOrders(shop: ShopDatabase, count: number, create = createOrder): OrderRecord[] {
+  const all = Array.from({ length: count }, (_, index) => create(index + 1))
+  shop.transaction(({ orders, belongings }) => {
+    belongings.linkGuest(guest, user)
+    for (const [index, order] of all.entries()) orders.insert(order, index + 1, [])
+  })
+  return all
+}
+
+/** The reference implementation: filter, then sort. */
+function findExpected(all: readonly OrderRecord[], filter: Filter): string[] {
+  const { from = '', to = 'z' } = filter
+  const found = all.filter((order) => {
+    const kind = order.status === 'placed' && order.total > 0 ? 'unpaid' : 'paid'
+    const isOpen = ['placed', 'paid'].includes(order.status) && ['any', kind].includes(filter.open ?? '')
+    const owned = { ...order, user: order.user === guest ? user : order.user }
+    const fields = ['user', 'status', 'payment', 'number'] as const
+    const isEqual = fields.every((name) => filter[name] === undefined || filter[name] === owned[name])
+    return isEqual && (filter.open === undefined || isOpen) && order.createdAt >= from && order.createdAt < to
+  })
+  const isByTime = filter.from !== undefined || filter.to !== undefined
+  const sorted = isByTime
+    ? found.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt))
+    : found
+  return (filter.oldest === true ? sorted : sorted.toReversed()).map(({ id }) => id)
+}
+
+function* walk(shop: ShopDatabase, query: OrderPageQuery): Generator<string[]> {
+  for (let rest = query; ;) {
+    const { items, next } = shop.orders.page(rest)
+    yield items.map(({ id }) => id)
+    if (next === null) return
+    rest = { ...query, cursor: next }
+  }
+}
+
+const choices: Filter[][] = [
+  [{ user }],
+  [{ status: 'shipped' }, { status: 'placed' }],
+  [{ payment: 'paid' }],
+  [{ open: 'any' }, { open: 'paid' }, { open: 'unpaid' }],
+  [{ number: 'S-30' }],
+  [{ from: at(2) }, { to: at(9) }, { from: at(2), to: at(9) }],
+  [{ oldest: true }],
+]
+const combinations = choices.reduce<Filter[]>(
+  (all, options) => all.flatMap((filter) => [filter, ...options.map((option) => ({ ...filter, ...option }))]),
+  [{}],
+)
+
+test('every combination of filters is complete, and sorts only a bounded list of orders', () => {
+  const { shop } = memoryStores()
+  const all = insertOrders(shop, 60)
+  const { database } = shop['connection']
+  const prepare = vi.spyOn(database, 'prepare')
+  for (const filter of combinations)
+    expect([...walk(shop, { ...filter, limit: 4 })].flat(), `${JSON.stringify(filter)}`).toEqual(
+      findExpected(all, filter),
+    )
+  const statements = prepare.mock.calls
+    .map(([sql]) => sql)
+    .filter((sql) => !sql.includes('IN (SELECT value FROM json_each'))
+  expect(statements.length).toBeGreaterThan(50)
+  expect(statements.filter((sql) => findUnboundedSteps(database, sql).length > 0)).toEqual([])
+})
+
+test('a read examines a bounded number of orders, however few of them match', () => {
+  const { shop } = memoryStores()
+  const all = insertOrders(shop, ordersExaminedMax * 2 + 100)
+  const connection = shop['connection']
+  const one = connection.one.bind(connection)
+  let reads = 0
+  connection.one = (sql, ...values) => {
+    reads += 1
+    return one(sql, ...values)
+  }
+  const filters: Filter[] = [
+    { status: 'shipped', from: at(1), to: at(10), oldest: true },
+    { status: 'shipped', user, payment: 'paid', from: at(0) },
+    { status: 'shipped', user },
+    { status: 'shipped', payment: 'paid', oldest: true },
+  ]
+  for (const filter of filters) {
+    const found: string[] = []
+    for (const page of walk(shop, { ...filter, limit: 200 })) {
+      found.push(...page)
+      expect(reads).toBeLessThanOrEqual(ordersExaminedMax + 1)
+      reads = 0
+    }
+    expect(found, `${JSON.stringify(filter)}`).toEqual(findExpected(all, filter))
+  }
+})
+
+test('a list with several filters walks the index of the most selective one', () => {
+  const { shop } = memoryStores()
+  const count = ordersExaminedMax * 4 + 100
+  // No order passes both filters. The payment's index would take four reads.
+  insertOrders(shop, count, (number) => ({
+    ...createOrder(number),
+    ...(number % 4 === 0 ? { status: 'refunded', payment: 'refunded' } : { status: 'paid', payment: 'paid' }),
+  }))
+  for (const order of [{}, { oldest: true }] as const) {
+    const pages = walk(shop, { status: 'refunded', payment: 'paid', limit: 10, ...order })
+    expect([...pages]).toEqual([[], []])
+  }
+})
+
+test('a page is filled from several reads, at a voter and at a non-voter', async () => {
+  const cluster = await stockedCluster(2, { eligible: 1 })
+  const { shop } = cluster.host('n1').stores
+  const isRare = (number: number): boolean => number % (ordersExaminedMax * 2 + 1) === 1
+  // Each filter passes half of the orders, and only the rare ones pass both.
+  const create = (number: number): OrderRecord => ({
+    ...createOrder(number),
+    user: isRare(number) || number % 2 === 0 ? user : otherUser,
+    status: isRare(number) || number % 2 === 1 ? 'refunded' : 'shipped',
+  })
+  const all = insertOrders(shop, ordersExaminedMax * 4 + 100, create)
+  const filter = { user, status: 'refunded' } as const
+  for (const { api } of cluster.hosts) {
+    const first = await cluster.run(api.orders.list({ ...filter, limit: 2 }))
+    const second = await cluster.run(api.orders.list({ ...filter, limit: 2, cursor: first.next ?? '' }))
+    expect([first.items.length, second.next]).toEqual([2, null])
+    expect([...first.items, ...second.items].map(({ id }) => id)).toEqual(findExpected(all, filter))
+  }
+})

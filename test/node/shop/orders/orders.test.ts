@@ -1,0 +1,309 @@
+/** Placing orders: exactly one order per key, despite retries, lost messages and crashes. */
+import { describe, expect, test } from 'vitest'
+import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { Sku } from '../../../../node/util/ids.ts'
+import { newCustomer } from './customer.ts'
+
+describe('placing', () => {
+  test('the cart that was agreed to becomes an order, and is empty afterwards', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP', 2)
+    await customer.add('SHADE')
+    const contact = { name: 'Ada', email: 'ada@example.test' }
+    const hash = await customer.hash()
+    const { order } = await customer.place('key-1', { hash, contact, note: 'ring twice' })
+    expect(order).toMatchObject({ status: 'placed', number: 'S-000001', total: 2_250, currency: 'USD' })
+    expect(order).toMatchObject({ contact, note: 'ring twice' })
+    expect(order.lines).toEqual([
+      { sku: 'LAMP', title: 'Lamp', quantity: 2, unitPrice: 1_000 },
+      { sku: 'SHADE', title: 'Shade – Red', quantity: 1, unitPrice: 250 },
+    ])
+    expect(customer.items()).toEqual({})
+    expect(customer.home.parts.carts.peek(customer.user)?.pendingIntents()).toEqual([])
+    await customer.cluster.until(() => customer.outbox().length === 0)
+    expect(customer.outbox()).toEqual([])
+  })
+
+  test('emits one event, with the contact', async () => {
+    const customer = await newCustomer()
+    const told = customer.listen()
+    await customer.add('LAMP')
+    const { order } = await customer.place('key-1', { note: 'n' })
+    await customer.cluster.runFor(10_000)
+    expect(told).toEqual([order])
+  })
+
+  test('costs the home server one write-behind, and succeeds on a full disk', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    customer.home.running.disk.fill(['local'])
+    expect((await customer.place('key-1')).order.status).toBe('placed')
+    expect([customer.items(), customer.outbox()]).toEqual([{}, []])
+    customer.home.running.disk.fill([])
+    await customer.add('SHADE')
+    customer.home.kill()
+    await customer.cluster.bringBack(customer.home)
+    await customer.cluster.run(customer.home.api.carts.view(customer.user))
+    expect(customer.items()).toEqual({ SHADE: 1 })
+  })
+
+  test('the cart is locked while the order is proposed', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const order = customer.order('key-1')
+    const seen = customer.home.api.carts.view(customer.user)
+    const added = customer.home.api.carts.change(customer.user, {
+      kind: 'add',
+      sku: 'SHADE' as Sku,
+      quantity: 1,
+    })
+    const [placed, view] = await customer.cluster.run(Promise.all([order, seen, added]))
+    expect(placed.order).toMatchObject({ status: 'placed', total: 1_000 })
+    expect([view.items, view.ordering]).toEqual([[], []])
+    expect(customer.items()).toEqual({ SHADE: 1 })
+  })
+
+  test('the lock is released soon if the order does not commit', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    customer.loseVoters()
+    const order = customer.order('key-1')
+    const beganAtMs = customer.cluster.nowMs
+    const view = await customer.cluster.run(customer.home.api.carts.view(customer.user))
+    expect(customer.cluster.nowMs - beganAtMs).toBeLessThan(600)
+    expect([view.items, view.ordering]).toMatchObject([[], [{ items: [{ sku: 'LAMP' }] }]])
+    expect((await customer.cluster.run(order)).order.status).toBe('pending')
+  })
+
+  test('items added after checkout stay in the cart', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    customer.loseVoters()
+    expect((await customer.place('key-1')).order.status).toBe('pending')
+    await customer.add('SHADE', 3)
+    customer.regainVoters()
+    await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
+    expect(customer.items()).toEqual({ SHADE: 3 })
+    expect(customer.decided()).toMatchObject([{ status: 'placed', total: 1_000 }])
+  })
+})
+
+describe('refusals are committed to the log', () => {
+  test('empty cart', async () => {
+    const customer = await newCustomer()
+    const { order } = await customer.place('key-1')
+    expect(order).toMatchObject({ status: 'refused', reason: 'empty-cart' })
+    await customer.add('LAMP')
+    expect((await customer.place('key-1')).order).toMatchObject({ reason: 'empty-cart' })
+    expect(customer.decided()).toHaveLength(1)
+  })
+
+  test('cart changed: the response includes the cart, which is unchanged', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const hash = await customer.hash()
+    await customer.add('SHADE')
+    const { order, cart } = await customer.place('key-1', { hash })
+    expect(order).toMatchObject({ status: 'refused', reason: 'cart-changed' })
+    expect(cart?.hash).toBe(await customer.hash())
+    expect(customer.items()).toEqual({ LAMP: 1, SHADE: 1 })
+  })
+
+  test('price changed: the entries are back in the cart', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const hash = await customer.hash()
+    await customer.setPrice('LAMP', 1_100)
+    const { order } = await customer.place('key-1', { hash })
+    expect(order).toMatchObject({
+      status: 'refused',
+      reason: 'price-changed',
+      changes: [{ sku: 'LAMP', old: 1_000, new: 1_100 }],
+    })
+    expect(customer.items()).toEqual({ LAMP: 1 })
+    await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
+  })
+
+  test('price changed on the home server too: the shown hash still carries the old prices', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const hash = encodeCartToken([{ sku: 'LAMP', quantity: 1, unitPrice: 900 }], 'USD')
+    const { order } = await customer.place('key-1', { hash })
+    expect(order).toMatchObject({
+      status: 'refused',
+      reason: 'price-changed',
+      changes: [{ sku: 'LAMP', old: 900, new: 1_000 }],
+    })
+    await customer.add('LAMP')
+    expect((await customer.place('key-2', { hash })).order.reason).toBe('cart-changed')
+    expect((await customer.place('key-3', { hash: await customer.hash() })).order.status).toBe('placed')
+  })
+
+  test('an incomplete cart that differs is neither placed nor refused', async () => {
+    const customer = await newCustomer(3)
+    for (const home of customer.homes) home.kill()
+    customer.home.start()
+    await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'no-home', retryAfterSeconds: 1 })
+    await customer.add('LAMP')
+    await expect(customer.place('key-1', { hash: 'other' })).rejects.toMatchObject({ code: 'no-home' })
+    expect(customer.decided()).toEqual([])
+    expect((await customer.place('key-1', { hash: await customer.hash() })).order.status).toBe('placed')
+  })
+
+  test('without a primary, a cart that differs is neither placed nor refused', async () => {
+    const customer = await newCustomer()
+    customer.loseVoters()
+    await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'no-primary' })
+    expect(customer.outbox()).toEqual([])
+    customer.regainVoters()
+    await customer.add('LAMP')
+    expect((await customer.place('key-1')).order.status).toBe('placed')
+  })
+})
+
+describe('one key, one order', () => {
+  test('a retry gets the first result, even if the cart has changed', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const hash = await customer.hash()
+    const first = await customer.place('key-1', { hash })
+    expect(await customer.place('key-1', { hash })).toEqual(first)
+    await customer.add('LAMP')
+    const third = await customer.place('key-1', { hash })
+    expect(third.order.number).toBe(first.order.number)
+    await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
+    expect(customer.items()).toEqual({ LAMP: 1 })
+    expect(customer.decided()).toHaveLength(1)
+  })
+
+  test('a retry without a primary does not hide what was added since the order', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    await customer.place('key-1', { hash: '*' })
+    await customer.add('LAMP')
+    customer.loseVoters()
+    await expect(customer.place('key-1', { hash: '*' })).rejects.toMatchObject({ code: 'no-primary' })
+    expect(customer.items()).toEqual({ LAMP: 1 })
+  })
+
+  test('concurrent requests with one key all get the same order', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const answers = await customer.cluster.run(
+      Promise.all(Array.from({ length: 10 }, () => customer.order('key-1'))),
+    )
+    expect(new Set(answers.map(({ order }) => `${order.status} ${order.number}`))).toEqual(
+      new Set(['placed S-000001']),
+    )
+    expect(customer.decided()).toHaveLength(1)
+  })
+
+  test('two keys at once: one order has the entries, the other finds an empty cart', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const both = Promise.all([customer.order('one'), customer.order('two')])
+    const answers = await customer.cluster.run(both)
+    expect(answers.map(({ order }) => order.reason ?? order.status)).toEqual(['placed', 'empty-cart'])
+  })
+
+  test.each(['while it is decided', 'afterwards', 'while it is pending'])(
+    'another body under the key is refused: %s',
+    async (when) => {
+      const customer = await newCustomer()
+      await customer.add('LAMP', 2)
+      if (when === 'while it is pending') customer.loseVoters()
+      const first = customer.order('key-1')
+      if (when !== 'while it is decided') await customer.cluster.run(first)
+      await expect(customer.place('key-1', { note: 'another' })).rejects.toMatchObject({
+        code: 'key-reused',
+      })
+      if (when === 'while it is pending') customer.regainVoters()
+      await customer.cluster.run(first)
+      await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
+      expect(customer.decided()).toMatchObject([{ status: 'placed' }])
+    },
+  )
+
+  test('two home servers check out different carts under one key: one order, and only sold entries are removed', async () => {
+    const customer = await newCustomer(2)
+    await customer.add('LAMP')
+    const [one, two] = await customer.separateHomes()
+    await customer.add('SHADE', 1, two)
+    const both = Promise.all([customer.order('key-1', {}, one), customer.order('key-1', {}, two)])
+    const answers = await customer.cluster.run(both)
+    expect(new Set(answers.map(({ order }) => order.number))).toEqual(new Set(['S-000001']))
+    // Either order may commit first.
+    const sold = answers[0].order.total === 1_000 ? { SHADE: 1 } : {}
+    expect([customer.items(one), customer.items(two)]).toEqual([{}, sold])
+    expect(customer.decided()).toHaveLength(1)
+  })
+
+  test('two home servers, one key, two bodies: the first commit wins, and the other gets key-reused', async () => {
+    const customer = await newCustomer(2)
+    const [one, two] = await customer.separateHomes()
+    for (const home of [one, two]) await customer.add('LAMP', 1, home)
+    const both = [customer.order('key-1', { note: 'a' }, one), customer.order('key-1', { note: 'b' }, two)]
+    const ends = await customer.cluster.run(Promise.allSettled(both))
+    const loser = ends.findIndex(({ status }) => status === 'rejected')
+    expect(ends[1 - loser]).toMatchObject({ value: { order: { status: 'placed' } } })
+    expect(ends[loser]).toMatchObject({ reason: { code: 'key-reused' } })
+    expect(customer.items(customer.homes[loser])).toEqual({ LAMP: 1 })
+  })
+})
+
+describe('errors mean that nothing was ordered', () => {
+  test('without a primary, a failure to record the intent leaves no trace', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    customer.loseVoters()
+    await customer.cluster.waitFor('that is known', () => customer.home.parts.log.primary() === null)
+    customer.home.running.disk.fill(['local'])
+    const both = [customer.order('key-1'), customer.order('key-1')]
+    const ended = await customer.cluster.run(Promise.allSettled(both))
+    expect(ended).toMatchObject([{ reason: { code: 'disk-full' } }, { reason: { code: 'disk-full' } }])
+    expect(customer.outbox()).toEqual([])
+    customer.home.running.disk.fill([])
+    expect(customer.items()).toEqual({ LAMP: 1 })
+    customer.regainVoters()
+    expect((await customer.place('key-1')).order.status).toBe('placed')
+  })
+
+  test('a proposed order may still commit if recording its intent fails', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    customer.dropResponses()
+    customer.home.running.disk.fill(['local'])
+    await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'outcome-unknown' })
+    expect(customer.decided()).toMatchObject([{ status: 'placed' }])
+    customer.home.running.disk.fill([])
+    customer.cluster.heal()
+    expect((await customer.place('key-1')).order.number).toBe('S-000001')
+    expect(customer.decided()).toHaveLength(1)
+  })
+
+  test('an overloaded log rejects the order, and no entries are reserved', async () => {
+    const customer = await newCustomer()
+    await customer.add('LAMP')
+    const { log } = customer.home.parts
+    const run = log.propose.bind(log)
+    log.propose = () => Promise.reject(new SoukError('overloaded', 'too much to do'))
+    await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'overloaded' })
+    expect([customer.outbox(), customer.items()]).toEqual([[], { LAMP: 1 }])
+    log.propose = run
+    expect((await customer.place('key-1')).order.status).toBe('placed')
+  })
+
+  test('a cart with too many lines is rejected', async () => {
+    const customer = await newCustomer()
+    const fill = customer.home.parts.carts.mutate(customer.user, (document, { writer }) => {
+      for (let number = 0; number <= 500; number += 1)
+        document.edit({ kind: 'add', sku: `SKU-${number}` as Sku, quantity: 1 }, writer)
+    })
+    await customer.add()
+    await customer.cluster.run(fill)
+    await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'too-large' })
+    expect(customer.decided()).toEqual([])
+    expect(customer.outbox()).toEqual([])
+  })
+})

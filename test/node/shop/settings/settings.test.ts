@@ -1,0 +1,70 @@
+/** Replication of settings, and their optimistic concurrency control. */
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import type { Setting } from '../../../../node/shop/settings/setting.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+
+const greeting: Setting<{ text: string }> = {
+  name: 'greeting',
+  schema: z.object({ text: z.string() }),
+  initial: { text: 'hello' },
+}
+
+test('a setting written on any node reaches voters, non-voters and a returning member', async () => {
+  const cluster = await startCluster({ nodes: 5, eligible: 3 })
+  const [voter, , , follower, away] = cluster.hosts as [Host, Host, Host, Host, Host]
+  expect(follower.api.settings.read(greeting)).toEqual({ value: { text: 'hello' }, revision: 0 })
+  away.kill()
+  let heard = 0
+  voter.api.settings.onChange(() => (heard += 1))
+  const revision = await cluster.run(follower.api.settings.write(greeting, { text: 'moin' }, 0))
+  expect(follower.api.settings.read(greeting)).toEqual({ value: { text: 'moin' }, revision })
+  // This delay bounds how long a revoked API key stays valid.
+  const isEverywhere = (): boolean =>
+    cluster.up.every(({ api }) => api.settings.read(greeting).revision === revision)
+  expect(await cluster.until(isEverywhere, 1_000)).toBe(true)
+  away.start()
+  await cluster.waitFor('all have it', () =>
+    cluster.hosts.every(({ api }) => api.settings.read(greeting).revision === revision),
+  )
+  expect(heard).toBe(1)
+})
+
+test('the second of two conflicting writes is rejected with the current revision', async () => {
+  const cluster = await startCluster({ nodes: 2 })
+  const [one, other] = cluster.hosts.map(({ api }) => api.settings)
+  const revision = await cluster.run(one!.write(greeting, { text: 'first' }, 0))
+  await expect(cluster.run(other!.write(greeting, { text: 'second' }, 0))).rejects.toMatchObject({
+    code: 'precondition-failed',
+    data: { revision },
+  })
+  expect(one!.read(greeting).value.text).toBe('first')
+  const second = await cluster.run(other!.write(greeting, { text: 'second' }, revision))
+  expect(second).toBeGreaterThan(revision)
+  // The browser resubmits the form after a lost response.
+  expect(await cluster.run(one!.write(greeting, { text: 'second' }, revision))).toBe(second)
+})
+
+test('concurrent updates on several nodes all succeed, even on a stale replica', async () => {
+  const cluster = await startCluster({ nodes: 5, eligible: 3 })
+  const add = ({ api }: Host): Promise<unknown> =>
+    api.settings.update(greeting, ({ text }) => ({ text: `${text} ${api.self.node}` }))
+  await cluster.run(Promise.all(cluster.hosts.map(add)))
+  const newest = await cluster.run((cluster.hosts[4] as Host).api.settings.update(greeting, (same) => same))
+  expect(newest.text.split(' ').toSorted()).toEqual(['hello', 'n1', 'n2', 'n3', 'n4', 'n5'])
+})
+
+test('a stored value that fails validation reads as the default, and can be replaced', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const { settings } = (cluster.hosts[0] as Host).api
+  const newer: Setting<{ words: string[] }> = {
+    name: greeting.name,
+    schema: z.object({ words: z.array(z.string()) }),
+    initial: { words: [] },
+  }
+  const revision = await cluster.run(settings.write(newer, { words: ['hi'] }, 0))
+  expect(settings.read(greeting)).toEqual({ value: greeting.initial, revision })
+  await cluster.run(settings.write(greeting, { text: 'again' }, revision))
+  expect(settings.read(greeting).value.text).toBe('again')
+})

@@ -1,0 +1,85 @@
+/** Scheduling, backoff and checkpoints of the webhook delivery queue. */
+import { expect, test } from 'vitest'
+import { DeliveryQueue, connectionsMax, retryWindowMs } from '../../../../node/shop/webhooks/queue.ts'
+import type { DeliveryOutcome } from '../../../../node/shop/webhooks/queue.ts'
+import type { WebhookProgress } from '../../../../node/shop/webhooks/webhook.ts'
+
+const initialProgress: WebhookProgress = {
+  name: 'books',
+  run: '1',
+  place: 0,
+  open: [],
+  failingSinceMs: 0,
+  givenUp: [],
+}
+
+/** Creates a queue of events 1, 2, …, with one letter of `subjects` as the subject of each. */
+function createQueue(subjects: string, progress = initialProgress): DeliveryQueue {
+  const queue = new DeliveryQueue(progress, (number) => subjects[number - 1] ?? null)
+  const events = subjects.split('').map((subject, index) => ({ number: index + 1, subject }))
+  queue.enqueue(events.slice(progress.place), subjects.length)
+  return queue
+}
+
+function due(queue: DeliveryQueue, nowMs: number): number[] {
+  const found: number[] = []
+  for (let next = queue.next(nowMs); next !== null; next = queue.next(nowMs)) found.push(next)
+  return found
+}
+
+test('sends one event per subject at a time, with limited concurrency', () => {
+  const queue = createQueue('abacab')
+  expect(due(queue, 0)).toEqual([1, 2, 4])
+  queue.recordOutcome(1, 'accepted', 10, 0)
+  expect(due(queue, 10)).toEqual([3])
+  expect(due(createQueue('abcdefghijkl'), 0)).toHaveLength(connectionsMax)
+})
+
+test('a rejected event backs off without blocking other subjects', () => {
+  const queue = createQueue('aab')
+  const waits: number[] = []
+  for (let nowMs = 0, turn = 0; turn < 4; turn += 1) {
+    expect(due(queue, nowMs)[0]).toBe(1)
+    queue.recordOutcome(1, 'refused', nowMs, 1)
+    const from = nowMs
+    while (queue.next(nowMs) !== 1) nowMs += 1_000
+    queue.recordOutcome(1, 'refused', nowMs, 1)
+    waits.push(nowMs - from)
+    nowMs += 3_600_000
+  }
+  expect(waits).toEqual(waits.toSorted((one, other) => one - other))
+  expect(waits[0]).toBe(5_000)
+})
+
+test('after concurrent timeouts, probes the receiver after one second with a single event', () => {
+  const queue = createQueue('abcdefghijkl')
+  for (const number of due(queue, 0)) queue.recordOutcome(number, 'silent', 5, 1)
+  expect(due(queue, 500)).toEqual([])
+  expect(due(queue, 1_005)).toEqual([9])
+  queue.recordOutcome(9, 'accepted', 1_010, 1)
+  expect(due(queue, 1_010)).toHaveLength(connectionsMax)
+})
+
+test('an event that always times out does not block the others', () => {
+  const queue = createQueue('abcdef')
+  const accepted: number[] = []
+  for (let nowMs = 0; nowMs < 60_000; nowMs += 1_000)
+    for (const number of due(queue, nowMs)) {
+      const outcome: DeliveryOutcome = number === 1 ? 'silent' : 'accepted'
+      queue.recordOutcome(number, outcome, nowMs, 1)
+      if (outcome === 'accepted') accepted.push(number)
+    }
+  expect(new Set(accepted)).toEqual(new Set([2, 3, 4, 5, 6]))
+})
+
+test('a new primary resumes the pending events without extending their retry window', () => {
+  const queue = createQueue('abcd')
+  due(queue, 1)
+  queue.recordOutcome(1, 'refused', 1, 0)
+  for (const number of [2, 4]) queue.recordOutcome(number, 'accepted', 2, 0)
+  const next = createQueue('abcd', queue.progress())
+  expect(due(next, 3)).toEqual([1, 3])
+  next.recordOutcome(3, 'accepted', 3, 0)
+  expect(next.recordOutcome(1, 'refused', retryWindowMs + 1, 0)).toBe('give-up')
+  expect(next.progress()).toMatchObject({ place: 4, open: [], givenUp: [{ event: 1 }] })
+})

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest'
+import { WebhookSender } from '../../../../node/shop/webhooks/sender.ts'
+import type { Webhook } from '../../../../node/shop/webhooks/webhook.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+
+const type = 'account.password-forgotten'
+
+test('only a webhook subscribed to the exact event type receives a password reset link', async () => {
+  const cluster = await stockedCluster(1)
+  const { parts } = cluster.up[0] as Host
+  const bodies: string[] = []
+  const sending = new WebhookSender({
+    ...parts,
+    post: async ({ body }) => {
+      bodies.push(body)
+      return { status: 200, text: '' }
+    },
+    eventDocument: (_event, isNamed) => ({ link: isNamed }),
+  })
+  const event = { number: 7, at: '', type, subject: 'a1' }
+  const off = null
+  const run = { id: '1', after: 0 }
+  const secrets = [{ secret: 'whsec_c2VjcmV0', endsAtMs: null }]
+  for (const events of [[], ['account'], [type]]) {
+    const webhook: Webhook = { url: 'https://mail.example/', events, secrets, run, off }
+    await sending.send('mail', webhook, event)
+  }
+  expect(bodies.map((body) => JSON.parse(body) as object)).toEqual([
+    { id: '7', link: false },
+    { id: '7', link: false },
+    { id: '7', link: true },
+  ])
+})

@@ -1,0 +1,41 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { LruMap } from '../../../node/util/lru.ts'
+
+const keys = fc.array(fc.nat(30), { maxLength: 200 })
+
+test('keeps the most recently used entries and never exceeds its size', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 24 }), keys, (sizeMax, used) => {
+      const map = new LruMap<number, string>(sizeMax)
+      const order: number[] = []
+      for (const key of used) {
+        if (map.get(key) === undefined) map.set(key, `${key}`)
+        order.unshift(key)
+        expect(map.size).toBeLessThanOrEqual(sizeMax)
+        const last = [...new Set(order)].slice(0, Math.floor((sizeMax * 7) / 8))
+        expect(last.map((one) => map.peek(one))).toEqual(last.map(String))
+      }
+    }),
+  )
+})
+
+test('never evicts pinned entries', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 24 }), keys, (sizeMax, used) => {
+      const map = new LruMap<number, string>(sizeMax, (key) => key === 99)
+      map.set(99, 'busy')
+      for (const key of used) map.set(key, `${key}`)
+      expect(map.peek(99)).toBe('busy')
+      expect(map.size).toBeLessThanOrEqual(sizeMax + 1)
+    }),
+  )
+})
+
+test('deletes an entry regardless of when it was used', () => {
+  const map = new LruMap<number, string>(4)
+  for (const key of [1, 2, 3]) map.set(key, 'here')
+  for (const key of [1, 2, 3]) map.delete(key)
+  expect([1, 2, 3].map((key) => map.get(key))).toEqual([undefined, undefined, undefined])
+  expect(map.size).toBe(0)
+})

@@ -1,0 +1,42 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { Clock } from '../../../node/util/clock.ts'
+import { Watermark, alignedDelayMs } from '../../../node/util/timing.ts'
+
+const wall = fc.integer({ min: 0, max: 10 ** 13 })
+const clockAt = (wallMs: number): Clock => ({ wallMs: () => wallMs }) as Clock
+
+test('periodic timers align with the shared 200 ms grid, close to their due time', () => {
+  fc.assert(
+    fc.property(wall, fc.integer({ min: 200, max: 100_000 }), (wallMs, intervalMs) => {
+      const waitMs = alignedDelayMs(clockAt(wallMs), intervalMs)
+      expect((wallMs + waitMs) % 200).toBe(0)
+      expect(Math.abs(waitMs - intervalMs)).toBeLessThanOrEqual(100)
+    }),
+  )
+})
+
+test('intervals shorter than the grid are not aligned', () => {
+  fc.assert(
+    fc.property(wall, fc.integer({ min: 1, max: 199 }), (wallMs, intervalMs) => {
+      expect(alignedDelayMs(clockAt(wallMs), intervalMs)).toBe(intervalMs)
+    }),
+  )
+})
+
+test('a watermark wait ends when the target is reached or on timeout, and leaks no waiter', async () => {
+  const timers = new Set<() => void>()
+  const timer = (_delayMs: number, fire: () => void) => {
+    timers.add(fire)
+    return () => void timers.delete(fire)
+  }
+  let value = 1
+  const watermark = new Watermark({ ...clockAt(0), timer }, () => value)
+  const waits = [1, 2, 3].map((least) => watermark.reached(least, 1_000))
+  value = 2
+  watermark.notify()
+  expect([watermark.waiterCount, timers.size]).toEqual([1, 1])
+  for (const fire of timers) fire()
+  expect(await Promise.all(waits)).toEqual([true, true, false])
+  expect(watermark.waiterCount).toBe(0)
+})

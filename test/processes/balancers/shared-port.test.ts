@@ -1,0 +1,104 @@
+/** What clients of the shared port see while nodes stop, crash and restart. */
+import { once } from 'node:events'
+import { Agent, request } from 'node:http'
+import type { IncomingMessage } from 'node:http'
+import { json } from 'node:stream/consumers'
+import { expect, test } from 'vitest'
+import { until, withCluster } from '../../fixtures/real-cluster.ts'
+import { linux, needs } from '../../harness/requirements.ts'
+
+type RequestRecord = {
+  readonly atMs: number
+  readonly what: string
+  readonly node: string
+  readonly outcome: string
+}
+
+const clientsCount = 6
+
+/** A guest that browses and buys continuously, on a keep-alive connection like a browser. */
+class Client {
+  readonly asked: RequestRecord[] = []
+  readonly #shop: string
+  readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 })
+  #headers = {}
+  #isOver = false
+  readonly #end: Promise<void>
+
+  constructor(shop: string) {
+    this.#shop = shop
+    this.#end = this.#run()
+  }
+
+  async #run(): Promise<void> {
+    const session = await this.#ask('POST', '/api/guests')
+    this.#headers = {
+      authorization: `Bearer ${String(session['token'])}`,
+      'content-type': 'application/json',
+    }
+    for (let quantity = 1; !this.#isOver; quantity = (quantity % 9) + 1) {
+      await this.#ask('GET', '/api/products')
+      await this.#ask('PUT', '/api/cart/items/LMP-TBL-COP-S', JSON.stringify({ quantity }))
+    }
+  }
+
+  async #ask(method: string, path: string, body = ''): Promise<{ readonly [name: string]: unknown }> {
+    const asked = { atMs: performance.now(), what: `${method} ${path}` }
+    const options = { method, agent: this.#agent, headers: this.#headers }
+    try {
+      const outgoing = request(`${this.#shop}${path}`, options).end(body)
+      const [answer] = (await once(outgoing, 'response')) as [IncomingMessage]
+      const document = (await json(answer)) as { readonly [name: string]: unknown }
+      const node = String(answer.headers['souk-node'])
+      this.asked.push({ ...asked, node, outcome: String(answer.statusCode) })
+      return document
+    } catch (error) {
+      this.asked.push({ ...asked, node: '', outcome: String((error as NodeJS.ErrnoException).code) })
+      return {}
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isOver = true
+    await this.#end
+    this.#agent.destroy()
+  }
+}
+
+// Only Linux has SO_REUSEPORT balancing. Elsewhere, there is a gap until another node takes over.
+test(
+  'a graceful stop fails no request, and a crash fails only the requests in flight on that node',
+  needs(linux),
+  async () => {
+    await withCluster({ nodes: 3, sample: true }, async (cluster) => {
+      const clients = Array.from({ length: clientsCount }, () => new Client(cluster.shop))
+      const all = (): RequestRecord[] => clients.flatMap(({ asked }) => asked)
+      const failed = (sinceMs: number): RequestRecord[] =>
+        all().filter(({ atMs, outcome }) => atMs >= sinceMs && !/^20[01]$/.test(outcome))
+      /** Waits until each client has received 50 more responses. */
+      const goOn = async (): Promise<void> => {
+        const before = clients.map(({ asked }) => asked.length)
+        await until('all go on', () =>
+          clients.every(({ asked }, index) => asked.length >= (before[index] as number) + 50),
+        )
+      }
+      try {
+        await goOn()
+        for (const node of ['n1', 'n2']) {
+          await cluster.command('stop', node)
+          await goOn()
+          await cluster.command('start', node)
+        }
+        expect(failed(0)).toEqual([])
+        await cluster.crash('n3')
+        const goneAtMs = performance.now()
+        await goOn()
+        expect(failed(goneAtMs)).toEqual([])
+      } finally {
+        await Promise.all(clients.map(async (client) => await client.stop()))
+      }
+      const nodes = all().map(({ node }) => node)
+      expect(nodes).toEqual(expect.arrayContaining(['n1', 'n2', 'n3']))
+    })
+  },
+)

@@ -1,0 +1,178 @@
+/** Checks on a healed cluster: it converges, and no order or cart entry is lost or duplicated. */
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import type { OrderId, Sku, UserId } from '../../../node/util/ids.ts'
+import type { Cluster } from '../machines/cluster.ts'
+import type { Host, SimIncarnation } from '../machines/host.ts'
+import { wasPlaced } from '../clients/order-book.ts'
+import type { SimShopper } from '../clients/shopper.ts'
+
+type RunningHost = { host: Host; life: SimIncarnation }
+
+/** The largest page size that the stores accept. */
+const pageSize = 200
+
+/** Returns why the cluster has not converged yet, or null once all replicas agree and nothing awaits replication. */
+export function findDivergence(cluster: Cluster): string | null {
+  const incarnations = cluster.incarnations()
+  if (incarnations.length < cluster.inService.length) return 'not all nodes are up'
+  const names = cluster.inService.map(({ name }) => name).sort()
+  const first = incarnations[0] as RunningHost
+  const catalog = first.life.stores.shop.versions.current()
+  for (const { host, life } of incarnations) {
+    const { version, digest } = life.stores.shop.versions.current()
+    if (version !== catalog.version || digest !== catalog.digest)
+      return `${host.name} has catalog version ${version}, ${first.host.name} ${catalog.version}`
+    const outbox = life.stores.local.outbox.all().length
+    if (outbox > 0) return `${host.name} has ${outbox} orders in its outbox`
+    const { undelivered, underReplicated } = life.replica.parts.carts.counts()
+    if (undelivered + underReplicated > 0)
+      return `${host.name} has ${undelivered} undelivered and ${underReplicated} under-replicated carts`
+    const view = life.api.cluster.view()
+    const listed = view.members.map(({ node }) => node).sort()
+    if (listed.join() !== names.join()) return `${host.name} lists the members ${listed.join()}`
+    if (!view.settled) return `${host.name} says that it is not settled`
+    if (view.condition.state !== 'well') return `${host.name} says: ${view.condition.sentence}`
+  }
+  const primaryProblem = findPrimaryProblem(cluster)
+  if (primaryProblem !== null) return primaryProblem
+  return findVoterDivergence(voters(incarnations))
+}
+
+/** Returns a description unless exactly one node is primary, else null. */
+export function findPrimaryProblem(cluster: Cluster): string | null {
+  const count = primaries(cluster.incarnations()).length
+  return count === 1 ? null : `${count} nodes are primary`
+}
+
+function primaries(incarnations: readonly RunningHost[]): RunningHost[] {
+  return incarnations.filter(({ life }) => life.replica.parts.raftDriver.isPrimary())
+}
+
+/** Returns the running hosts that are voters in the primary's configuration. */
+export function voters(incarnations: readonly RunningHost[]): RunningHost[] {
+  const config = primaries(incarnations)[0]?.life.replica.parts.raftDriver.raft.config
+  return incarnations.filter(({ host }) => config?.voters.includes(host.id) === true)
+}
+
+function findVoterDivergence(all: readonly RunningHost[]): string | null {
+  const states = all.map(({ host, life }) => {
+    const { count, digest } = life.stores.shop.orders.state()
+    return { name: host.name, index: life.replica.appliedIndex(), orders: `${count} ${digest}` }
+  })
+  const first = states[0]
+  if (first === undefined) return 'nobody votes'
+  const other = states.find(({ index, orders }) => index !== first.index || orders !== first.orders)
+  return other === undefined
+    ? null
+    : `${first.name} applied ${first.index} (orders ${first.orders}), ${other.name} ${other.index} (${other.orders})`
+}
+
+/** Describes an order intent that is still undecided, or returns null. None may remain after healing (P3). */
+export function findUndecidedIntent(cluster: Cluster, users: readonly UserId[]): string | null {
+  for (const { host, life } of cluster.incarnations())
+    for (const user of users) {
+      const intents = life.replica.parts.carts.peek(user)?.pendingIntents() ?? []
+      if (intents.length > 0) return `${host.name} has an undecided intent of ${user} (${intents[0]?.id})`
+    }
+  return null
+}
+
+/** Describes a cart whose replicas in its server set differ, or returns null (P6). */
+export function findCartDivergence(cluster: Cluster, users: readonly UserId[]): string | null {
+  for (const user of users) {
+    const first = cluster.incarnations()[0] as RunningHost
+    const set = first.life.replica.parts.homes.serverSet(user)
+    const copies = cluster.incarnations().flatMap(({ host, life }) => {
+      if (!set.includes(host.id)) return []
+      const document = life.replica.parts.carts.peek(user)
+      return [{ name: host.name, hash: document?.contentHash() ?? 'nothing' }]
+    })
+    if (new Set(copies.map(({ hash }) => hash)).size > 1)
+      return `copies of the cart of ${user} differ: ${copies.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`).join(', ')}`
+  }
+  return null
+}
+
+/** Checks that all voters store the same orders, including every acknowledged one, with unique numbers (P2, P3, P4). */
+export function checkOrders(cluster: Cluster, shoppers: readonly SimShopper[]): void {
+  const all = voters(cluster.incarnations())
+  const tables = all.map(({ host, life }) => ({ host, orders: allOrders(life) }))
+  const reference = tables[0]?.orders ?? new Map<OrderId, OrderRecord>()
+  for (const { host, orders } of tables)
+    for (const id of new Set([...orders.keys(), ...reference.keys()]))
+      if (JSON.stringify(orders.get(id)) !== JSON.stringify(reference.get(id)))
+        cluster.violation(`P2: order ${id} at ${host.name} differs from the one at ${tables[0]?.host.name}`)
+  checkSoldOnce(cluster, all[0]?.life ?? null, [...reference.keys()])
+  const numbers = new Map<string, OrderId>()
+  for (const { id, number } of reference.values()) {
+    if (number === null) continue
+    if (numbers.has(number))
+      cluster.violation(`P2: orders ${id} and ${numbers.get(number)} have number ${number}`)
+    numbers.set(number, id)
+  }
+  for (const shopper of shoppers)
+    for (const { id, record, decided, promised, request } of shopper.orders.all) {
+      if (!promised || id === null || record === null) continue
+      const stored = reference.get(id)
+      if (!decided) cluster.violation(`P3: ${request.key} was answered 202 and is still ${record.status}`)
+      else if (stored === undefined)
+        cluster.violation(`P2: ${request.key} (${id}) was answered ${record.status} and is lost`)
+      else if (wasPlaced(record) !== wasPlaced(stored))
+        cluster.violation(`P2: ${request.key} was answered ${record.status}, the log has ${stored.status}`)
+    }
+}
+
+/** Checks that each cart entry is in at most one order (P4). */
+function checkSoldOnce(cluster: Cluster, life: SimIncarnation | null, orders: readonly OrderId[]): void {
+  const takers = new Map<string, OrderId>()
+  for (const order of orders)
+    for (const tag of life?.stores.shop.orders.getSoldTags(order) ?? []) {
+      const other = takers.get(tag)
+      if (other !== undefined) cluster.violation(`P4: entry ${tag} was sold to ${other} and to ${order}`)
+      takers.set(tag, order)
+    }
+}
+
+/** Returns every order that a node stores. */
+export function allOrders(life: SimIncarnation): Map<OrderId, OrderRecord> {
+  const found = new Map<OrderId, OrderRecord>()
+  let cursor: string | undefined
+  do {
+    const page = life.stores.shop.orders.page({
+      limit: pageSize,
+      ...(cursor === undefined ? {} : { cursor }),
+    })
+    for (const order of page.items) found.set(order.id, order)
+    cursor = page.next ?? undefined
+  } while (cursor !== undefined)
+  return found
+}
+
+/**
+ * Checks that the quantity ordered plus the quantity left in the cart never exceeds the quantity added. This holds even
+ * when the outcomes of requests are unknown.
+ */
+export function checkConservation(
+  cluster: Cluster,
+  shopper: SimShopper,
+  left: readonly { sku: Sku; quantity: number }[],
+): void {
+  const first = voters(cluster.incarnations())[0]
+  if (first === undefined) return
+  const sums = new Map<Sku, number>()
+  const add = (sku: Sku, quantity: number): void => void sums.set(sku, (sums.get(sku) ?? 0) + quantity)
+  for (const { sku, quantity } of left) add(sku, quantity)
+  const users = new Set(shopper.users)
+  for (const order of allOrders(first.life).values())
+    if (users.has(order.user) && wasPlaced(order))
+      for (const { sku, quantity } of order.lines) add(sku as Sku, quantity)
+  for (const [sku, quantity] of sums) {
+    const most = shopper.model.entries
+      .filter((entry) => entry.sku === sku && !entry.refused)
+      .reduce((sum, entry) => sum + entry.quantity, 0)
+    if (quantity > most)
+      cluster.violation(
+        `P4: ${shopper.name} ordered or has ${quantity} of ${sku}, and put in ${most} at most`,
+      )
+  }
+}

@@ -1,0 +1,357 @@
+/** One seeded run: a cluster serves clients while the nemesis injects faults, then heals and is checked. */
+import type { UserId } from '../../node/util/ids.ts'
+import { BackupClient } from './clients/backup-client.ts'
+import { Cashier } from './clients/cashier.ts'
+import { AccountOwner } from './clients/account-owner.ts'
+import { PrivacyOfficer } from './clients/privacy-officer.ts'
+import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
+import { InvariantChecker } from './checkers/checkers.ts'
+import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
+import { checkCutLink } from './checkers/cut-link.ts'
+import { checkImages } from './checkers/image-checks.ts'
+import { ImageUploader } from './clients/image-uploader.ts'
+import { Client } from './clients/client.ts'
+import type { Tally } from './clients/client.ts'
+import { Cluster } from './machines/cluster.ts'
+import type { ClusterOptions } from './machines/cluster.ts'
+import type { Host } from './machines/host.ts'
+import { Nemesis } from './faults/nemesis.ts'
+import {
+  checkOrders,
+  findUndecidedIntent,
+  findCartDivergence,
+  findDivergence,
+  findPrimaryProblem,
+} from './checkers/convergence.ts'
+import { breaksMajority, findSoleReplicas } from './faults/losses.ts'
+import { seededRandom } from './machines/random.ts'
+import { EventConsumers } from './clients/event-consumers.ts'
+import { restoreTwice } from './faults/second-restore.ts'
+import { Scene } from './faults/scene.ts'
+import { Merchant } from './clients/merchant.ts'
+import { SimShopper } from './clients/shopper.ts'
+import { productionLimits } from '../../node/core/log/limits.ts'
+
+/** The virtual duration of the fault phase. It extends up to the maximum until `runMin` is reached. */
+const faultPhaseMs = 40_000
+const faultPhaseMaxMs = 150_000
+/** A run fails unless it reaches these minimums. */
+const runMin = { virtualMs: 60_000, operations: 200, faults: 20 }
+const bootLimitMs = 30_000
+/** Enough for elections, reconnection (up to 12 s), catch-up and anti-entropy in a healed cluster. */
+const settleLimitMs = 60_000
+/** A webhook's backoff equals the time it has been failing, which is less than the length of a run. */
+const webhookLimitMs = 180_000
+const lastOrderLimitMs = 30_000
+/** The interval of convergence checks, which are expensive because they read databases. */
+const convergencePollMs = 200
+
+/** The violations and statistics of one run. */
+export type SimulationResult = {
+  seed: number
+  violations: string[]
+  events: string[]
+  faults: { [name: string]: number }
+  tally: { [what: string]: number }
+  totals: { [counter: string]: number }
+  /** Counts of consensus, disk and host events. */
+  seen: { [what: string]: number }
+  virtualMs: number
+  operations: number
+  steps: number
+  messages: number
+  terms: number
+  committed: number
+  /** A hash of all deliveries, equal in two runs of a seed. */
+  trace: number
+  /** The names of all faults that the nemesis can inject. */
+  faultNames: readonly string[]
+}
+
+type SimulationOptions = {
+  seed: number
+  trace: boolean
+}
+
+/** Draws the cluster's size and configuration from the seed. */
+function drawClusterOptions(seed: number): Omit<ClusterOptions, 'seed' | 'trace'> {
+  const random = seededRandom(seed).fork('settings')
+  const drawn = random.pick([3, 3, 4, 5, 5, 6, 7])
+  const nodes = Number(process.env['SIM_NODES'] ?? drawn)
+  const small = { logEntriesMax: 10, logStepEntriesMax: 5, snapshotChunkSizeBytes: 64 * 1024 }
+  const middling = { ...small, logEntriesMax: 40 }
+  return {
+    nodes,
+    eligible: random.chance(0.25) ? Math.max(3, nodes - 1) : nodes,
+    nodeConfig: {
+      idleAfterMs: random.chance(0.2) ? 4_000 : 600_000,
+      replaceVoterAfterMs: random.pick([4_000, 4_000, 20_000]),
+    },
+    bounds: random.pick([small, middling, productionLimits]),
+    catalogVersionsMax: random.pick([2, 5, 2_000]),
+    // Far more than the few parts per million of real clocks, but within the lease's safety margin.
+    drift: random.pick([0.01, 0.05]),
+  }
+}
+
+class Simulation {
+  readonly cluster: Cluster
+  readonly invariants: InvariantChecker
+  readonly tally: Tally = {}
+  readonly faults: Tally = {}
+  readonly client: Client
+  readonly merchant: Merchant
+  readonly shoppers: SimShopper[]
+  readonly owner: AccountOwner
+  readonly officer: PrivacyOfficer
+  readonly backups: BackupClient
+  readonly consumers: EventConsumers
+  readonly cashier: Cashier
+  readonly uploader: ImageUploader
+  readonly scene: Scene
+  readonly nemesis: Nemesis
+
+  constructor({ seed, trace }: SimulationOptions) {
+    this.cluster = new Cluster({ seed, trace, ...drawClusterOptions(seed) })
+    const { random } = this.cluster
+    const zones = random.fork('zones')
+    if (zones.chance(0.5))
+      for (const host of this.cluster.hosts)
+        host.nodeConfig = { ...host.nodeConfig, zone: zones.pick(['a', 'b', 'c']) }
+    this.invariants = new InvariantChecker(this.cluster)
+    this.cluster.observer = this.invariants
+    this.client = new Client(this.cluster, random.fork('client'), this.tally)
+    this.merchant = new Merchant(this.cluster, this.client, random.fork('shop'))
+    const count = 5 + random.below(4)
+    this.shoppers = Array.from({ length: count }, (_, index) =>
+      this.#shopper(`s${index + 1}`, index % 3 === 0),
+    )
+    const device = new Client(this.cluster, random.fork('owner’s devices'), this.tally)
+    this.owner = new AccountOwner(this.cluster, device, random.fork('owner'))
+    this.backups = new BackupClient(this.cluster, random.fork('archivist'), this.shoppers)
+    const caller = new Client(this.cluster, random.fork('programs’ requests'), this.tally)
+    this.consumers = new EventConsumers(this.cluster, caller, random.fork('programs'))
+    const till = new Client(this.cluster, random.fork('till'), this.tally)
+    this.cashier = new Cashier(this.cluster, till, random.fork('cashier'), this.shoppers)
+    const desk = new Client(this.cluster, random.fork('desk'), this.tally)
+    this.officer = new PrivacyOfficer(this.cluster, desk, random.fork('officer'), this.shoppers)
+    this.scene = new Scene(this.cluster, random.fork('nemesis'), this.shoppers)
+    const browser = new Client(this.cluster, random.fork('uploader’s requests'), this.tally)
+    this.uploader = new ImageUploader(this.cluster, browser, random.fork('uploader'))
+    this.scene.images = this.uploader.acknowledged
+    this.nemesis = new Nemesis(this.scene, this.faults)
+  }
+
+  async run(): Promise<void> {
+    const { cluster } = this
+    if (!(await cluster.boot(bootLimitMs))) return cluster.violation('progress: the cluster did not come up')
+    if (!(await cluster.finish(this.merchant.open(), bootLimitMs)))
+      return cluster.violation('progress: no catalog')
+    if (!(await cluster.finish(this.consumers.registerWebhook(), bootLimitMs)))
+      return cluster.violation('progress: no webhook')
+    if (!(await this.#runFaultPhase())) return
+    this.nemesis.heal()
+    cluster.note('everything is healed')
+    if (!(await this.#awaitConvergence())) return
+    for (const shopper of this.shoppers)
+      if (
+        !(await cluster.finish(
+          shopper.resolveOrders().then(() => true),
+          settleLimitMs,
+        ))
+      )
+        cluster.violation(`progress: the orders of ${shopper.name} don't come to an end`)
+    if (!(await this.#awaitConvergence())) return
+    await checkCarts(cluster, this.shoppers, settleLimitMs)
+    await checkSessions(cluster, this.owner, settleLimitMs)
+    // Time has passed, and a primary transfer may be in progress.
+    if (!(await this.#awaitConvergence())) return
+    checkImages(cluster, this.uploader.acknowledged)
+    checkOrders(cluster, this.shoppers)
+    this.cashier.check()
+    this.officer.check()
+    checkCatalogRows(cluster)
+    checkOrderPrices(cluster)
+    await this.#checkEventConsumers()
+    await this.#checkNewOrder()
+    await checkCutLink(this.scene, cluster.random.pick(this.merchant.skus))
+    await this.#restoreTwice()
+    // The healed cluster must stay healthy.
+    await cluster.runFor(Math.max(0, runMin.virtualMs - cluster.nowMs))
+    this.#checkSize()
+  }
+
+  /** Checks that the run was long and busy enough to test something. */
+  #checkSize(): void {
+    const done = {
+      virtualMs: this.cluster.nowMs,
+      operations: this.client.operations,
+      faults: this.nemesis.faults,
+    }
+    for (const name of ['virtualMs', 'operations', 'faults'] as const)
+      if (done[name] < runMin[name])
+        this.cluster.violation(`the world is too small: ${name} ${done[name]} of ${runMin[name]}`)
+  }
+
+  async #runFaultPhase(): Promise<boolean> {
+    const { cluster } = this
+    const startMs = cluster.nowMs
+    const isEnough = (): boolean =>
+      cluster.nowMs >= startMs + faultPhaseMs &&
+      this.nemesis.faults >= runMin.faults &&
+      this.client.operations >= runMin.operations
+    const shouldContinue = (): boolean => !isEnough() && cluster.nowMs < startMs + faultPhaseMaxMs
+    const shopping = this.shoppers.map((shopper) => shopper.run(shouldContinue))
+    const running = [
+      ...shopping,
+      this.merchant.run(shouldContinue),
+      this.owner.run(shouldContinue),
+      this.backups.run(shouldContinue),
+      this.consumers.run(shouldContinue),
+      this.cashier.run(shouldContinue),
+      this.uploader.run(shouldContinue),
+      this.officer.run(shouldContinue),
+    ]
+    let over = false
+    void Promise.all(running).then(() => (over = true))
+    void this.nemesis.run(shouldContinue)
+    await cluster.until(() => !shouldContinue(), faultPhaseMaxMs)
+    const allEnd = await this.#checkWithOneNodeDown()
+    const allAnswered = await cluster.until(() => over, settleLimitMs)
+    if (!allAnswered) cluster.violation('progress: the clients don’t get their last answers')
+    return allEnd && allAnswered
+  }
+
+  /** Heals all but one node, and checks that every pending order is still decided (P3) and every cart is served (P5). */
+  async #checkWithOneNodeDown(): Promise<boolean> {
+    const { cluster } = this
+    const { operators } = this.nemesis
+    if (operators.pending > 0) {
+      this.nemesis.heal()
+      cluster.note('operators finish what they began')
+      if (!(await cluster.until(() => operators.pending === 0, settleLimitMs)))
+        cluster.violation(`progress: a removal has no end within ${settleLimitMs} ms of good weather`)
+    }
+    const dead = cluster.random.pick(cluster.inService)
+    const withoutOne = this.#canDoWithout(dead)
+    this.nemesis.heal(withoutOne ? dead : null)
+    cluster.note(withoutOne ? `everything is healed but ${dead.name}` : 'everything is healed')
+    let why: string | null = null
+    let dueMs = 0
+    const ended = await cluster.until(() => {
+      if (cluster.nowMs < dueMs) return false
+      dueMs = cluster.nowMs + convergencePollMs
+      why = findPrimaryProblem(cluster) ?? findUndecidedIntent(cluster, this.#users())
+      return why === null
+    }, settleLimitMs)
+    if (!ended)
+      cluster.violation(`P3: without ${dead.name} not all orders end within ${settleLimitMs} ms: ${why}`)
+    else if (withoutOne) await checkTakeover(cluster, dead.name, this.shoppers, settleLimitMs)
+    return ended
+  }
+
+  /** Whether the quorum and every cart survive if `host` stays down, in addition to the disks already lost. */
+  #canDoWithout(host: Host): boolean {
+    const { cluster } = this
+    const configs = cluster
+      .incarnations()
+      .map(({ life }) => life.replica.parts.raftDriver.config.voters.length)
+    // With two voters, the quorum needs both.
+    if (Math.min(...configs) < 3 || breaksMajority(cluster, host)) return false
+    return findSoleReplicas(cluster, host, this.#users()).length === 0
+  }
+
+  /** Waits until all replicas converge. Reports a violation and returns false on timeout. */
+  async #awaitConvergence(): Promise<boolean> {
+    const { cluster } = this
+    let why: string | null = 'nobody looked'
+    let dueMs = 0
+    const settled = await cluster.until(() => {
+      if (cluster.nowMs < dueMs) return false
+      dueMs = cluster.nowMs + convergencePollMs
+      why =
+        findDivergence(cluster) ??
+        findUndecidedIntent(cluster, this.#users()) ??
+        findCartDivergence(cluster, this.#users())
+      return why === null
+    }, settleLimitMs)
+    if (!settled)
+      cluster.violation(`progress: not settled ${settleLimitMs} ms after everything healed: ${why}`)
+    else cluster.note('everything has settled')
+    return settled
+  }
+
+  #users(): UserId[] {
+    return this.shoppers.flatMap(({ users }) => users)
+  }
+
+  async #checkEventConsumers(): Promise<void> {
+    const { cluster, consumers: programs } = this
+    if (!(await cluster.until(() => programs.missing() === null, webhookLimitMs)))
+      cluster.violation(`P11: ${programs.missing()} ${webhookLimitMs} ms after everything healed`)
+    if (!(await cluster.finish(programs.readAll(), settleLimitMs)))
+      cluster.violation('progress: the feed can’t be read although all is well')
+    programs.check()
+  }
+
+  /** Restores two randomly chosen backups, possibly the same one. */
+  async #restoreTwice(): Promise<void> {
+    const { files } = this.backups
+    const random = this.cluster.random.fork('backups to restore')
+    if (files.length > 0) await restoreTwice(this.cluster, [random.pick(files), random.pick(files)])
+  }
+
+  /** Checks liveness: a new shopper can place an order. */
+  async #checkNewOrder(): Promise<void> {
+    const { cluster } = this
+    if (!(await cluster.finish(this.merchant.reopen(), lastOrderLimitMs)))
+      return cluster.violation('progress: the catalog can’t be changed although all is well')
+    const shopper = this.#shopper('last', false)
+    const order = await cluster.finish(shopper.buySomething(), lastOrderLimitMs)
+    if (order?.record?.status !== 'placed')
+      cluster.violation(
+        `progress: a new order is ${order?.record?.status ?? 'not answered'} although all is well`,
+      )
+  }
+
+  #shopper(name: string, hasAccount: boolean): SimShopper {
+    const { cluster, client, merchant: shop } = this
+    return new SimShopper({ name, cluster, client, shop, random: cluster.random.fork(name), hasAccount })
+  }
+
+  result(): SimulationResult {
+    const { cluster } = this
+    return {
+      seed: cluster.options.seed,
+      violations: cluster.violations,
+      events: cluster.events,
+      faults: this.faults,
+      tally: this.tally,
+      totals: Object.fromEntries(cluster.totals()),
+      seen: { ...this.invariants.tally, ...cluster.tally },
+      virtualMs: cluster.nowMs,
+      operations: this.client.operations,
+      steps: cluster.scheduler.processed,
+      messages: cluster.network.delivered,
+      terms: this.invariants.terms,
+      committed: this.invariants.committedEntries,
+      trace: cluster.network.trace,
+      faultNames: this.nemesis.names,
+    }
+  }
+}
+
+/** Runs one seed to its end. Exceptions from the cluster are reported as violations. */
+export async function runSimulation(options: SimulationOptions): Promise<SimulationResult> {
+  const simulation = new Simulation(options)
+  try {
+    await simulation.run()
+  } catch (error) {
+    simulation.cluster.violation(
+      `the simulation failed: ${error instanceof Error ? error.stack : String(error)}`,
+    )
+  }
+  const result = simulation.result()
+  simulation.cluster.close()
+  return result
+}

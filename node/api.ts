@@ -19,14 +19,13 @@ import type { EventFeed } from './shop/events/feed.ts'
 import type { Homes } from './core/homes/homes.ts'
 import type { ClusterTime } from './util/clock.ts'
 import { MetricsService } from './metrics.ts'
-import type { NodeOptions } from './options.ts'
 import type { OrderProxy } from './shop/orders/proxy.ts'
 import { computeOrderId } from './shop/orders/checkout.ts'
 import type { OrderService } from './shop/orders/orders.ts'
 import type { ImageService } from './shop/images/images.ts'
 import type { SettingsService } from './shop/settings/settings.ts'
 import type { WebhookService } from './shop/webhooks/webhooks.ts'
-import type { Parts } from './wiring.ts'
+import type { SoukNode } from './node.ts'
 
 export type { HomeLocation as Assignment } from './core/homes/homes.ts'
 export type { Setting as Preference, SettingValue as Preferred } from './shop/settings/setting.ts'
@@ -60,16 +59,9 @@ export type NodeApi = {
   readonly history: Pick<StatsHistory, 'read' | 'countsAnswers'>
 }
 
-export function createApi(
-  parts: Parts,
-  {
-    nodeConfig,
-    stores,
-    transport,
-    diskSpace,
-  }: Pick<NodeOptions, 'nodeConfig' | 'stores' | 'transport' | 'diskSpace'>,
-): NodeApi {
-  const { carts, orders, homes, liveCarts, clusterEvents, history, cartsAnywhere, ordersAnywhere } = parts
+export function createApi(parts: SoukNode['parts']): NodeApi {
+  const { nodeConfig, stores, transport, diskSpace } = parts
+  const { carts, orders, homes, cartSubscriptions, clusterEvents, history, cartProxy, orderProxy } = parts
   const metrics = new MetricsService({
     ...parts,
     diskSpace,
@@ -78,7 +70,7 @@ export function createApi(
     outbox: () => stores.local.outbox.summary().count,
     carts: () => carts.counts(),
     webhooks: () => parts.webhooks.counts(),
-    backupAge: () => parts.schedule.age(),
+    backupAge: () => parts.backupScheduler.age(),
   })
   return {
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
@@ -89,14 +81,14 @@ export function createApi(
     users: parts.users,
     addresses: parts.addresses,
     carts: {
-      view: (user, purpose) => cartsAnywhere.view(user, purpose),
-      change: (user, change, key) => cartsAnywhere.change(user, change, key),
+      view: (user, purpose) => cartProxy.view(user, purpose),
+      change: (user, change, key) => cartProxy.change(user, change, key),
       localView: (user) => carts.localView(user),
       homeOf: (user) => homes.getHomeAddress(user),
     },
     orders: {
       computeId: computeOrderId,
-      place: (user, request) => ordersAnywhere.place(user, request),
+      place: (user, request) => orderProxy.place(user, request),
       get: (id, user) => orders.get(id, user),
       list: (query) => orders.list(query),
       listLocal: (query) => orders.listLocal(query),
@@ -112,7 +104,7 @@ export function createApi(
     cluster: parts.control,
     backups: parts.backups,
     metrics,
-    onUserEvent: (user, listener) => liveCarts.listen(user, listener),
+    onUserEvent: (user, listener) => cartSubscriptions.listen(user, listener),
     clusterEvents,
     history,
   }

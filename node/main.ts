@@ -27,9 +27,8 @@ import { DnsResolver, formatAddress } from './core/network/address.ts'
 import type { Address } from './core/network/address.ts'
 import { findListenHosts } from './core/network/listen.ts'
 import { createIdentity, createTransport } from './core/network/transport.ts'
-import { createSoukNode } from './node.ts'
-import type { SoukNode } from './node.ts'
-import type { NodeOptions } from './options.ts'
+import { SoukNode } from './node.ts'
+import type { NodeOptions } from './node.ts'
 import { createIdleCollector, processHeap } from './process/idle-gc.ts'
 import { createUrlCheck, createHttpPoster } from './process/http-client.ts'
 import { ImageDirectory, getImageDirectory } from './process/image-directory.ts'
@@ -194,7 +193,7 @@ class NodeProcess {
       clock,
       random,
     })
-    this.#node = createSoukNode({
+    this.#node = new SoukNode({
       nodeConfig,
       clock,
       random,

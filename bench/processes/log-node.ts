@@ -103,7 +103,7 @@ const raftDriver = new RaftDriver({
   ...base,
   applier: new Applier({ ...stores, ...base, counters }),
   nodeConfig: nodeConfig(),
-  bounds: productionLimits,
+  limits: productionLimits,
   selfId,
   transport,
   stores,

@@ -83,7 +83,7 @@ export function inspectSurvivor(stores: RecoveryStores): Survivor {
     lastIndex: Math.max(log.lastIndex(), applied.index),
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
     committedIndex: findCommittedIndex(stores),
-    pulledIndex: Math.max(local.carts.soldWatermark(), local.endedSessions.watermark()),
+    pulledIndex: Math.max(local.carts.soldWatermark(), local.revocations.watermark()),
     others: members.filter(({ id }) => id !== selfId).map(({ node }) => node),
     addresses:
       stores.marker()?.addresses ??

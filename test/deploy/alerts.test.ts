@@ -64,7 +64,7 @@ function corruptProduct(host: Host): void {
   const [text] = host.stores.shop.products.texts()
   const product = JSON.parse(text as string) as Product
   host.stores.shop.transaction((tables) => tables.products.put({ ...product, vendor: `${product.vendor}?` }))
-  host.parts.catalogFeed.scrubber.suspect()
+  host.parts.catalogReplicator.scrubber.suspect()
 }
 
 /** A product gets an image that no member has. */

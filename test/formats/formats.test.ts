@@ -15,8 +15,8 @@ import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frame
 import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { rules } from '../../node/core/state/commands.ts'
-import { localSchema } from '../../node/core/state/local-schema.ts'
-import { shopSchema } from '../../node/core/state/shop-schema.ts'
+import { localSchema } from '../../node/shop/schema/local.ts'
+import { shopSchema } from '../../node/shop/schema/shop.ts'
 
 /** Returns the JSON Schema of the accepted input, without the descriptions. */
 function toJsonSchema(schema: z.ZodType): unknown {

@@ -24,7 +24,7 @@ describe('the repository', () => {
       const targets = analyzeSource(path, read(path)).imports.map(({ target }) => target)
       return [path, targets] as const
     })
-    expect(new Map(imports).get('node/node.ts')).toContain('node/wiring.ts')
+    expect(new Map(imports).get('node/node.ts')).toContain('node/core/wiring.ts')
     expect(findCycles(new Map(imports))).toEqual([])
   })
 
@@ -89,7 +89,7 @@ describe('the checker itself', () => {
     ['node/homes/a.ts', `import { setTimeout as sleep } from 'node:timers/promises'`],
     ['node/homes/rules.ts', `import { Homes } from './homes.ts'`],
     ['node/shop/orders/apply.ts', `import { readFileSync } from 'node:fs'`],
-    ['node/wiring.ts', `import { app } from '../http/app.ts'`],
+    ['node/core/wiring.ts', `import { app } from '../http/app.ts'`],
     ['http/a.tsx', `import { Node } from '../node/node.ts'`],
     ['cli/client.ts', `import { runNode } from '../node/main.ts'`],
     ['command/verbs/a.ts', `import { Orders } from '../../node/shop/orders/orders.ts'`],

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { openMemory } from '../../node/core/sqlite/open.ts'
-import { publicMeta, publicTables, shopSchema } from '../../node/core/state/shop-schema.ts'
+import { publicMeta, publicTables, shopSchema } from '../../node/shop/schema/shop.ts'
 
 const privateTables = [
   'accounts',

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { logSchema } from '../../node/core/log/store.ts'
 import { openMemory } from '../../node/core/sqlite/open.ts'
-import { localSchema } from '../../node/core/state/local-schema.ts'
-import { shopSchema } from '../../node/core/state/shop-schema.ts'
+import { localSchema } from '../../node/shop/schema/local.ts'
+import { shopSchema } from '../../node/shop/schema/shop.ts'
 import { findUnboundedSteps } from '../fixtures/query-plans.ts'
 
 /** Tables with a small fixed bound on their rows. */

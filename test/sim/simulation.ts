@@ -87,7 +87,7 @@ function drawClusterOptions(seed: number): Omit<ClusterOptions, 'seed' | 'trace'
       idleAfterMs: random.chance(0.2) ? 4_000 : 600_000,
       replaceVoterAfterMs: random.pick([4_000, 4_000, 20_000]),
     },
-    bounds: random.pick([small, middling, productionLimits]),
+    limits: random.pick([small, middling, productionLimits]),
     catalogVersionsMax: random.pick([2, 5, 2_000]),
     // Far more than the few parts per million of real clocks, but within the lease's safety margin.
     drift: random.pick([0.01, 0.05]),

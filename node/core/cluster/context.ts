@@ -41,7 +41,7 @@ export type Context<Stores> = Environment & {
   >
   readonly failureDetector: Pick<
     FailureDetector,
-    'alive' | 'announce' | 'changed' | 'get' | 'hasHeardAll' | 'heard' | 'says'
+    'alive' | 'announce' | 'changed' | 'get' | 'hasHeardAll' | 'heard' | 'report'
   >
   readonly draining: Pick<DrainTracker, 'foundNoSpace' | 'isDraining' | 'isTaking' | 'shouldYield'>
   readonly log: Pick<

@@ -24,7 +24,7 @@ const spaceMinBytes = 1024 * 1024
 type DrainTrackerOptions = Environment & {
   local: { reserve(sizeBytes: number): void }
   members: Pick<Members, 'get'>
-  failureDetector: Pick<FailureDetector, 'alive' | 'announce' | 'get' | 'says'>
+  failureDetector: Pick<FailureDetector, 'alive' | 'announce' | 'get' | 'report'>
   readiness: Readiness
   raftDriver: Pick<RaftDriver, 'halted' | 'isFull'>
 }
@@ -45,7 +45,7 @@ export class DrainTracker {
   constructor(options: DrainTrackerOptions) {
     this.#options = options
     options.readiness.add(() => (this.#isStopping ? 'this node is being stopped' : null))
-    options.failureDetector.says(() => ({ draining: this.isDraining(options.selfId) }))
+    options.failureDetector.report(() => ({ draining: this.isDraining(options.selfId) }))
   }
 
   /** Registers a check that returns a reason for this node to drain, or null. */

@@ -130,7 +130,7 @@ export class FailureDetector {
   }
 
   /** Registers a function that adds fields to this node's heartbeat. */
-  says(reporter: () => Partial<OwnHeartbeat>): void {
+  report(reporter: () => Partial<OwnHeartbeat>): void {
     this.#reporters.push(reporter)
   }
 

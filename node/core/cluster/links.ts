@@ -20,7 +20,7 @@ type Ends = readonly [string, string]
 type LinkMonitorOptions = Environment & {
   readonly transport: Pick<Transport, 'connected' | 'routing'>
   readonly members: Pick<Members, 'get' | 'list'>
-  readonly failureDetector: Pick<FailureDetector, 'alive' | 'heard' | 'lastSaid' | 'says'>
+  readonly failureDetector: Pick<FailureDetector, 'alive' | 'heard' | 'lastSaid' | 'report'>
   readonly primaryTracker: Pick<PrimaryTracker, 'primary'>
   readonly readiness: Pick<Readiness, 'add'>
   readonly draining: Pick<DrainTracker, 'because'>
@@ -39,7 +39,7 @@ export class LinkMonitor {
   constructor(options: LinkMonitorOptions) {
     this.#options = options
     const { transport, failureDetector, readiness, draining } = options
-    failureDetector.says(() => {
+    failureDetector.report(() => {
       const unreachable = transport.routing.unreachable()
       return unreachable.length === 0 ? {} : { unreachable }
     })

@@ -33,7 +33,7 @@ export const placementsMax = 12
 export type ClusterLocal = {
   clusterId(): ClusterId | null
   setClusterId(clusterId: ClusterId): void
-  readonly endedSessions: { watermark(): LogIndex }
+  readonly revocations: { watermark(): LogIndex }
   writtenRows(): number
 }
 

@@ -23,7 +23,7 @@ type ReplicationOptions = {
   readonly draining: Pick<DrainTracker, 'ownTrouble'>
   readonly members: Pick<Members, 'isRemoved'>
   readonly rpc: Pick<RpcRouter, 'handle'>
-  readonly failureDetector: Pick<FailureDetector, 'says'>
+  readonly failureDetector: Pick<FailureDetector, 'report'>
 }
 
 function isEmpty({ pending, unavailable = 0, isBehind }: Backlog): boolean {
@@ -40,7 +40,7 @@ export class Replication {
 
   constructor(options: ReplicationOptions) {
     this.#options = options
-    options.failureDetector.says(() => ({ backlogs: this.#report() }))
+    options.failureDetector.report(() => ({ backlogs: this.#report() }))
     options.rpc.handle({
       backlogs: async (_from, { comparedWith }) => {
         if (comparedWith !== null)

@@ -8,7 +8,7 @@ import type { AssignmentTable } from './assignments-table.ts'
 export type HomeLocal = ClusterLocal & {
   readonly records: AssignmentTable
   readonly carts: { count(): number }
-  readonly endedSessions: { isErased(user: UserId): boolean }
+  readonly revocations: { isErased(user: UserId): boolean }
   transaction<T>(work: () => T, durability?: Durability): T
   flushed(): Promise<void>
 }

@@ -28,7 +28,7 @@ export class HandOffTracker {
   constructor(context: HomeContext, carts: HandOffCarts) {
     this.#context = context
     this.#carts = carts
-    context.failureDetector.says(() => this.#own)
+    context.failureDetector.report(() => this.#own)
     context.members.changed.on(() => this.#dropFounderPlacements())
   }
 

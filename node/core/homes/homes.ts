@@ -85,7 +85,7 @@ export class Homes {
     this.commit = new GroupCommit(context, context.stores.local, () => context.draining.foundNoSpace())
     this.assignments = new AssignmentStore(context.clusterTime, context.stores.local, this.commit)
     this.lookup = new HomeLookup(context, this)
-    context.failureDetector.says(() => ({ users: context.stores.local.records.count(context.selfId) }))
+    context.failureDetector.report(() => ({ users: context.stores.local.records.count(context.selfId) }))
     context.rpc.handle({
       ping: async () => ({}),
       'home-ask': (_from, { user }) => this.#handleLookup(user),
@@ -186,7 +186,7 @@ export class Homes {
     if (record === null || !isHigher(record, this.record(user))) return false
     const { selfId, stores } = this.#context
     // Never store anything about an erased account.
-    if (stores.local.endedSessions.isErased(user)) return false
+    if (stores.local.revocations.isErased(user)) return false
     const wasHome = this.record(user)?.home === selfId
     const taken = this.assignments.adopt(user, record, {
       persist: this.isInSet(user),

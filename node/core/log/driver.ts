@@ -22,7 +22,7 @@ import type { LogStore } from './store.ts'
 const inboxInputsMax = 20_000
 
 type RaftDriverOptions = Environment & {
-  bounds: Limits
+  limits: Limits
   transport: Transport
   stores: {
     readonly log: LogStore
@@ -381,7 +381,7 @@ export class RaftDriver {
   #compact(): void {
     const { stores, oldestRead, logger } = this.#options
     const { index, config } = this.#applier.applied
-    const cut = planCompaction(stores, index, this.#raft.progress(), oldestRead(), this.#options.bounds)
+    const cut = planCompaction(stores, index, this.#raft.progress(), oldestRead(), this.#options.limits)
     if (cut === null) return
     ignoreDiskFull(logger, 'the log is cut later', () => {
       stores.shop.flush()

@@ -12,7 +12,7 @@ export class LocalDatabase {
   readonly #meta: Meta
   readonly records: AssignmentTable
   readonly carts: CartTable
-  readonly endedSessions: RevocationTable
+  readonly revocations: RevocationTable
   readonly outbox: OutboxTable
 
   constructor(connection: Connection) {
@@ -20,7 +20,7 @@ export class LocalDatabase {
     this.#meta = new Meta(connection)
     this.records = new AssignmentTable(connection)
     this.carts = new CartTable(connection, this.#meta)
-    this.endedSessions = new RevocationTable(connection, this.#meta)
+    this.revocations = new RevocationTable(connection, this.#meta)
     this.outbox = new OutboxTable(connection)
   }
 
@@ -47,7 +47,7 @@ export class LocalDatabase {
     this.transaction(() => {
       this.carts.delete(user)
       this.records.delete(user)
-      this.endedSessions.erase(user)
+      this.revocations.erase(user)
     })
   }
 

@@ -44,8 +44,8 @@ export class Purger {
 
   async #poll(): Promise<void> {
     const { stores, clock, logger } = this.#options
-    const { endedSessions } = stores.local
-    const index = Math.max(endedSessions.erasedIndex(), stores.shop.accounts.erasedIndex())
+    const { revocations } = stores.local
+    const index = Math.max(revocations.erasedIndex(), stores.shop.accounts.erasedIndex())
     if (index <= stores.local.purgedIndex()) return
     this.#warnAtMs = clock.monotonicMs() + overdueMs
     await pause(clock, delayMs)
@@ -73,7 +73,7 @@ export class Purger {
   /** Returns whether no table still has data erased through `index`. `RaftDriver` compacts a voter's log. */
   async #areRowsGone(index: LogIndex): Promise<boolean> {
     const { stores, primaryTracker, snapshots, selfId } = this.#options
-    if (stores.local.endedSessions.watermark() < index || snapshots.holdsCatalog()) return false
+    if (stores.local.revocations.watermark() < index || snapshots.holdsCatalog()) return false
     if (primaryTracker.followsLog())
       return Math.min(stores.log.snapshotIndex(), stores.shop.applied().index) >= index
     // A voter that is waiting for a full snapshot must still keep its log.

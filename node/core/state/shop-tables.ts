@@ -23,7 +23,7 @@ export class ShopTables extends LogRows {
   readonly versions: VersionTable
   readonly history: HistoryTable
   readonly accounts: AccountTable
-  readonly belongings: AddressTable
+  readonly addresses: AddressTable
   readonly erasures: ErasureTable
   readonly orders: OrderTable
   readonly settings: SettingsTable
@@ -38,7 +38,7 @@ export class ShopTables extends LogRows {
     this.versions = new VersionTable(connection, this.meta)
     this.history = new HistoryTable(connection)
     this.accounts = new AccountTable(connection, this.meta)
-    this.belongings = new AddressTable(connection)
+    this.addresses = new AddressTable(connection)
     this.erasures = new ErasureTable(connection)
     this.orders = new OrderTable(connection, this.meta, this.timelines)
     this.settings = new SettingsTable(connection)

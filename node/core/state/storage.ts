@@ -19,10 +19,10 @@ import type { ClusterId } from '../../util/ids.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
 import { logSchema } from '../log/store.ts'
-import { localSchema } from './local-schema.ts'
+import { localSchema } from '../../shop/schema/local.ts'
 import { openFile, openMemory, syncDirectory } from '../sqlite/open.ts'
 import type { Schema } from '../sqlite/open.ts'
-import { shopSchema } from './shop-schema.ts'
+import { shopSchema } from '../../shop/schema/shop.ts'
 import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
 
 /** The name of one of a node's three databases. */

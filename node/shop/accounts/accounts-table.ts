@@ -11,7 +11,7 @@ import type { ErasureTable } from './erasures-table.ts'
 /** The tables of `shop.db` that account commands read and write. */
 export type AccountRows = CatalogRows & {
   readonly accounts: AccountTable
-  readonly belongings: AddressTable
+  readonly addresses: AddressTable
   readonly erasures: ErasureTable
   readonly orders: { eraseContacts(user: UserId): void }
 }

@@ -308,7 +308,7 @@ export class UserService {
     const value = await log.propose(log.freshCommandId(), body, { waitLocal: true })
     const { sessionsSince } = revocationResultSchema.parse(value)
     ignoreDiskFull(logger, 'sessions that are over are refused here once there is', () =>
-      stores.local.endedSessions.endBefore(body.user, sessionsSince),
+      stores.local.revocations.endBefore(body.user, sessionsSince),
     )
     return sessionsSince
   }
@@ -384,7 +384,7 @@ export class UserService {
     const { cluster = null } = session
     return (
       (cluster !== null && !this.#acceptsTokensFrom(cluster)) ||
-      this.#context.stores.local.endedSessions.has(session)
+      this.#context.stores.local.revocations.has(session)
     )
   }
 

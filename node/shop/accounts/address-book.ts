@@ -21,9 +21,9 @@ export class AddressBook {
 
   constructor(context: AccountContext) {
     this.#context = context
-    const { belongings } = context.stores.shop
+    const { addresses } = context.stores.shop
     context.log.handleQuery('addresses', z.object({ user: userIdSchema }), ({ user }) =>
-      belongings.addresses(user),
+      addresses.addresses(user),
     )
   }
 

@@ -123,7 +123,7 @@ export function applyAccountDelete(
 
 /** Deletes the account and its addresses, but leaves its orders untouched. */
 export function deleteAccount(tables: AccountRows, account: AccountRecord, index: LogIndex): void {
-  for (const { id } of tables.belongings.addresses(account.id)) applyAddressDelete(tables, account.id, id)
+  for (const { id } of tables.addresses.addresses(account.id)) applyAddressDelete(tables, account.id, id)
   tables.accounts.delete(account.id, index)
   updateAccountDigest(tables, account, null)
 }
@@ -142,11 +142,11 @@ export function applyTokensRevoke(
 /** Inserts or replaces a saved address, up to `addressesMax` per account. */
 export function applyAddressSave(tables: AccountRows, user: UserId, address: SavedAddress): ApplyOutcome {
   if (tables.accounts.get(user) === null) return failed('not-found', 'no such account')
-  const saved = tables.belongings.addresses(user)
+  const saved = tables.addresses.addresses(user)
   const before = saved.filter(({ id }) => id === address.id)
   if (before.length === 0 && saved.length >= addressesMax)
     return failed('conflict', `an account has at most ${addressesMax} addresses`)
-  tables.belongings.putAddress(user, address)
+  tables.addresses.putAddress(user, address)
   updateDigest(
     tables,
     before.map((one) => addressText(user, one)),
@@ -157,8 +157,8 @@ export function applyAddressSave(tables: AccountRows, user: UserId, address: Sav
 
 /** Deletes a saved address. Idempotent. */
 export function applyAddressDelete(tables: AccountRows, user: UserId, id: string): ApplyOutcome {
-  const gone = tables.belongings.addresses(user).filter((address) => address.id === id)
-  tables.belongings.deleteAddress(user, id)
+  const gone = tables.addresses.addresses(user).filter((address) => address.id === id)
+  tables.addresses.deleteAddress(user, id)
   updateDigest(
     tables,
     gone.map((address) => addressText(user, address)),
@@ -170,8 +170,8 @@ export function applyAddressDelete(tables: AccountRows, user: UserId, id: string
 /** Links a guest to an account. The first link wins. */
 export function applyGuestLink(tables: AccountRows, guest: UserId, account: UserId): ApplyOutcome {
   if (!isGuest(guest) || tables.accounts.get(account) === null) return failed('not-found', 'no such account')
-  if (tables.belongings.findOwner(guest) !== guest) return succeeded(null)
-  tables.belongings.linkGuest(guest, account)
+  if (tables.addresses.findOwner(guest) !== guest) return succeeded(null)
+  tables.addresses.linkGuest(guest, account)
   updateDigest(tables, [], [guestLinkText(guest, account)])
   return succeeded(null)
 }

@@ -5,7 +5,7 @@ import type { AccountRows } from './accounts-table.ts'
 import type { RevocationTable } from './revocations-table.ts'
 
 /** The tables of `local.db` that the accounts module needs. */
-export type AccountLocal = CartLocal & { readonly endedSessions: RevocationTable }
+export type AccountLocal = CartLocal & { readonly revocations: RevocationTable }
 /** The dependencies of the accounts module. */
 export type AccountContext = Context<{
   readonly shop: AccountRows

@@ -31,7 +31,7 @@ export class RevocationPuller {
     this.#erase = erase
     this.#puller = new ChangePuller<Page>(context, {
       title: 'news of accounts',
-      watermark: () => context.stores.local.endedSessions.watermark(),
+      watermark: () => context.stores.local.revocations.watermark(),
       localPage: (afterIndex) => this.#readPage(afterIndex),
       fetchPage: (member, afterIndex, options) =>
         context.rpc.request(member, { kind: 'accounts-since', afterIndex }, options),
@@ -67,15 +67,15 @@ export class RevocationPuller {
     // Revoke first: erasing may wait for a cart's lock, and a stolen session must end at once.
     if (loggedOff.length > 0 || revoked.length > 0)
       local.transaction(() => {
-        for (const { user, index } of loggedOff) local.endedSessions.endBefore(user, index)
-        for (const { tokens } of revoked) local.endedSessions.revoke(tokens, { isInLog: true })
+        for (const { user, index } of loggedOff) local.revocations.endBefore(user, index)
+        for (const { tokens } of revoked) local.revocations.revoke(tokens, { isInLog: true })
       })
     const users = [...new Set(erased.map(({ user }) => user))]
     await Promise.all(users.map((user) => this.#erase(user)))
     for (const id of [...users, ...erasures.flatMap(({ orders }) => orders)]) this.erased.emit(id)
     const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
-    if (erasedIndex > local.endedSessions.erasedIndex()) local.endedSessions.setErasedIndex(erasedIndex)
-    local.endedSessions.setWatermark(throughIndex)
+    if (erasedIndex > local.revocations.erasedIndex()) local.revocations.setErasedIndex(erasedIndex)
+    local.revocations.setWatermark(throughIndex)
   }
 
   #readPage(afterIndex: LogIndex): Page {
@@ -93,7 +93,7 @@ export class RevocationPuller {
     ])
     const withGuests = (accounts: Page['erased']): Page['erased'] =>
       accounts.flatMap(({ index, user: account }) =>
-        [account, ...shop.belongings.listGuests(account, guestsPerAccountMax)].map((user) => ({
+        [account, ...shop.addresses.listGuests(account, guestsPerAccountMax)].map((user) => ({
           index,
           user,
         })),

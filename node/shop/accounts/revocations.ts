@@ -41,7 +41,7 @@ export class Revocations {
   revoke(token: RevokedToken): void {
     // Use the stored cluster time: before a node has joined, `nowMs` is only its wall clock, which may be wrong.
     if (token.expiresAtMs <= this.#context.clusterTime.persistedMs()) return
-    this.#context.stores.local.endedSessions.revoke([token], { isInLog: false })
+    this.#context.stores.local.revocations.revoke([token], { isInLog: false })
     this.#proposeBatch()
   }
 
@@ -66,8 +66,8 @@ export class Revocations {
 
   #nextBatch(): RevokedToken[] {
     const { local } = this.#context.stores
-    const tokens = local.endedSessions.listUncommitted(this.#cursor, revokedTokensMax)
-    const batch = tokens.length > 0 ? tokens : local.endedSessions.listUncommitted('', revokedTokensMax)
+    const tokens = local.revocations.listUncommitted(this.#cursor, revokedTokensMax)
+    const batch = tokens.length > 0 ? tokens : local.revocations.listUncommitted('', revokedTokensMax)
     this.#cursor = batch.at(-1)?.id ?? ''
     return batch
   }
@@ -76,7 +76,7 @@ export class Revocations {
     if (this.#context.clock.isStopped) return
     const { stores, logger } = this.#context
     const isWritten = ignoreDiskFull(logger, 'log-offs are sent to the log again', () =>
-      stores.local.endedSessions.revoke(tokens, { isInLog: true }),
+      stores.local.revocations.revoke(tokens, { isInLog: true }),
     )
     if (!isWritten) return this.#retry()
     this.#isProposing = false
@@ -106,7 +106,7 @@ export class Revocations {
     )
     if (useful.length === 0) return 'ignore'
     ignoreDiskFull(logger, 'log-offs at other nodes arrive later, by the log', () =>
-      stores.local.endedSessions.revoke(useful, { isInLog: false }),
+      stores.local.revocations.revoke(useful, { isInLog: false }),
     )
     this.#schedule(fallbackProposeDelayMs)
     return 'accept'
@@ -116,7 +116,7 @@ export class Revocations {
     const { stores, clock, clusterTime, logger } = this.#context
     let dropped = 0
     ignoreDiskFull(logger, 'expired revocations stay', () => {
-      dropped = stores.local.endedSessions.dropRevokedBefore(
+      dropped = stores.local.revocations.dropRevokedBefore(
         clusterTime.persistedMs() - revokedGraceMs,
         purgeBatchSize,
       )

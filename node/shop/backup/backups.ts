@@ -42,7 +42,7 @@ type BackupContext = Context<{
   readonly snapshots: Pick<SnapshotTransfer, 'read' | 'snapshotStore'>
   readonly catalog: Pick<CatalogService, 'waitForVersion'>
   readonly images: Pick<ImageService, 'file'>
-  readonly pictureKeeping: Pick<ImageMaintenance, 'named'>
+  readonly imageMaintenance: Pick<ImageMaintenance, 'named'>
   readonly imageSync: Pick<ImageSync, 'listAll'>
 }
 
@@ -124,10 +124,10 @@ export class BackupService {
 
   /** Yields all images of the cluster, even unreferenced ones. Yields null for a referenced image that no member has. */
   async *#images(version: CatalogVersion): AsyncGenerator<Uint8Array | null> {
-    const { catalog, imageSync, images, pictureKeeping } = this.#context
+    const { catalog, imageSync, images, imageMaintenance } = this.#context
     if (!(await catalog.waitForVersion(version)))
       throw noPrimary('the catalog of this node is behind, so it cannot tell which images a backup needs')
-    const referenced = await pictureKeeping.named()
+    const referenced = await imageMaintenance.named()
     for (const name of referenced.union(await imageSync.listAll())) {
       const file = await images.file(name)
       if (file !== null || referenced.has(name)) yield file

@@ -52,7 +52,7 @@ export class BackupScheduler {
     this.#context = context
     const { schedule, failureDetector, erased } = context
     if (schedule === null) return
-    failureDetector.says(() => ({ backups: this.#status() }))
+    failureDetector.report(() => ({ backups: this.#status() }))
     erased.on((id) => {
       const message =
         'an erasure could not be noted beside the back-ups; the data would come back with an older one'

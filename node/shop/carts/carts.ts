@@ -92,7 +92,7 @@ export class CartService {
       // Deferred, because the event fires in the middle of reading the cart.
       context.clock.defer(() => this.#antiEntropy.check(user, 'change'))
     })
-    context.failureDetector.says(() => {
+    context.failureDetector.report(() => {
       const { held, undelivered, underReplicated, ...ages } = this.counts()
       return { carts: held, undeliveredCarts: undelivered, underReplicatedCarts: underReplicated, ...ages }
     })

@@ -96,8 +96,8 @@ export type CartItem = z.infer<typeof cartItemSchema>
 
 /** Splits items into batches that each fit one message. */
 export function cartBatches(items: Iterable<CartItem>): Iterable<CartItem[]> {
-  const bounds = { countMax: cartsPerMessageMax, sizeBytesMax: cartsSizeBytesMax }
-  return batches(items, bounds, ({ bytes }) => bytes?.length ?? 0)
+  const limits = { countMax: cartsPerMessageMax, sizeBytesMax: cartsSizeBytesMax }
+  return batches(items, limits, ({ bytes }) => bytes?.length ?? 0)
 }
 
 const cartAckSchema = z.object({

@@ -103,7 +103,7 @@ export class CartStore {
 
   /** Checks the tombstone, so that a request that waited for the lock can't recreate an erased user's cart. */
   #create(user: UserId): StoredCart {
-    if (this.#context.stores.local.endedSessions.isErased(user))
+    if (this.#context.stores.local.revocations.isErased(user))
       throw new SoukError('unauthorized', 'this account does not exist any more')
     const cart = this.#cache({ user, hash: '', editsSizeBytes: 0, delivered: {}, isUnfinished: false })
     cart.document = this.#emptyDocument()

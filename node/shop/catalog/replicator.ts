@@ -43,7 +43,7 @@ export type CatalogReplicatorOptions = Environment & {
   rpc: Pick<RpcRouter, 'handle' | 'request' | 'subscribe'>
   shop: CatalogRows
   members: Pick<Members, 'get' | 'heard' | 'isRemoved' | 'list'>
-  failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'heard' | 'says'>
+  failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'heard' | 'report'>
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
   raftDriver: Pick<RaftDriver, 'applied' | 'haltDiverged' | 'isPrimary'>
   announcer: Pick<Announcer, 'heard' | 'soon'>
@@ -89,7 +89,7 @@ export class CatalogReplicator {
     options.announcer.heard.on((said) => this.observeVersion(said.catalogVersion, said.catalogDigest))
     options.failureDetector.heard.on((said) => this.observeVersion(said.catalogVersion, said.catalogDigest))
     options.members.heard.on((said) => this.observeVersion(said.catalogVersion))
-    options.failureDetector.says(() => ({
+    options.failureDetector.report(() => ({
       catalogVersion: this.#state.version,
       catalogDigest: this.#state.digest,
     }))

@@ -3,7 +3,7 @@ import { erasureLevel } from '../accounts/commands.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { BodiesOf, CommandRules } from '../../core/log/commands.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
-import { applyAccountErase, applyErasureContinue, applyOrdersErase } from './decide.ts'
+import { applyAccountErase, applyErasureContinue, applyOrdersErase } from './apply.ts'
 import { ordersPerCommandMax } from './erasure.ts'
 
 const bodies = {

@@ -8,5 +8,5 @@ export type ImageContext = Context<{
   readonly shop: Pick<CatalogRows, 'settings' | 'products' | 'replaced' | 'versions'>
 }> & {
   readonly imageStorage: ImageStorage
-  readonly catalogFeed: Pick<CatalogReplicator, 'changed' | 'state'>
+  readonly catalogReplicator: Pick<CatalogReplicator, 'changed' | 'state'>
 }

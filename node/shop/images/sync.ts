@@ -65,7 +65,7 @@ export class ImageSync {
     this.#images = images
     this.#rounds = new CoalescedTask(context.clock, () => this.#runRound())
     this.#caughtUp = new Watermark(context.clock, () => this.#completeRounds)
-    context.failureDetector.says(() => {
+    context.failureDetector.report(() => {
       this.#isReportedBehind = this.#isBehind()
       const imageCursor = inventory.cursor()
       return imageCursor === null ? {} : { imageCursor }
@@ -83,7 +83,7 @@ export class ImageSync {
   }
 
   start(): void {
-    const { catalogFeed, clock, members, failureDetector, stores } = this.#context
+    const { catalogReplicator, clock, members, failureDetector, stores } = this.#context
     const wake = (): void => {
       if (this.#isBehind() || this.#isReviewDue()) this.#rounds.schedule()
     }
@@ -106,9 +106,9 @@ export class ImageSync {
       this.#retryAbsent()
       wake()
     })
-    catalogFeed.changed.on(() => {
+    catalogReplicator.changed.on(() => {
       // Scans synchronously, so that a change without new images never makes this node report a backlog.
-      if (this.#scanned === catalogFeed.state().version - 1) this.#scanVersion(this.#scanned + 1)
+      if (this.#scanned === catalogReplicator.state().version - 1) this.#scanVersion(this.#scanned + 1)
       wake()
     })
     failureDetector.heard.on((_message, from) => {
@@ -139,7 +139,7 @@ export class ImageSync {
 
   #isBehind(): boolean {
     return (
-      this.#scanned !== this.#context.catalogFeed.state().version ||
+      this.#scanned !== this.#context.catalogReplicator.state().version ||
       this.#wanted.size > 0 ||
       (this.#absent.size > 0 && this.#reviewed === null) ||
       this.#livePeers().some((id) => this.#context.failureDetector.get(id) === null || this.#hasNewImages(id))
@@ -233,12 +233,12 @@ export class ImageSync {
   }
 
   async #scanCatalog(): Promise<void> {
-    const { catalogFeed, clock, clusterTime } = this.#context
-    while (this.#scanned !== null && this.#scanned < catalogFeed.state().version) {
+    const { catalogReplicator, clock, clusterTime } = this.#context
+    while (this.#scanned !== null && this.#scanned < catalogReplicator.state().version) {
       this.#scanVersion(this.#scanned + 1)
       await yieldToEventLoop(clock)
     }
-    const { version } = catalogFeed.state()
+    const { version } = catalogReplicator.state()
     if (this.#scanned === version) return
     const replacements = this.#replacements
     for await (const { name } of findReferences(this.#context))
@@ -279,17 +279,17 @@ export class ImageSync {
   }
 
   #isReviewDue(): boolean {
-    const { catalogFeed, clock } = this.#context
+    const { catalogReplicator, clock } = this.#context
     if (this.#absent.size === 0) return false
     if (this.#reviewed === null) return true
-    const hasChanged = this.#reviewed !== catalogFeed.state().version
+    const hasChanged = this.#reviewed !== catalogReplicator.state().version
     return hasChanged && clock.monotonicMs() - this.#reviewedAtMs >= reviewIntervalMs
   }
 
   /** Drops absent images that are unreferenced, unless a member that is down may have them. Logs the referenced ones. */
   async #review(): Promise<void> {
-    const { catalogFeed, clock, logger, members } = this.#context
-    const { version } = catalogFeed.state()
+    const { catalogReplicator, clock, logger, members } = this.#context
+    const { version } = catalogReplicator.state()
     const referenced = new Set<ImageName>()
     const products = new Set<string>()
     for await (const { name, readOwner } of findReferences(this.#context)) {

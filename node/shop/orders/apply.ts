@@ -96,7 +96,7 @@ function withPersonal(
 ): OrderRecord {
   const personal = pickPersonalData(intent)
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
-  const isKept = tables.erasures.keepsOpenOrders(tables.belongings.findOwner(intent.user))
+  const isKept = tables.erasures.keepsOpenOrders(tables.addresses.findOwner(intent.user))
   if (!isKept || Object.keys(personal).length === 0) return order
   // This log entry contains the personal data, so record an erasure that compacts the log past it.
   tables.erasures.append({ index, guests: [], orders: [] })
@@ -120,7 +120,7 @@ function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): strin
 
 /** Returns whether the user, or the account that a guest is linked to, was erased, perhaps with the order in flight. */
 function isErased(tables: OrderRows, user: UserId): boolean {
-  return tables.accounts.isErased(tables.belongings.findOwner(user))
+  return tables.accounts.isErased(tables.addresses.findOwner(user))
 }
 
 function baseRecord(
@@ -243,7 +243,7 @@ function cancelBeforePlacement(
 }
 
 function isOwner(tables: OrderRows, { user }: OrderRecord, requester: UserId | undefined): boolean {
-  return requester !== undefined && [user, tables.belongings.findOwner(user)].includes(requester)
+  return requester !== undefined && [user, tables.addresses.findOwner(user)].includes(requester)
 }
 
 /** Legacy command of release 0.3: ships (staff only) or cancels a placed order. Other transitions are a `conflict`. */

@@ -92,8 +92,8 @@ export class OrderOutcomePuller {
     const { shop } = this.#context.stores
     const newest = shop.orders.newestIndex()
     const rows = shop.orders.updatesSince(afterIndex, limit)
-    const bounds = { countMax: limit, sizeBytesMax: pageSizeBytesMax }
-    const [items = []] = batches(rows, bounds, ({ tags }) => tags.join().length)
+    const limits = { countMax: limit, sizeBytesMax: pageSizeBytesMax }
+    const [items = []] = batches(rows, limits, ({ tags }) => tags.join().length)
     const isWhole = items.length === rows.length
     return { items, throughIndex: pageEnd(newest, [{ rows: items, limit: isWhole ? limit : items.length }]) }
   }

@@ -171,7 +171,7 @@ export class OrderReads {
   /** Presents the orders of a linked guest as the account's own. */
   #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
     if (user === undefined || order.user === user) return order
-    return this.#context.stores.shop.belongings.findOwner(order.user) === user ? { ...order, user } : order
+    return this.#context.stores.shop.addresses.findOwner(order.user) === user ? { ...order, user } : order
   }
 
   /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */

@@ -185,7 +185,7 @@ class Replay {
     // A change's response reflects the state at its return, a read only the state at its call.
     const view = { epoch, node, complete: cart.complete, requestedAtMs: isChange ? returnedMs : calledMs }
     const what = `operation ${number} of ${this.#name}`
-    this.#compare(asked.user, cart, returnedMs, what, (model, sku) => model.bounds(sku, view))
+    this.#compare(asked.user, cart, returnedMs, what, (model, sku) => model.limits(sku, view))
   }
 
   #compare(
@@ -251,7 +251,7 @@ class Replay {
     }
     if (!cart.complete)
       this.#found.push({ promise: 'P5', text: `in the end the cart of ${this.#name} is not complete`, atMs })
-    this.#compare(user, cart, atMs, `in the end, ${this.#name}`, (model, sku) => model.bounds(sku, null))
+    this.#compare(user, cart, atMs, `in the end, ${this.#name}`, (model, sku) => model.limits(sku, null))
     this.#conserve(user, cart, atMs)
   }
 

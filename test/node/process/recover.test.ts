@@ -101,7 +101,7 @@ function fillLocal(local: OpenedStores['local']): void {
   const record = { epoch: 4, home: 'idn2' as MemberId }
   local.records.put({ user, record, lastActiveAtMs: 1 })
   local.outbox.put({ order: orderId(3), user, intent: intent({ id: orderId(3) }), createdAtMs: 1 })
-  local.endedSessions.revoke([{ id: 'token', expiresAtMs: 5_000 }], { isInLog: false })
+  local.revocations.revoke([{ id: 'token', expiresAtMs: 5_000 }], { isInLog: false })
 }
 
 function attempt(
@@ -160,7 +160,7 @@ function readState(directory: string) {
       .map(({ from, to, by, addresses }) => [from, to, by === self, addresses.length]),
     kept: [
       local.outbox.all().length,
-      local.endedSessions.has({ id: 'token', user, since: 0 }),
+      local.revocations.has({ id: 'token', user, since: 0 }),
       log.peerIncarnation('idn2' as MemberId),
     ],
   }

@@ -173,23 +173,23 @@ export class CartModel {
    * Returns the quantities of `sku` that a read may return. A null `view` is a read after convergence, which must reflect
    * every acknowledged change.
    */
-  bounds(sku: Sku, view: CartRead | null): Bounds {
+  limits(sku: Sku, view: CartRead | null): Bounds {
     const known = (stamp: Stamp | null): boolean =>
       stamp !== null &&
       (view === null || (view.complete && stamp.atMs <= view.requestedAtMs && this.#mustKnow(view, stamp)))
-    const bounds: Bounds = { least: 0, most: 0 }
+    const limits: Bounds = { least: 0, most: 0 }
     for (const entry of this.entries) {
       if (entry.sku !== sku || entry.refused) continue
       const isGone = entry.removals.some(
         ({ observed: sawIt, undone, stamp }) => sawIt && !undone && known(stamp),
       )
       if (isGone) continue
-      bounds.most += entry.quantity
+      limits.most += entry.quantity
       const mayBeGone = entry.removals.some(({ undone }) => !undone)
       if (mayBeGone || (entry.wasReserved && view !== null)) continue
-      if (known(entry.stamp)) bounds.least += entry.quantity
+      if (known(entry.stamp)) limits.least += entry.quantity
     }
-    return bounds
+    return limits
   }
 
   /** Whether `view` must reflect the change: same home server and epoch, or assigned after the change was replicated. */

@@ -210,7 +210,7 @@ export class SimShopper {
     }
     for (const sku of new Set([...this.model.skus(), ...shown.keys()])) {
       const quantity = shown.get(sku) ?? 0
-      const { least, most } = this.model.bounds(sku, view)
+      const { least, most } = this.model.limits(sku, view)
       const where = `${what}: at ${view.node} epoch ${view.epoch} ${quantity} of ${sku}`
       if (quantity < least) cluster.violation(`P5: ${where}, at least ${least} were acknowledged`)
       if (quantity > most) cluster.violation(`P6: ${where}, at most ${most} can be there`)
@@ -223,7 +223,7 @@ export class SimShopper {
     const skus = new Set([...this.model.skus(), ...shown.keys()])
     return [...skus].flatMap((sku) => {
       const quantity = shown.get(sku) ?? 0
-      const { least, most } = this.model.bounds(sku, null)
+      const { least, most } = this.model.limits(sku, null)
       const where = `in the end ${this.name} has ${quantity} of ${sku}`
       if (quantity < least) return [`P5: ${where}, at least ${least} were acknowledged`]
       return quantity > most ? [`P6: ${where}, at most ${most} can be there`] : []

@@ -51,7 +51,7 @@ export type ClusterOptions = {
   /** Overrides the production defaults on every node. */
   nodeConfig?: Partial<NodeConfig>
   /** Defaults to the production limits. */
-  bounds?: Limits
+  limits?: Limits
   catalogVersionsMax?: number
   drift?: number
   /** Makes fsync instantaneous, for tests that depend on exact timing. */
@@ -195,7 +195,7 @@ export class Cluster {
   #host(number: number): Host {
     const { nodes, eligible } = this.options
     const {
-      bounds = productionLimits,
+      limits = productionLimits,
       catalogVersionsMax = 2_000,
       drift = 0.03,
       flushesAtOnce = false,
@@ -223,7 +223,7 @@ export class Cluster {
       name,
       keys: this.keys,
       nodeConfig,
-      bounds,
+      limits,
       catalogVersionsMax,
       drift,
       flushesAtOnce,

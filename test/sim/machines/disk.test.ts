@@ -29,7 +29,7 @@ const writes: [string, (stores: Stores) => unknown][] = [
   ['the mark of sold notices', ({ local }) => local.carts.setSoldWatermark(1)],
   [
     'a revocation',
-    ({ local }) => local.endedSessions.revoke([{ id: 'x', expiresAtMs: 1 }], { isInLog: false }),
+    ({ local }) => local.revocations.revoke([{ id: 'x', expiresAtMs: 1 }], { isInLog: false }),
   ],
   ['the feed', ({ shop }) => shop.setFeed('log')],
   ['the log', ({ log }) => log.persist({ hardState: null, truncateFrom: 1, append: [] })],

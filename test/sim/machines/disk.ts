@@ -18,8 +18,8 @@ import { Meta } from '../../../node/core/sqlite/meta.ts'
 import { openMemory } from '../../../node/core/sqlite/open.ts'
 import type { OpenedStores, Stores } from '../../../node/core/state/databases.ts'
 import { LogStore, logSchema } from '../../../node/core/log/store.ts'
-import { localSchema } from '../../../node/core/state/local-schema.ts'
-import { shopSchema } from '../../../node/core/state/shop-schema.ts'
+import { localSchema } from '../../../node/shop/schema/local.ts'
+import { shopSchema } from '../../../node/shop/schema/shop.ts'
 import type { FlushTimes } from './flush-times.ts'
 
 /** Thrown to unwind the code of a killed process. */

@@ -5,8 +5,7 @@ import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
 import { StaleDataError } from '../../../node/util/errors.ts'
 import { createIncarnationId } from '../../../node/util/ids.ts'
 import type { IncarnationId, MemberId, NodeName } from '../../../node/util/ids.ts'
-import { createSoukNode } from '../../../node/node.ts'
-import type { SoukNode } from '../../../node/node.ts'
+import { SoukNode } from '../../../node/node.ts'
 import type { NodeConfig } from '../../../node/util/node-config.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import type { OpenedStores, StoreImages } from '../../../node/core/state/databases.ts'
@@ -43,7 +42,7 @@ export type HostOptions = {
   keys: readonly string[]
   name: string
   nodeConfig: NodeConfig
-  bounds: Limits
+  limits: Limits
   catalogVersionsMax: number
   /** The largest drift of a process's monotonic clock: 0.05 is 5% fast or slow. */
   drift: number
@@ -203,7 +202,7 @@ export class Host {
       this.#startsAgain = this.#stopping
       return this.life
     }
-    const { network, random, events, bounds, drift, catalogVersionsMax } = this.#options
+    const { network, random, events, limits, drift, catalogVersionsMax } = this.#options
     this.starts += 1
     const lifeRandom = random.fork(`life ${this.starts}`)
     const rate = lifeRandom.between(1 - drift, 1 + drift)
@@ -235,7 +234,7 @@ export class Host {
       signer: this.#keyring,
       logger,
     })
-    const replica = createSoukNode({
+    const replica = new SoukNode({
       nodeConfig: this.nodeConfig,
       clock,
       random: lifeRandom.fork('replica'),
@@ -252,7 +251,7 @@ export class Host {
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,
       onFatal: (error) => this.#fatal(clock, error),
-      bounds,
+      limits,
       schedule: this.schedule,
     })
     const life = new SimIncarnation({ clock, stores, disk, replica })

@@ -32,7 +32,7 @@ const powerCutAfterCommit: Scenario = {
 
 /** The log grows until it is compacted. */
 const logCompaction: Scenario = {
-  cluster: { bounds: { ...productionLimits, logEntriesMax: 20, logStepEntriesMax: 5 } },
+  cluster: { limits: { ...productionLimits, logEntriesMax: 20, logStepEntriesMax: 5 } },
   async run(simulation) {
     const { log } = simulation.primary.stores
     const lastIndex = log.lastIndex()

@@ -14,7 +14,7 @@ import type { Host } from '../machines/host.ts'
 /** A script of requests and faults that forces the situation in which one rule matters. It must work for any seed. */
 export type Scenario = {
   /** Overrides the default cluster: three voters with production settings. */
-  readonly cluster?: Partial<Pick<ClusterOptions, 'nodes' | 'eligible' | 'nodeConfig' | 'bounds'>>
+  readonly cluster?: Partial<Pick<ClusterOptions, 'nodes' | 'eligible' | 'nodeConfig' | 'limits'>>
   /** Starts on a healthy cluster with a catalog. */
   readonly run: (simulation: ScriptedSimulation) => Promise<void>
 }

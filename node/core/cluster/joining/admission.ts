@@ -134,7 +134,7 @@ export class Admission {
       term: primary?.term ?? 0,
       primary: primary?.id ?? null,
       catalogVersion: stores.shop.versions.current().version,
-      accountsIndex: stores.local.endedSessions.watermark(),
+      accountsIndex: stores.local.revocations.watermark(),
       logTimeMs: clusterTime.nowMs(),
       placements: members.placements().map((list) => ({ ...list, members: [...list.members] })),
     }

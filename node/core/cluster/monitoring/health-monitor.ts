@@ -16,7 +16,7 @@ const incidentAfterMs = 10_000
 type HealthMonitorOptions = Environment & {
   readonly primaryTracker: PrimaryTracker
   readonly clusterEvents: ClusterEvents
-  readonly eventWatch: Pick<EventMonitor, 'succeeded'>
+  readonly eventMonitor: Pick<EventMonitor, 'succeeded'>
   readonly reads: StatusReporter
 }
 
@@ -44,9 +44,9 @@ export class HealthMonitor {
   }
 
   #onPrimaryChanged(primary: Primary | null): void {
-    const { selfId, primaryTracker, eventWatch, counters, logger } = this.#options
+    const { selfId, primaryTracker, eventMonitor, counters, logger } = this.#options
     if (primary?.id === selfId) counters.add('terms_won_total')
-    if (primary !== null) eventWatch.succeeded(primary)
+    if (primary !== null) eventMonitor.succeeded(primary)
     else if (primaryTracker.newestTerm() > 0)
       logger.info({ term: primaryTracker.newestTerm() }, 'no primary is known')
   }

@@ -7,7 +7,7 @@ import type { SelfReport } from './event.ts'
 type ReporterOptions = Environment & {
   readonly raftDriver: Pick<RaftDriver, 'handedOver' | 'stoodStill'>
   readonly draining: Pick<DrainTracker, 'ownTrouble'>
-  readonly failureDetector: Pick<FailureDetector, 'announce' | 'says'>
+  readonly failureDetector: Pick<FailureDetector, 'announce' | 'report'>
 }
 
 /** Adds this node's self-report to its heartbeat, so that other members can explain events to operators. */
@@ -30,7 +30,7 @@ export class SelfReporter {
       this.#handedOverTerm = term
       failureDetector.announce()
     })
-    failureDetector.says(() => ({ report: this.#report() }))
+    failureDetector.report(() => ({ report: this.#report() }))
   }
 
   /** Reports `damaged` while `isDamaged` returns true. The node stays in service, because no other node can replace it. */

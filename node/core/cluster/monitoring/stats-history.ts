@@ -43,7 +43,7 @@ export type RequestStats = { readonly durations: LatencyHistogram; readonly fail
 type StatsHistoryOptions = Environment & {
   readonly shop: ClusterRows
   readonly members: Pick<Members, 'list'>
-  readonly failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'says'>
+  readonly failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'report'>
   readonly primaryTracker: Pick<PrimaryTracker, 'voters'>
   readonly diskSpace: () => DiskSpace
 }
@@ -63,7 +63,7 @@ export class StatsHistory {
 
   constructor(options: StatsHistoryOptions) {
     this.#options = options
-    options.failureDetector.says(() => (this.#own === undefined ? {} : { vitals: this.#own }))
+    options.failureDetector.report(() => (this.#own === undefined ? {} : { vitals: this.#own }))
   }
 
   /** Sets the source of request stats, which the HTTP app updates. */

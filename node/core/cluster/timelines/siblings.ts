@@ -24,7 +24,7 @@ type SiblingDetectorOptions = Environment & {
   readonly transport: Pick<Transport, 'dial' | 'refusals'>
   readonly stores: ClusterStores
   readonly members: Pick<Members, 'get' | 'list'>
-  readonly failureDetector: Pick<FailureDetector, 'alive' | 'lastSaid' | 'says'>
+  readonly failureDetector: Pick<FailureDetector, 'alive' | 'lastSaid' | 'report'>
 }
 
 /**
@@ -38,7 +38,7 @@ export class SiblingDetector {
 
   constructor(options: SiblingDetectorOptions) {
     this.#options = options
-    options.failureDetector.says(() => {
+    options.failureDetector.report(() => {
       const siblings = this.#confirmed()
       return siblings.length === 0 ? {} : { siblings }
     })

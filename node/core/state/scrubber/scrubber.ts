@@ -3,6 +3,7 @@
  * that disagrees with the majority stops serving its rows until a snapshot replaces them. Each node acts only on its own
  * result.
  */
+import type { CatalogHooks } from '../../catalog-hooks.ts'
 import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
 import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
@@ -47,7 +48,7 @@ type ScrubberOptions = Environment & {
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
   raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
   /** Replaces the rows of a non-voter. */
-  catalogAudit: { damaged(reason: string): void; problem(): string | null }
+  catalogHooks: CatalogHooks
   selfReporter: { watchDamage(isDamaged: () => boolean): void }
   fatal: (error: unknown) => void
 }
@@ -149,8 +150,8 @@ export class Scrubber {
   }
 
   #canScrub(): boolean {
-    const { shop, raftDriver, catalogAudit } = this.#options
-    if (raftDriver.halted !== null || catalogAudit.problem() !== null) return false
+    const { shop, raftDriver, catalogHooks } = this.#options
+    if (raftDriver.halted !== null || catalogHooks.hooks.problem() !== null) return false
     return this.#hasPeers() && commonFeatureLevel(shop.members.all()) >= scrubLevel
   }
 
@@ -244,12 +245,12 @@ export class Scrubber {
 
   /** Stops serving the rows. Returns whether this node follows the log; if not, the catalog scrubber repairs it. */
   #stopServing(reason: string): boolean {
-    const { catalogAudit, raftDriver, counters, logger, primaryTracker } = this.#options
+    const { catalogHooks, raftDriver, counters, logger, primaryTracker } = this.#options
     counters.add('state_divergences_total')
     this.#unrepaired.clear()
     logger.error({ reason }, 'shop.db is damaged; its rows are not served until a snapshot has replaced them')
     if (primaryTracker.followsLog()) raftDriver.haltDiverged(reason, { repair: false })
-    else catalogAudit.damaged(reason)
+    else catalogHooks.hooks.reportCorruption(reason)
     return primaryTracker.followsLog()
   }
 

@@ -6,7 +6,7 @@ import type { CatalogState } from '../../../shop/catalog/versions-table.ts'
 import { Connection } from '../../sqlite/connection.ts'
 import { Meta } from '../../sqlite/meta.ts'
 import { snapshotRejected } from './format.ts'
-import { clusterMeta, clusterTables } from '../shop-schema.ts'
+import { clusterMeta, clusterTables } from '../../../shop/schema/shop.ts'
 import { ShopTables } from '../shop-tables.ts'
 import { computeCatalogDigest } from '../../../shop/catalog/canonical.ts'
 

@@ -12,7 +12,7 @@ import { validateSnapshot, stripSnapshot } from './copy.ts'
 import type { CopyKind, SnapshotMetadata, ShopState, SnapshotKind } from './copy.ts'
 import { blockSizeBytes, snapshotRejected, compressBlocks, decompressBlocks } from './format.ts'
 import { copyPublicRows } from './public-rows.ts'
-import { shopSchema } from '../shop-schema.ts'
+import { shopSchema } from '../../../shop/schema/shop.ts'
 
 /** Creates a compressed snapshot of `shopFile` at `path`. */
 export type MakeJob = {

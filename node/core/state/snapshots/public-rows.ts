@@ -1,6 +1,6 @@
 /** Builds the database of a catalog snapshot from an allow-list, so that no other row of `shop.db` is ever read or written. */
 import Database from 'better-sqlite3'
-import { publicMeta, publicTables } from '../shop-schema.ts'
+import { publicMeta, publicTables } from '../../../shop/schema/shop.ts'
 
 type SchemaObject = { readonly type: string; readonly name: string; readonly sql: string }
 

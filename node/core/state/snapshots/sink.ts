@@ -13,7 +13,7 @@ import type { ShopState, SnapshotKind } from './copy.ts'
 import { snapshotRejected, createChunkReader, decompressBlocks } from './format.ts'
 import { toDatabasePath, listSnapshotFiles } from './jobs.ts'
 import type { SnapshotThreads } from './thread.ts'
-import { shopSchema } from '../shop-schema.ts'
+import { shopSchema } from '../../../shop/schema/shop.ts'
 import { ShopTables } from '../shop-tables.ts'
 
 /** Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the new. */

@@ -41,7 +41,7 @@ type Receiving = {
 type SnapshotTransferOptions = Environment & {
   rpc: Pick<RpcRouter, 'handle' | 'request'>
   shop: ShopDatabase
-  bounds: Limits
+  limits: Limits
   snapshotStore: SnapshotStore
   primaryTracker: Pick<PrimaryTracker, 'primary'>
   failureDetector: { alive(member: MemberId): boolean }
@@ -221,10 +221,10 @@ export class SnapshotTransfer {
 
   /** Streams a snapshot that a member has opened for this node. */
   async *read(from: MemberId, snapshot: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
-    const { clock, bounds } = this.#options
+    const { clock, limits } = this.#options
     let chunkSizeBytes = 0
     for (let offset = 0; offset < sizeBytes;) {
-      chunkSizeBytes = Math.min(Math.max(chunkSizeBytes, chunkSizeBytesMin), bounds.snapshotChunkSizeBytes)
+      chunkSizeBytes = Math.min(Math.max(chunkSizeBytes, chunkSizeBytesMin), limits.snapshotChunkSizeBytes)
       const sentAtMs = clock.monotonicMs()
       const bytes = await this.#fetchChunk(from, snapshot, offset, Math.floor(chunkSizeBytes))
       chunkSizeBytes *= clock.monotonicMs() - sentAtMs < quickChunkMs ? 2 : 0.5

@@ -275,8 +275,8 @@ export class CartAntiEntropy {
     }
     const { nodeConfig, random, clock } = this.#context
     waiting.attempts += 1
-    const bounds = { minMs: nodeConfig.cartSyncIntervalMs, maxMs: retryDelayMaxMs }
-    waiting.nextAtMs = clock.monotonicMs() + backoffMs(waiting.attempts, random.next(), bounds)
+    const limits = { minMs: nodeConfig.cartSyncIntervalMs, maxMs: retryDelayMaxMs }
+    waiting.nextAtMs = clock.monotonicMs() + backoffMs(waiting.attempts, random.next(), limits)
   }
 
   async #sendAll(users: readonly UserId[], createItem: (user: UserId) => CartItem | null): Promise<void> {

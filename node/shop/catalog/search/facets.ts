@@ -128,12 +128,12 @@ function computePriceFacet(prices: Float64Array): ProductFacets['price'] {
   const min = prices[0]
   const max = prices.at(-1)
   if (min === undefined || max === undefined) return null
-  const bounds = new Set<number>()
+  const limits = new Set<number>()
   for (let part = 1; part < bandsMax; part += 1) {
     const bound = roundPrice(prices[Math.floor((prices.length * part) / bandsMax)] ?? min)
-    if (bound > min && bound <= max) bounds.add(bound)
+    if (bound > min && bound <= max) limits.add(bound)
   }
-  const edges = [min, ...bounds, max + 1]
+  const edges = [min, ...limits, max + 1]
   const bands: PriceBand[] = []
   let begin = 0
   for (const [index, minPrice] of edges.slice(0, -1).entries()) {

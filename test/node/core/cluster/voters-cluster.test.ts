@@ -224,8 +224,8 @@ test('a dead voter stays a voter if there is no replacement', async () => {
 })
 
 test('a non-voter becomes a voter even if broadcasts arrive faster than a snapshot transfer', async () => {
-  const bounds = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
-  const cluster = await startCluster({ nodes: 2, eligible: 1, bounds })
+  const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
+  const cluster = await startCluster({ nodes: 2, eligible: 1, limits })
   await waitForVoters(cluster, 1)
   const primary = cluster.primary as Host
   // Enough changes to compact the log, so that a new voter needs a snapshot.

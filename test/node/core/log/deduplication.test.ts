@@ -8,7 +8,7 @@ import type { CommandId } from '../../../../node/util/ids.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
 import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
-import { shopSchema } from '../../../../node/core/state/shop-schema.ts'
+import { shopSchema } from '../../../../node/shop/schema/shop.ts'
 import type { TestStateMachine } from '../../../fixtures/stores.ts'
 import {
   createStateMachine,

@@ -77,7 +77,7 @@ export class DriverNode {
     return new RaftDriver({
       applier: new Applier({ ...this.stores, logger: silent, counters: this.counters }),
       nodeConfig,
-      bounds: productionLimits,
+      limits: productionLimits,
       selfId: this.id,
       clock: this.clock,
       random: this.#world.random.fork(this.id),

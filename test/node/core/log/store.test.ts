@@ -296,9 +296,9 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
       RevokedToken,
       RevokedToken,
     ]
-    first.local.endedSessions.revoke([t3, t1, t2], { isInLog: false })
-    first.local.endedSessions.revoke([t1], { isInLog: true })
-    first.local.endedSessions.revoke([t1], { isInLog: false })
+    first.local.revocations.revoke([t3, t1, t2], { isInLog: false })
+    first.local.revocations.revoke([t1], { isInLog: true })
+    first.local.revocations.revoke([t1], { isInLog: false })
     first.local.carts.setSoldWatermark(12)
     const { local } = world.reopen(first)
     expect(local.outbox.all().map((one) => one.order)).toEqual([orderId(2), orderId(1)])
@@ -306,15 +306,14 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
     local.outbox.delete(orderId(1))
     expect(local.outbox.get(orderId(1))).toBeNull()
     expect([
-      local.endedSessions.listUncommitted('', 5),
-      local.endedSessions.listUncommitted('', 1),
-      local.endedSessions.listUncommitted(t2.id, 5),
+      local.revocations.listUncommitted('', 5),
+      local.revocations.listUncommitted('', 1),
+      local.revocations.listUncommitted(t2.id, 5),
     ]).toEqual([[t2, t3], [t2], [t3]])
-    expect([
-      local.endedSessions.dropRevokedBefore(25, 1),
-      local.endedSessions.dropRevokedBefore(25, 9),
-    ]).toEqual([1, 1])
-    expect([t1, t2, t3].map(({ id }) => local.endedSessions.has({ id, user, since: 0 }))).toEqual([
+    expect([local.revocations.dropRevokedBefore(25, 1), local.revocations.dropRevokedBefore(25, 9)]).toEqual([
+      1, 1,
+    ])
+    expect([t1, t2, t3].map(({ id }) => local.revocations.has({ id, user, since: 0 }))).toEqual([
       false,
       false,
       true,
@@ -332,7 +331,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
     for (const one of [newest, oldest]) stores.local.carts.put(cartRow(one))
     for (const one of [oldest, middle, user])
       stores.local.records.put({ user: one, record, lastActiveAtMs: 7 })
-    stores.local.endedSessions.setWatermark(9)
+    stores.local.revocations.setWatermark(9)
     stores.local.reserve(10_000)
     expect(stores.local.writtenRows()).toBeGreaterThan(before)
     const { local } = world.reopen(stores)
@@ -340,7 +339,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
       [oldest, middle],
       [oldest],
     ])
-    expect(local.endedSessions.watermark()).toBe(9)
+    expect(local.revocations.watermark()).toBe(9)
   })
 
   test('rolls a failed transaction back, cached values included', () => {

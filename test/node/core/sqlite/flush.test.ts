@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { StorageError } from '../../../../node/util/errors.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { localSchema } from '../../../../node/core/state/local-schema.ts'
+import { localSchema } from '../../../../node/shop/schema/local.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
 vi.mock('node:fs', async (load) => ({

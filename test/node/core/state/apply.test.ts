@@ -157,7 +157,7 @@ function rows(shop: ShopDatabase): unknown {
     digest: shop.orders.state(),
     members: [shop.members.all(), shop.members.removed(), shop.members.version()],
     accounts: [shop.accounts.get(user), shop.accounts.get(otherUser), shop.accounts.digest()],
-    endedSessions: [
+    revocations: [
       shop.accounts.loggedOutSince(0, 100),
       shop.accounts.erasedSince(0, 100),
       shop.accounts.revokedSince(0, 100),

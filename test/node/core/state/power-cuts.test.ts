@@ -68,8 +68,8 @@ test('wherever the WAL is truncated, the rows are consistent and the log replays
 })
 
 test('a single node keeps every acknowledged write despite log compaction', async () => {
-  const bounds = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
-  const cluster = await startCluster({ nodes: 1, bounds })
+  const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
+  const cluster = await startCluster({ nodes: 1, limits })
   const [host] = cluster.hosts as [Host]
   let version = 0
   // The last changes follow the last compaction, which fsyncs the rows.

@@ -64,8 +64,8 @@ test('a snapshot arrives over a link that is too slow for a chunk of the largest
 })
 
 test('a new voter gets a full snapshot that is slow to make while the catalog and the log move on', async () => {
-  const bounds = { logEntriesMax: 4, logStepEntriesMax: 2, snapshotChunkSizeBytes: 64 * 1024 }
-  const cluster = await stockedCluster(2, { bounds })
+  const limits = { logEntriesMax: 4, logStepEntriesMax: 2, snapshotChunkSizeBytes: 64 * 1024 }
+  const cluster = await stockedCluster(2, { limits })
   const primary = cluster.primary as Host
   for (let count = 0; count < 10; count += 1) await cluster.run(changeCatalog(primary))
   const begun = delaySnapshots(primary, 15_000)

@@ -353,31 +353,31 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
       })
       local.outbox.put({ order: sent.id, user: one, intent: sent, createdAtMs: 1 })
     }
-    local.endedSessions.revoke([{ id: 't', expiresAtMs: 50 }], { isInLog: true })
+    local.revocations.revoke([{ id: 't', expiresAtMs: 50 }], { isInLog: true })
     local.eraseUser(user)
     local.eraseUser(user)
     const again = world.reopen(stores).local
-    expect([again.carts.head(user), again.records.get(user), again.endedSessions.isErased(user)]).toEqual([
+    expect([again.carts.head(user), again.records.get(user), again.revocations.isErased(user)]).toEqual([
       null,
       null,
       true,
     ])
     expect(again.outbox.get(orderId(1))?.intent.contact).toEqual({ name: 'Ada' })
     expect(again.carts.head(otherUser)?.hash).toBe('h')
-    expect([again.records.get(otherUser)?.user, again.endedSessions.isErased(otherUser)]).toEqual([
+    expect([again.records.get(otherUser)?.user, again.revocations.isErased(otherUser)]).toEqual([
       otherUser,
       false,
     ])
     expect(again.outbox.get(orderId(2))?.intent.note).toBe('n')
     const isOver = (id: string, one: UserId, since: number): boolean =>
-      again.endedSessions.has({ id, user: one, since })
+      again.revocations.has({ id, user: one, since })
     expect([isOver('x', user, 99), isOver('x', otherUser, 0), isOver('t', otherUser, 0)]).toEqual([
       true,
       false,
       true,
     ])
     // A lower index that arrives later does not undo the revocation.
-    for (const index of [60, 50]) again.endedSessions.endBefore(otherUser, index)
+    for (const index of [60, 50]) again.revocations.endBefore(otherUser, index)
     expect([isOver('x', otherUser, 59), isOver('x', otherUser, 60)]).toEqual([true, false])
   })
 

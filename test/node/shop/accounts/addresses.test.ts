@@ -35,7 +35,7 @@ describe('commands', () => {
     run(save('home'))
     run(save('work', { city: 'Potsdam' }))
     run(save('home', { phone: '030 1' }))
-    expect(shop.belongings.addresses(user)).toEqual([
+    expect(shop.addresses.addresses(user)).toEqual([
       { ...address, phone: '030 1', id: 'home' },
       { ...address, city: 'Potsdam', id: 'work' },
     ])
@@ -44,11 +44,11 @@ describe('commands', () => {
       { code: 'conflict' },
       { ok: true },
     ])
-    for (const { id } of shop.belongings.addresses(user)) run({ kind: 'address.delete', user, id })
+    for (const { id } of shop.addresses.addresses(user)) run({ kind: 'address.delete', user, id })
     expect(shop.accounts.digest()).toBe(before)
     run(save('home'))
     run(erase)
-    expect([shop.belongings.addresses(user), shop.accounts.digest()]).toEqual([[], '0'.repeat(64)])
+    expect([shop.addresses.addresses(user), shop.accounts.digest()]).toEqual([[], '0'.repeat(64)])
   })
 
   test('a guest’s orders, including later ones, belong to the first linked account', () => {

@@ -55,7 +55,8 @@ test('on a full disk the next member takes over; if all are full, each retries e
   expect(disks.map(({ files }) => files)).toEqual(before)
   // The third member had not tried before.
   expect(countAttempts(disks)).toBeLessThanOrEqual(3 + 2 * 3)
-  for (const { parts } of cluster.hosts) expect(parts.schedule.age()?.ageMs).toBeGreaterThan(11 * 60_000)
+  for (const { parts } of cluster.hosts)
+    expect(parts.backupScheduler.age()?.ageMs).toBeGreaterThan(11 * 60_000)
   for (const disk of disks) disk.isFull = false
   await cluster.runFor(11 * 60_000)
   expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before.flat().length)

@@ -315,7 +315,7 @@ describe('order outcomes and erasures', () => {
     expect(away.stores.local.carts.head(user)).not.toBeNull()
     expect(await cluster.until(() => isGone() && settled(), 10_000)).toBe(true)
     for (const { stores } of cluster.hosts)
-      expect(stores.local.endedSessions.has({ id: 'any', user, since: 99 })).toBe(true)
+      expect(stores.local.revocations.has({ id: 'any', user, since: 99 })).toBe(true)
   })
 
   test('a replica that arrives during the erasure does not recreate the cart', async () => {

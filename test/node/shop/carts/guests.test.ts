@@ -51,7 +51,7 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
         return { bytes: null }
       },
     },
-    stores: { local: { carts: { guestsBefore: () => [] }, endedSessions: { isErased: () => false } } },
+    stores: { local: { carts: { guestsBefore: () => [] }, revocations: { isErased: () => false } } },
     clusterTime: { keptMs: () => 0 },
     nodeConfig: { guestCartDays: 30 },
     counters: { add: () => undefined },

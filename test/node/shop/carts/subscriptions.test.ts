@@ -14,7 +14,7 @@ test('a subscription on another node survives a failover and a rebalancing', asy
   const { home } = await cluster.add(user, cluster.host('n1'))
   const app = cluster.hosts.find((node) => !node.parts.homes.serverSet(user).includes(node.id)) as Host
   const seen: CartView[] = []
-  const end = app.parts.liveCarts.listen(user, (event: UserEvent) => {
+  const end = app.parts.cartSubscriptions.listen(user, (event: UserEvent) => {
     if (event.kind === 'cart') seen.push(event.data)
   })
   const shows = async (total: number, limitMs: number): Promise<boolean> =>

@@ -12,11 +12,11 @@ test('a new member catches up with more versions than fit in one response', asyn
     const some = Array.from({ length: 50 }, () => changeCatalog(primary))
     await cluster.run(Promise.all(some))
   }
-  const { version } = primary.parts.catalogFeed.state()
+  const { version } = primary.parts.catalogReplicator.state()
   expect(version).toBeGreaterThan(versionsPerPullMax)
   const newcomer = cluster.addHost()
   newcomer.start()
-  const has = (): boolean => newcomer.life?.replica.parts.catalogFeed.state().version === version
+  const has = (): boolean => newcomer.life?.replica.parts.catalogReplicator.state().version === version
   await cluster.waitFor('the newcomer has them all', has)
 })
 

@@ -104,7 +104,7 @@ describe('a corrupt catalog', () => {
     await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
     await cluster.waitFor('it is well', () => problem(victim) === null)
     corruptRow(victim)
-    victim.parts.catalogFeed.scrubber.suspect()
+    victim.parts.catalogReplicator.scrubber.suspect()
     await cluster.waitFor('an alarm', () => count(victim, 'catalog_alarms_total') === 1)
     await cluster.runFor(120_000)
     expect([count(victim, 'catalog_repairs_total'), rowsMatchDigest(victim)]).toEqual([1, false])
@@ -120,7 +120,7 @@ describe('a corrupt catalog', () => {
     const damaged = [...voters.slice(1), ...others]
     for (const host of damaged) {
       corruptRow(host)
-      host.parts.catalogFeed.scrubber.suspect()
+      host.parts.catalogReplicator.scrubber.suspect()
     }
     await cluster.waitFor('all say so', () => damaged.every((host) => problem(host) !== null))
     await cluster.runFor(60_000)
@@ -131,8 +131,8 @@ describe('a corrupt catalog', () => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })
     const { others } = await settle(cluster, 3)
     const [member] = others as [Host]
-    const { catalogFeed } = member.parts
-    catalogFeed.observeVersion(catalogFeed.state().version, 'f'.repeat(64))
+    const { catalogReplicator } = member.parts
+    catalogReplicator.observeVersion(catalogReplicator.state().version, 'f'.repeat(64))
     await cluster.runFor(30_000)
     expect([problem(member), count(member, 'catalog_repairs_total')]).toEqual([null, 0])
   })

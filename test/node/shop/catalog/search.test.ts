@@ -10,7 +10,7 @@ import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import { openMemory } from '../../../../node/core/sqlite/open.ts'
 import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
-import { shopSchema } from '../../../../node/core/state/shop-schema.ts'
+import { shopSchema } from '../../../../node/shop/schema/shop.ts'
 import { handle, memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
 

@@ -77,8 +77,8 @@ test('staff erase exactly the account, its guests and guest orders, including on
 })
 
 test('an idle shop finishes erasing an account with many orders, and compacts a long log', async () => {
-  const bounds = { logEntriesMax: 20_000, logStepEntriesMax: 20, snapshotChunkSizeBytes: 65_536 }
-  const cluster = await stockedCluster(1, { bounds })
+  const limits = { logEntriesMax: 20_000, logStepEntriesMax: 20, snapshotChunkSizeBytes: 65_536 }
+  const cluster = await stockedCluster(1, { limits })
   const { api, parts } = cluster.host('n1')
   const user = (await cluster.run(api.users.register({ email, password }))).user.id
   const refused = (number: number): OrderIntent => intent({ id: orderId(number), user, contact: { email } })

@@ -121,7 +121,7 @@ test('an image is deleted after 90 days without a reference', async () => {
   await setProductImages(cluster, named.name)
   const left = async (days: number): Promise<ImageName[]> => {
     cluster.setLogTime(days * dayMs)
-    await cluster.run(host.parts.pictureKeeping.collectGarbage())
+    await cluster.run(host.parts.imageMaintenance.collectGarbage())
     return [...host.images.files.keys()]
   }
   expect(await left(89)).toEqual([named.name, forgotten.name])

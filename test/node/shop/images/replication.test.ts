@@ -157,7 +157,7 @@ test('a catalog change without new images causes no backlog', async () => {
   const first = cluster.host('n1')
   await waitUntilHealthy(cluster)
   const seen: boolean[] = []
-  first.parts.catalogFeed.changed.on(() => seen.push(first.api.cluster.view().settled))
+  first.parts.catalogReplicator.changed.on(() => seen.push(first.api.cluster.view().settled))
   await refer(cluster, [])
   expect(seen).toEqual([true])
 })
@@ -264,7 +264,7 @@ test('an expired image is not resurrected by a member that has not deleted it ye
   await upload(cluster, first, 1)
   await waitUntilCopied(cluster, 1)
   cluster.setLogTime(91 * dayMs)
-  await cluster.run(first.parts.pictureKeeping.collectGarbage())
+  await cluster.run(first.parts.imageMaintenance.collectGarbage())
   second.kill()
   await cluster.bringBack(second)
   await cluster.runFor(3_000)

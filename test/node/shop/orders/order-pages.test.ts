@@ -33,8 +33,8 @@ function createOrder(number: number): OrderRecord {
 
 function insertOrders(shop: ShopDatabase, count: number, create = createOrder): OrderRecord[] {
   const all = Array.from({ length: count }, (_, index) => create(index + 1))
-  shop.transaction(({ orders, belongings }) => {
-    belongings.linkGuest(guest, user)
+  shop.transaction(({ orders, addresses }) => {
+    addresses.linkGuest(guest, user)
     for (const [index, order] of all.entries()) orders.insert(order, index + 1, [])
   })
   return all

@@ -1,5 +1,5 @@
-import { zeroFreePages } from '../sqlite/free-pages.ts'
-import type { Schema } from '../sqlite/open.ts'
+import { zeroFreePages } from '../../core/sqlite/free-pages.ts'
+import type { Schema } from '../../core/sqlite/open.ts'
 
 /** The schema of `local.db`: carts, home assignments, the order outbox and revoked sessions. */
 export const localSchema: Schema = {

@@ -28,7 +28,7 @@ function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
       break
     }
     budget -= orders.length + 1
-    const guest = tables.belongings.guestAfter(account, user === account ? null : user)
+    const guest = tables.addresses.guestAfter(account, user === account ? null : user)
     if (guest === null) {
       tables.erasures.deleteJob(account)
       return guests
@@ -73,7 +73,7 @@ export function applyOrdersErase(tables: OrderRows, ids: readonly OrderId[], ind
   const orders = ids.flatMap((id) => tables.orders.getHead(id) ?? [])
   for (const order of orders) eraseOrder(tables, order)
   const users = new Set(orders.map(({ user }) => user))
-  const guests = [...users].filter((user) => isGuest(tables.belongings.findOwner(user)))
+  const guests = [...users].filter((user) => isGuest(tables.addresses.findOwner(user)))
   return recordErasure(tables, { index, guests, orders: orders.map(({ id }) => id) })
 }
 

@@ -1,5 +1,5 @@
-import { zeroFreePages } from '../sqlite/free-pages.ts'
-import type { Schema } from '../sqlite/open.ts'
+import { zeroFreePages } from '../../core/sqlite/free-pages.ts'
+import type { Schema } from '../../core/sqlite/open.ts'
 
 /** Retained events: one month at 60,000 a day, about 80 bytes each. */
 const eventsMax = 2_000_000

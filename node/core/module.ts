@@ -1,0 +1,82 @@
+/** The interface between the core and the features that run on it. See "Modules" in ARCHITECTURE.md. */
+import type { Connection } from './sqlite/connection.ts'
+import type { Meta } from './sqlite/meta.ts'
+import type { Core } from './wiring.ts'
+
+type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
+  all: infer All,
+) => void
+  ? All
+  : never
+
+/** The services that `create` returns, by name. The core calls `start` and `stop` on each service that has them. */
+export type Services = { readonly [name: string]: object }
+
+/** One database, as a module's table classes use it. */
+export type Database = { readonly connection: Connection; readonly meta: Meta }
+
+/** What a module contributes to the types of a node. */
+type ModuleTypes = {
+  readonly rows: unknown
+  readonly localRows: unknown
+  readonly services: unknown
+  readonly ports: unknown
+}
+
+/** Combines one contribution of all `Modules`. */
+export type Combined<Modules extends readonly Module[], Key extends keyof ModuleTypes> = Intersection<
+  NonNullable<Modules[number]['types']>[Key]
+>
+
+type ModuleDefinition<Needs extends readonly Module[], Rows, LocalRows, OwnServices, Ports> = {
+  readonly name: string
+  /** The modules whose rows and services this module uses. They must precede it in the application's list. */
+  readonly needs?: Needs
+
+  /** Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in `apply`. */
+  rows?(database: Database, rows: Combined<Needs, 'rows'>): Rows
+  /** Creates the table classes of `local.db`. They become properties of `core.stores.local`. */
+  localRows?(database: Database): LocalRows
+
+  /**
+   * Creates the module's services. They become properties of the node's API.
+   *
+   * @param services The services of the modules in `needs`.
+   * @param ports What the process injects, such as a file system, so that the simulator can replace it.
+   */
+  create(
+    core: Core<Combined<Needs, 'rows'> & Rows, Combined<Needs, 'localRows'> & LocalRows>,
+    services: Combined<Needs, 'services'>,
+    ports: Ports,
+  ): OwnServices
+}
+
+/** A feature that runs on the core. */
+export type Module<Types extends ModuleTypes = ModuleTypes> = ModuleDefinition<
+  readonly Module[],
+  unknown,
+  unknown,
+  Services,
+  unknown
+> & {
+  /** Carries the module's types. It has no value at run time. */
+  readonly types?: Types
+}
+
+/** Defines a feature: its tables, commands, RPCs and services. The core derives everything else from the list of modules. */
+export function defineModule<
+  const Needs extends readonly Module[] = [],
+  Rows = object,
+  LocalRows = object,
+  OwnServices extends Services = Services,
+  Ports = object,
+>(
+  definition: ModuleDefinition<Needs, Rows, LocalRows, OwnServices, Ports>,
+): Module<{
+  rows: Combined<Needs, 'rows'> & Rows
+  localRows: Combined<Needs, 'localRows'> & LocalRows
+  services: OwnServices
+  ports: Ports
+}> {
+  return definition as Module<never>
+}

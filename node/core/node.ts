@@ -1,0 +1,283 @@
+import { Counters } from '../util/counters.ts'
+import { NodeClock } from '../util/node-clock.ts'
+import { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
+import { RecoveryFence } from './cluster/incarnations/fencing.ts'
+import { prepareStores } from './cluster/joining/crash-recovery.ts'
+import { SoukError, StaleDataError, isSoukError } from '../util/errors.ts'
+import { omitUndefined } from '../util/id-schemas.ts'
+import type { LogIndex, MemberId } from '../util/ids.ts'
+import { productionLimits } from './log/limits.ts'
+import type { RecoveryRecord } from './log/incarnations.ts'
+import { requests, topics } from '../messages.ts'
+import type {
+  GossipMessage,
+  GossipTopic,
+  GossipVerdict,
+  PeerRequestKind,
+  PeerRequestOf,
+  PeerResponseOf,
+  RequestSchemas,
+} from './network/messages.ts'
+import { RpcRouter } from './network/rpc.ts'
+import type { PeerInfo, TransportHandlers } from './network/port.ts'
+import type { CoreOptions } from './options.ts'
+import { ignoreDiskFull } from './sqlite/disk-full.ts'
+import { createServices } from './application.ts'
+import type { Application } from './application.ts'
+import type { Combined, Module } from './module.ts'
+import type { Core } from './wiring.ts'
+import { wireCore } from './wiring.ts'
+
+/** The timeout of the primary transfer at shutdown. It is longer than an election, so the transfer rarely misses it. */
+const transferTimeoutMs = 2_500
+/** The time allowed for the last messages to be sent before the transport stops. */
+const lingerMs = 200
+
+type BackgroundService = { start?(): void; stop?(): void }
+
+/**
+ * A node without its HTTP server. The simulator runs this class with a fake network, a virtual clock and in-memory SQLite.
+ */
+export class ClusterNode<Modules extends readonly Module[]> {
+  readonly #options: CoreOptions
+  readonly #rpc: RpcRouter
+  readonly #incarnations: IncarnationTracker
+  readonly #fencing: RecoveryFence
+  /** The node's components, for the process, tests and the simulator's checkers. */
+  readonly parts: Core<Combined<Modules, 'rows'>, Combined<Modules, 'localRows'>> &
+    Combined<Modules, 'services'>
+  readonly #background: readonly BackgroundService[]
+  readonly #services: readonly BackgroundService[]
+  readonly #clock: NodeClock
+  #isFenced = false
+
+  constructor(application: Application<Modules>, outer: CoreOptions & Combined<Modules, 'ports'>) {
+    this.#clock = new NodeClock(outer.clock)
+    const selfId = outer.stores.log.identity().memberId
+    const options = { ...(outer as CoreOptions), clock: this.#clock, selfId, counters: new Counters() }
+    this.#options = outer
+    const { stores, transport } = options
+    prepareStores(stores)
+    this.#rpc = new RpcRouter(selfId, transport)
+    this.#incarnations = new IncarnationTracker({
+      ...options,
+      superseded: (reason) => this.#onRollbackDetected(reason),
+    })
+    const { core, background } = wireCore({
+      limits: productionLimits,
+      ...options,
+      incarnations: this.#incarnations,
+      rpc: this.#rpc,
+      fatal: (error) => this.#fatal(error),
+    })
+    const services = createServices(application, core, outer)
+    this.#background = background
+    this.#services = Object.values(services)
+    this.parts = { ...core, ...services } as this['parts']
+    this.parts.discovery.clusterKnown.on(() => this.#setHello())
+    stores.shop.replaced.on(() => this.#setHello())
+    this.#fencing = new RecoveryFence({
+      ...options,
+      members: this.parts.members,
+      superseded: (reason, heard) => this.#retireStaleData(reason, [heard]),
+      learnt: () => this.#setHello(),
+    })
+  }
+
+  /** Bootstraps, joins or resumes. Resolves once the node listens; it becomes a member and ready later. */
+  async start(): Promise<void> {
+    this.#setHello()
+    // A killed process may have left writes in the page cache. Fsync them before this process acknowledges them.
+    await this.#options.stores.local.flushed()
+    if (this.#clock.isStopped) return
+    await this.#options.transport.start(this.#transportHandlers())
+    if (this.#clock.isStopped) return
+    this.parts.readiness.started()
+    this.#incarnations.start()
+    const { log, shop } = this.#options.stores
+    if (shop.replicationMode() === 'log' || log.lastIndex() > 0) this.parts.raftDriver.wakeUp()
+    for (const service of [...this.#background, ...this.#services]) service.start?.()
+  }
+
+  #setHello(successions = this.#options.stores.log.successions()): void {
+    const { transport, nodeConfig } = this.#options
+    const { log, shop } = this.#options.stores
+    const { starts, id: life } = log.incarnation()
+    const lastIndex = log.lastIndex()
+    const lastTerm = log.termAt(lastIndex) ?? 0
+    const { clusterId } = log.identity()
+    const about = {
+      node: nodeConfig.node,
+      url: nodeConfig.nodeUrl.slice(0, 300),
+      ...omitUndefined({ origin: shop.timelines.origin() ?? undefined }),
+    }
+    transport.setHello({ ...about, clusterId, starts, life, lastTerm, lastIndex, successions })
+  }
+
+  #onRollbackDetected(reason: string): void {
+    if (!this.#clock.isStopped) this.parts.failureDetector.announceShutdown({ isCopy: true })
+    this.#retireStaleData(reason, [])
+  }
+
+  /** Marks the data directory as permanently stale, tells the peers in the handshake, and then ends the process. */
+  #retireStaleData(reason: string, recoveryRecords: readonly RecoveryRecord[]): void {
+    if (this.#clock.isStopped) return
+    const { stores, clock, logger, onFatal, nodeConfig } = this.#options
+    this.#halt()
+    ignoreDiskFull(logger, 'the next start finds it out anew', () => stores.log.markStale(reason))
+    this.#setHello(recoveryRecords)
+    clock.timer(lingerMs, () => onFatal(new StaleDataError(`node ${nodeConfig.node}`, reason)))
+  }
+
+  /** Shuts down gracefully, after transferring the primary role. */
+  async stop(): Promise<void> {
+    if (this.#clock.isStopped) return
+    await this.transferPrimary()
+    this.parts.failureDetector.announceShutdown({ isCopy: false })
+    this.#halt()
+    await this.#options.transport.stop()
+  }
+
+  /** Begins a graceful shutdown: fails `/readyz`, transfers the primary role, and starts moving users to other members. */
+  async drain(): Promise<void> {
+    this.parts.draining.beforeStop()
+    await this.transferPrimary()
+  }
+
+  /** Transfers the primary role to another voter, if this node is primary and there is one. */
+  async transferPrimary(): Promise<void> {
+    const { raftDriver, clock, selfId, failureDetector } = this.parts
+    if (!raftDriver.isPrimary() || raftDriver.config.voters.length < 2) return
+    const timeout = new Promise<boolean>((resolve) => {
+      clock.timer(transferTimeoutMs, () => resolve(false))
+    })
+    const isTransferred = await Promise.race([raftDriver.transfer(null), timeout])
+    // When the whole cluster shuts down, the last voter has no successor. That deserves no warning.
+    const others = raftDriver.config.voters.filter((voter) => voter !== selfId)
+    if (!isTransferred && others.some((voter) => failureDetector.alive(voter)))
+      this.#options.logger.warn({}, 'no other voter took the lease in time; the voters will elect one')
+  }
+
+  /**
+   * Stops the node immediately after a storage failure, without writing, and notifies the other members. The process keeps
+   * running, because its open files may be the last copy of the databases.
+   */
+  fence(): void {
+    if (this.#clock.isStopped) return
+    const { clock, logger, transport } = this.#options
+    this.#isFenced = true
+    try {
+      this.parts.draining.storageFailed()
+      this.parts.failureDetector.announceShutdown({ isCopy: false })
+    } catch (error) {
+      // Building the last heartbeat reads the databases, which may fail.
+      logger.warn({ reason: String(error) }, 'the other members could not be told why this node stops')
+    }
+    this.#halt()
+    clock.timer(lingerMs, () => void transport.stop())
+  }
+
+  /** Stops immediately without notifying peers, as if the process were killed. */
+  crash(): void {
+    this.#halt()
+  }
+
+  #halt(): void {
+    this.#clock.stop()
+    // No timer fires any more, so each service must reject its pending requests itself.
+    const { raftDriver, snapshots, events, log } = this.parts
+    for (const service of [...this.#services, raftDriver, snapshots, events]) service.stop?.()
+    log.abandon()
+  }
+
+  #fatal(error: unknown): void {
+    if (this.#clock.isStopped) return
+    this.#halt()
+    this.#options.onFatal(error)
+  }
+
+  #transportHandlers(): TransportHandlers {
+    const { failureDetector, primaryTracker, raftDriver } = this.parts
+    return {
+      requests,
+      topics,
+      peerConnected: (peer) => {
+        // A stopped node must not send its incarnation, or peers would record it.
+        if (this.#clock.isStopped) return
+        this.#incarnations.connected(peer)
+        this.#fencing.connected(peer)
+        raftDriver.input({ kind: 'peer-connected', member: peer.id })
+        this.#rpc.connected.emit(peer)
+      },
+      peerDisconnected: (peer) => {
+        if (this.#clock.isStopped) return
+        this.#rpc.disconnected.emit(peer)
+        this.#incarnations.disconnected(peer)
+        raftDriver.input({ kind: 'peer-disconnected', member: peer })
+      },
+      raft: (from, message) => {
+        failureDetector.touch(from)
+        primaryTracker.receive(from, message)
+      },
+      request: (from, request) => this.#handleRequest(from, request),
+      gossip: (topic, message, from) => this.#validateGossip(topic, message, from),
+      admit: (peer) => this.#admit(peer),
+      knows: (peer) => this.#incarnations.knows(peer),
+    }
+  }
+
+  /** Throws a SoukError if the peer must be rejected. The transport itself checks the cluster secret and the cluster id. */
+  #admit(peer: PeerInfo): void {
+    this.parts.discovery.onHandshake()
+    this.#fencing.onHandshake(peer.hello)
+    this.parts.siblings.observeHello(peer)
+    const own = this.#options.stores.log.identity().clusterId
+    if (!this.#clock.isStopped && own !== null && own === peer.hello.clusterId) this.#incarnations.admit(peer)
+    if (this.#clock.isStopped)
+      throw new SoukError('no-primary', 'this node is stopping', {}, { retryAfterSeconds: 1 })
+  }
+
+  async #handleRequest<K extends PeerRequestKind>(
+    from: MemberId,
+    request: PeerRequestOf<K>,
+  ): Promise<PeerResponseOf<K>> {
+    if (this.#clock.isStopped) throw new SoukError('internal', 'this node is stopping', { notSent: true })
+    const { members, failureDetector } = this.parts
+    if (members.get(from) !== null) failureDetector.touch(from)
+    else if (!this.#isAllowedForNonMember(from, request.kind))
+      throw new SoukError('forbidden', 'only members may ask this', { membersVersion: members.version() })
+    try {
+      return await this.#rpc.dispatch(from, request)
+    } catch (error) {
+      // As after a crash, the peer gets no response, and retries elsewhere when the connection closes.
+      if (this.#isFenced) return await new Promise<never>(() => undefined)
+      if (!isSoukError(error))
+        this.#options.logger.error({ from, kind: request.kind, error }, 'a request from a peer failed')
+      throw error
+    }
+  }
+
+  /**
+   * Returns whether a non-member may make this request. A removed member may push its carts, because it may hold the only
+   * copy of acknowledged changes (guarantee P5). That grants nothing new: with the cluster secret it could rejoin and push
+   * them.
+   */
+  #isAllowedForNonMember(from: MemberId, kind: PeerRequestKind): boolean {
+    if (kind === 'cart-push') return this.parts.members.isRemoved(from)
+    return (requests as RequestSchemas)[kind]?.isForOutsiders === true || kind === 'members'
+  }
+
+  /** Validates gossip. Only members are trusted, although any holder of the cluster secret can publish. */
+  #validateGossip<T extends GossipTopic>(topic: T, message: GossipMessage<T>, from: MemberId): GossipVerdict {
+    if (this.#clock.isStopped) return 'ignore'
+    const { members } = this.parts
+    if (members.isRemoved(from)) return 'reject'
+    if ('membersVersion' in message) void members.learn(message.membersVersion, from)
+    return members.get(from) === null ? 'ignore' : this.#rpc.validate(topic, message, from)
+  }
+
+  /** Returns the index through which this node has applied the log. */
+  appliedIndex(): LogIndex {
+    return this.parts.raftDriver.appliedIndex
+  }
+}

@@ -1,0 +1,30 @@
+import type { Limits } from './log/limits.ts'
+import type { Stores } from './state/databases.ts'
+import type { Transport } from './network/port.ts'
+import type { NodeConfig } from '../util/node-config.ts'
+import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '../util/clock.ts'
+import type { MemberId } from '../util/ids.ts'
+import type { Trace } from '../util/trace.ts'
+
+/** The configuration and the ports that the core is built from. The simulator replaces every port. */
+export type CoreOptions = {
+  readonly nodeConfig: NodeConfig
+  readonly clock: Clock
+  readonly random: Random
+  readonly transport: Transport
+  readonly stores: Stores
+  readonly hasher: PasswordHasher
+  readonly logger: Logger
+  /** Verifies a signature against the public key in a member's id. */
+  readonly isSignedBy: (member: MemberId, text: string, signature: string) => boolean
+  /** Returns the event loop utilization in percent. */
+  readonly loadPercent: () => number
+  /** Returns the space on the file system that holds the databases. */
+  readonly diskSpace: () => DiskSpace
+  /** Returns the trace of the current request, if the client sent one. */
+  readonly currentTrace: () => Trace | undefined
+  /** Called after a disk failure or a violated invariant. The process must exit with an error. */
+  readonly onFatal: (error: unknown) => void
+  /** Defaults to the production limits. */
+  readonly limits?: Limits
+}

@@ -1,0 +1,141 @@
+/** Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction. */
+import type { Environment } from '../util/environment.ts'
+import { CatalogHooks } from './catalog-hooks.ts'
+import { Announcer } from './cluster/announcements.ts'
+import { ClusterControlService } from './cluster/control.ts'
+import { DrainTracker } from './cluster/draining.ts'
+import { FailureDetector } from './cluster/failure-detector.ts'
+import type { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
+import { Admission } from './cluster/joining/admission.ts'
+import { Discovery } from './cluster/joining/discovery.ts'
+import { LinkMonitor } from './cluster/links.ts'
+import { createLogBacklog } from './cluster/log-backlog.ts'
+import { Members } from './cluster/members.ts'
+import { EventMonitor } from './cluster/monitoring/event-monitor.ts'
+import { ClusterEvents } from './cluster/monitoring/events.ts'
+import { HealthMonitor } from './cluster/monitoring/health-monitor.ts'
+import { SelfReporter } from './cluster/monitoring/self-report.ts'
+import { StatsHistory } from './cluster/monitoring/stats-history.ts'
+import { PrimaryTracker } from './cluster/primary-tracker.ts'
+import { Readiness } from './cluster/readiness.ts'
+import { Reconciler } from './cluster/reconciler.ts'
+import { Replication } from './cluster/replication.ts'
+import { StatusReporter } from './cluster/status.ts'
+import { SiblingDetector } from './cluster/timelines/siblings.ts'
+import { UserEventBus } from './cluster/user-events.ts'
+import { HomeClient } from './homes/home-client.ts'
+import { HomeService } from './homes/home-service.ts'
+import { Homes } from './homes/homes.ts'
+import { Rebalancer } from './homes/rebalancer.ts'
+import { LogClient } from './log/client.ts'
+import { ClusterClock } from './log/cluster-clock.ts'
+import { RaftDriver } from './log/driver.ts'
+import type { Limits } from './log/limits.ts'
+import { RpcRouter } from './network/rpc.ts'
+import type { CoreOptions } from './options.ts'
+import { Applier } from './state/applier.ts'
+import { commandChecks } from './state/commands.ts'
+import { ConsistencyChecker } from './state/consistency-check.ts'
+import type { Stores } from './state/databases.ts'
+import { Purger } from './state/purge.ts'
+import { Scrubber } from './state/scrubber/scrubber.ts'
+import { SnapshotStore } from './state/snapshots/store.ts'
+import { SnapshotTransfer } from './state/snapshots/transfer.ts'
+
+type Options = CoreOptions &
+  Environment & {
+    readonly limits: Limits
+    readonly incarnations: IncarnationTracker
+    readonly rpc: RpcRouter
+    readonly fatal: (error: unknown) => void
+  }
+
+/** The services of the core, as a module gets them. `Rows` and `LocalRows` are the tables that the module can see. */
+export type Core<Rows = unknown, LocalRows = unknown> = ReturnType<typeof wireCore>['core'] & {
+  readonly stores: Stores & { readonly shop: Rows; readonly local: LocalRows }
+}
+
+function wireLog(options: Options) {
+  const { log, shop } = options.stores
+  const clusterTime = new ClusterClock({ ...options, shop })
+  const base = { ...options, life: log.incarnation().id, shop, clusterTime }
+  const snapshotStore = new SnapshotStore(base)
+  const applier = new Applier({ ...base, log })
+  const raftDriver = new RaftDriver({ ...base, applier, oldestRead: () => snapshotStore.pinnedIndex() })
+  raftDriver.applied.on(() => clusterTime.onApplied())
+  shop.replaced.on(() => clusterTime.onApplied())
+  const readiness = new Readiness()
+  readiness.add(() => raftDriver.halted)
+  return { ...base, snapshotStore, raftDriver, readiness, catalogHooks: new CatalogHooks() }
+}
+
+function wireMembership(base: ReturnType<typeof wireLog>) {
+  const members = new Members(base)
+  const announcer = new Announcer({ ...base, members })
+  announcer.heard.on(({ logTimeMs }) => base.clusterTime.onAnnouncement(logTimeMs))
+  const primaryTracker = new PrimaryTracker({ ...base, members, announcer })
+  const failureDetector = new FailureDetector({ ...base, members })
+  failureDetector.changed.on((member, isAlive) => {
+    if (!isAlive) primaryTracker.died(member)
+  })
+  failureDetector.report(() => ({ loadPercent: Math.max(0, base.loadPercent()) }))
+  const cluster = { ...base, members, announcer, primaryTracker, failureDetector }
+  const log = new LogClient({ ...cluster, checks: commandChecks(base.shop) })
+  const admission = new Admission({ ...cluster, log })
+  const discovery = new Discovery({ ...cluster, log })
+  const draining = new DrainTracker({ ...cluster, local: base.stores.local })
+  const replication = new Replication({ ...cluster, draining })
+  replication.register('log', createLogBacklog(cluster))
+  const snapshots = new SnapshotTransfer(cluster)
+  return {
+    ...cluster,
+    log,
+    admission,
+    discovery,
+    draining,
+    replication,
+    snapshots,
+    events: new UserEventBus(),
+  }
+}
+
+function wireMonitoring(cluster: ReturnType<typeof wireMembership>) {
+  const { raftDriver, catalogHooks } = cluster
+  const clusterEvents = new ClusterEvents(cluster)
+  const history = new StatsHistory(cluster)
+  const eventMonitor = new EventMonitor({ ...cluster, events: clusterEvents, history })
+  const selfReporter = new SelfReporter(cluster)
+  const links = new LinkMonitor(cluster)
+  const siblings = new SiblingDetector(cluster)
+  const monitored = { ...cluster, clusterEvents, history, eventMonitor, selfReporter, links, siblings }
+  const reads = new StatusReporter({
+    ...monitored,
+    halted: () => raftDriver.halted ?? catalogHooks.hooks.problem(),
+  })
+  return { ...monitored, reads, healthMonitor: new HealthMonitor({ ...monitored, reads }) }
+}
+
+/** Returns the core, and its background services in the order in which they start. */
+export function wireCore(options: Options) {
+  const cluster = wireMonitoring(wireMembership(wireLog(options)))
+  const { members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver } = cluster
+  const reconciler = new Reconciler(cluster)
+  const consistencyChecker = new ConsistencyChecker(cluster)
+  const scrubber = new Scrubber(cluster)
+  const homes = new Homes(cluster)
+  const rebalancer = new Rebalancer(cluster, homes)
+  const homeClient = new HomeClient(cluster, homes)
+  const homeService = new HomeService(cluster, homes, (version) =>
+    cluster.catalogHooks.hooks.waitForVersion(version),
+  )
+  const control = new ClusterControlService(cluster)
+  const { links, history, eventMonitor, healthMonitor, siblings } = cluster
+  return {
+    core: { ...cluster, scrubber, homes, homeClient, homeService, control },
+    background: [
+      [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
+      [consistencyChecker, homes, rebalancer, scrubber, new Purger(cluster)],
+      [links, history, eventMonitor, healthMonitor, siblings],
+    ].flat(),
+  }
+}

@@ -1,0 +1,18 @@
+import { defineModule } from '../../core/module.ts'
+import { catalogModule } from '../catalog/module.ts'
+import { CartTable } from './carts-table.ts'
+import { CartService } from './carts.ts'
+import { CartProxy } from './proxy.ts'
+import { CartSubscriptions } from './subscriptions.ts'
+
+/** Shopping carts: one CRDT per shopper, served by the home server and replicated to its server set. */
+export const cartsModule = defineModule({
+  name: 'carts',
+  needs: [catalogModule],
+  localRows: ({ connection, meta }) => ({ carts: new CartTable(connection, meta) }),
+  create: (core) => {
+    const carts = new CartService(core, core.homes)
+    const cartProxy = new CartProxy(core, core.homeClient, core.homeService, carts)
+    return { carts, cartProxy, cartSubscriptions: new CartSubscriptions(core, core.homes, cartProxy, carts) }
+  },
+})

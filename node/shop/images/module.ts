@@ -1,0 +1,20 @@
+import { defineModule } from '../../core/module.ts'
+import { catalogModule } from '../catalog/module.ts'
+import { ImageService } from './images.ts'
+import { ImageInventory } from './inventory.ts'
+import { ImageMaintenance } from './maintenance.ts'
+import type { ImageStorage } from './storage.ts'
+import { ImageSync } from './sync.ts'
+
+/** Content-addressed image files, replicated to every member. */
+export const imagesModule = defineModule({
+  name: 'images',
+  needs: [catalogModule],
+  create: (core, { catalogReplicator }, { imageStorage }: { readonly imageStorage: ImageStorage }) => {
+    const context = { ...core, catalogReplicator, imageStorage }
+    const inventory = new ImageInventory(context)
+    const images = new ImageService(context, inventory)
+    const imageSync = new ImageSync(context, inventory, images)
+    return { images, imageSync, imageMaintenance: new ImageMaintenance(context, inventory, images) }
+  },
+})

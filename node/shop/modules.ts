@@ -1,0 +1,27 @@
+import { defineApplication } from '../core/application.ts'
+import { accountsModule } from './accounts/module.ts'
+import { backupModule } from './backup/module.ts'
+import { cartsModule } from './carts/module.ts'
+import { catalogModule } from './catalog/module.ts'
+import { erasureModule } from './erasure/module.ts'
+import { eventsModule } from './events/module.ts'
+import { imagesModule } from './images/module.ts'
+import { ordersModule } from './orders/module.ts'
+import { settingsModule } from './settings/module.ts'
+import { webhooksModule } from './webhooks/module.ts'
+
+/** The shop. To add a feature, append its module to this list. */
+export const application = defineApplication({
+  modules: [
+    settingsModule,
+    catalogModule,
+    imagesModule,
+    cartsModule,
+    accountsModule,
+    ordersModule,
+    erasureModule,
+    eventsModule,
+    webhooksModule,
+    backupModule,
+  ],
+})

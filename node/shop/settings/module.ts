@@ -1,0 +1,10 @@
+import { defineModule } from '../../core/module.ts'
+import { SettingsTable } from './settings-table.ts'
+import { SettingsService } from './settings.ts'
+
+/** The merchant's settings, replicated to every node. */
+export const settingsModule = defineModule({
+  name: 'settings',
+  rows: ({ connection }) => ({ settings: new SettingsTable(connection) }),
+  create: (core) => ({ settings: new SettingsService(core) }),
+})

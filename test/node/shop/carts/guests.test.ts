@@ -52,7 +52,7 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
       },
     },
     stores: { local: { carts: { guestsBefore: () => [] }, revocations: { isErased: () => false } } },
-    clusterTime: { keptMs: () => 0 },
+    clusterTime: { persistedMs: () => 0 },
     nodeConfig: { guestCartDays: 30 },
     counters: { add: () => undefined },
   } as unknown as CartContext

@@ -1,7 +1,7 @@
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { ProcessLog } from '../node/util/log-level.ts'
 import type { NodeApi } from '../node/api.ts'
-import type { PasswordLinks } from './accounts/password-links.ts'
+import type { PasswordLinks } from './security/password-links.ts'
 import type { Authenticator } from './security/auth.ts'
 import type { BodyBuffer } from './security/body-buffer.ts'
 import type { ClientIpResolver } from './security/client-ip.ts'
@@ -21,9 +21,9 @@ import type { RequestMetrics } from './common/metrics.ts'
 import type { Words } from './i18n/messages.ts'
 import type { Branding } from './brand/branding.ts'
 import type { Assets } from './ui/assets.ts'
-import type { Payments } from './orders/payments.ts'
+import type { Payments } from './security/payment-links.ts'
 import type { ImageUploader } from './images/uploads.ts'
-import type { ImportJobs } from './admin/imports/jobs.ts'
+import type { ImportJobs } from './import-export/jobs.ts'
 
 /**
  * The clients that a port serves. With --admin-http, the public port serves only shoppers, and operators have their own.

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { Product } from '../../node/shop/catalog/product.ts'
 import type { OrderPage, OrderRecord } from '../../node/shop/orders/order.ts'
-import { toProductQuery } from '../catalog/routes.ts'
+import { toProductQuery } from '../api/store/catalog.ts'
 import { checkQuery } from '../common/input.ts'
 import { adminProductsQuery } from '../common/request-schemas.ts'
 import { toQueryString } from '../ui/format.ts'

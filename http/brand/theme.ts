@@ -9,7 +9,7 @@ import type { NodeApi } from '../../node/api.ts'
 import { parseJson } from '../common/input.ts'
 import { logoSizeBytesMax, themeSetting } from './brand.ts'
 import type { Brand, LogoType } from './brand.ts'
-import { checkBrand } from './routes.ts'
+import { checkBrand } from '../api/admin/brand.ts'
 
 const logos: { readonly [file: string]: LogoType } = {
   'logo.svg': 'image/svg+xml',

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { SoukError } from '../../node/util/errors.ts'
-import { ConcurrencyLimiter } from '../security/concurrency-limiter.ts'
+import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import {
   heartbeatMs,
   idleChannelsMax,

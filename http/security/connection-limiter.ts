@@ -3,7 +3,7 @@ import type { Logger } from '../../node/util/clock.ts'
 import { connectionsMax } from '../common/limits.ts'
 import type { Timeouts } from '../common/limits.ts'
 import type { ClientIpResolver } from './client-ip.ts'
-import { ConcurrencyLimiter } from './concurrency-limiter.ts'
+import { ConcurrencyLimiter } from '../common/concurrency-limiter.ts'
 import { ThrottledLog } from './throttled-log.ts'
 
 type SendProgress = { sentBytes: number; sinceMs: number }

@@ -1,5 +1,5 @@
 import { SoukError } from '../../node/util/errors.ts'
-import { isUnchanged } from '../catalog/routes.ts'
+import { isUnchanged } from '../api/store/catalog.ts'
 import { readHeader } from '../common/input.ts'
 import { serve } from '../requests.ts'
 import type { AppContext } from '../context.ts'

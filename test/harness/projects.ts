@@ -64,7 +64,7 @@ const projects: readonly Project[] = [
     name: 'deadlines',
     globs: [
       'node/core/network/{costs,libp2p}.test.ts',
-      '{node/shop,http}/catalog/text-costs.test.ts',
+      '{node/shop/catalog,http/storefront}/text-costs.test.ts',
       'http/{shared-port,common/event-streams,security/slow-clients}.test.ts',
     ],
     isQuick: false,

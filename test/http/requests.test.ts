@@ -1,6 +1,6 @@
 /** The log line and the metrics of each request. */
 import { expect, test, vi } from 'vitest'
-import { Payments } from '../../http/orders/payments.ts'
+import { Payments } from '../../http/security/payment-links.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import { AdminClient } from './admin/admin-client.ts'
 import { asAdmin, fetchFrom, guest, signer, startShop, stockedShop } from '../fixtures/shop.ts'

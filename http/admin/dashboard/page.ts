@@ -12,7 +12,7 @@ import type { Page } from '../../ui/pages.ts'
 import { table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../login.ts'
-import { isFailing } from '../webhooks/page.ts'
+import { isFailing } from '../webhooks.ts'
 import { adminPage } from '../login.ts'
 import {
   formatCustomer,

@@ -16,7 +16,7 @@ import type { AdminVisit } from '../login.ts'
 import type { Image } from './fields.ts'
 import { withImages } from './fields.ts'
 import { imageRow } from './section.ts'
-import { imageTypes } from './types.ts'
+import { imageTypes } from '../../images/types.ts'
 
 /** If `remark` is set, the form is shown again with that message instead of being saved. */
 type ProductForm = { readonly draft: { readonly [name: string]: string }; readonly remark: string | null }

@@ -5,7 +5,7 @@ import { hidden } from '../../ui/components.ts'
 import { isPlaceholder, productImage } from '../../ui/image.ts'
 import type { Image } from './fields.ts'
 import { parseImages } from './fields.ts'
-import { imageTypes } from './types.ts'
+import { imageTypes } from '../../images/types.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */
 export function imageRow({ src, alt }: Image, index: number, remark = ''): Html {

@@ -16,8 +16,8 @@ import type { AppContext } from '../../context.ts'
 import { adminPage } from '../login.ts'
 import { describeError, relativeTime } from '../components.ts'
 import { differenceTable, previewRowsMax } from './differences.ts'
-import { exportCatalog } from './export.ts'
-import { receiveImport } from './import.ts'
+import { exportCatalog } from '../../import-export/catalog-export.ts'
+import { receiveImport } from '../../import-export/import.ts'
 
 const path = '/admin/import'
 

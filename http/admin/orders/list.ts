@@ -15,7 +15,7 @@ import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../login.ts'
 import { nonEmptyQuery, adminPage } from '../login.ts'
 import { rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
-import { exportOrders } from './export.ts'
+import { exportOrders } from '../../import-export/order-export.ts'
 import {
   statusBadge,
   formatCustomer,
@@ -24,7 +24,7 @@ import {
   orderLink,
   shipmentHtml,
 } from './components.ts'
-import { toOrderQuery } from './query.ts'
+import { toOrderQuery } from '../../import-export/order-query.ts'
 
 type Filter = { readonly [name: string]: string }
 

@@ -17,10 +17,10 @@ import type { AdminVisit } from '../login.ts'
 import { adminPage } from '../login.ts'
 import { differenceTable } from '../imports/differences.ts'
 import { describeError, selectedIds } from '../components.ts'
-import { applyBulkChange } from './bulk.ts'
+import { applyBulkChange } from '../../api/admin/bulk.ts'
 import { productHref } from './history.ts'
-import { bulkBody } from './bulk-body.ts'
-import type { BulkBody } from './bulk-body.ts'
+import { bulkBody } from '../../api/admin/bulk-body.ts'
+import type { BulkBody } from '../../api/admin/bulk-body.ts'
 
 const actions = [
   ['active', 'Publish'],

@@ -16,7 +16,7 @@ import type { AdminVisit } from '../login.ts'
 import { adminPage } from '../login.ts'
 import { describeError, relativeTime } from '../components.ts'
 import { readProductForm } from '../images/pages.ts'
-import { toProductFields } from './input.ts'
+import { toProductFields } from '../../import-export/product-input.ts'
 import type { Draft, Errors } from './draft.ts'
 import {
   toDraft,
@@ -28,7 +28,7 @@ import {
 } from './draft.ts'
 import { productForm } from './form.ts'
 import { productHistory, productHref, findProductVersion } from './history.ts'
-import { commitProductChange } from './routes.ts'
+import { commitProductChange } from '../../api/admin/products.ts'
 
 const newPath = '/admin/new'
 const noErrors: Errors = {}

@@ -1,7 +1,7 @@
 /** The permissions of each role for every endpoint and page. Add each new route here with its roles. */
 import { expect, test } from 'vitest'
-import { adminContentPages } from '../../../http/brand/content-pages.ts'
-import { brandPages } from '../../../http/brand/page.ts'
+import { adminContentPages } from '../../../http/admin/content-pages.ts'
+import { brandPages } from '../../../http/admin/brand.ts'
 import { roles, rolesFor } from '../../../http/security/roles.ts'
 import type { Role } from '../../../http/security/roles.ts'
 import { adminPages } from '../../../http/admin/admin.ts'

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { serializeEvent } from '../../../http/events/serializer.ts'
+import { serializeEvent } from '../../../http/api/admin/event-serializer.ts'
 import { currentTrace } from '../../../http/common/trace.ts'
 import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
 import { StaleDataError } from '../../../node/util/errors.ts'

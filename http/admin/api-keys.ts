@@ -1,0 +1,204 @@
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import { SoukError } from '../../node/util/errors.ts'
+import type { ApiKey, PutKeyResult } from '../security/api-keys.ts'
+import { roles } from '../security/roles.ts'
+import type { Role } from '../security/roles.ts'
+import { check } from '../common/input.ts'
+import { keyField } from '../common/request-schemas.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readForm, seeOther } from '../ui/pages.ts'
+import { alert, hidden, table } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
+import type { AdminVisit } from './login.ts'
+import { adminPage } from './login.ts'
+import { renderWithError, relativeTime } from './components.ts'
+import { parseNewKeyName } from '../api/admin/api-keys.ts'
+
+const path = '/admin/keys'
+const dayMs = 86_400_000
+
+const roleDescriptions: { readonly [role in Role]: string } = {
+  operator: 'everything, also servers and keys',
+  catalog: 'products, imports, and how the shop looks',
+  orders: 'orders and carts; looks at products',
+  reader: 'looks at products and orders, and changes nothing',
+}
+
+type KeyFormValues = {
+  readonly name?: string
+  readonly role?: string
+  readonly ends?: string
+  /** The idempotency key of the form that creates an API key. */
+  readonly key?: string
+}
+
+function keyHref({ name }: Pick<ApiKey, 'name'>): string {
+  return `${path}/${encodeURIComponent(name)}`
+}
+
+/** Returns the last day (UTC) on which the key is valid. For an expiry at midnight, that is the day before. */
+function lastValidDay({ ends }: ApiKey): string {
+  return ends === null ? '' : new Date(Date.parse(ends) - 1).toISOString().slice(0, 10)
+}
+
+const day = new Intl.DateTimeFormat('en', { dateStyle: 'medium', timeZone: 'UTC' })
+
+function dayText(iso: string): string {
+  return day.format(new Date(iso))
+}
+
+function endText({ apiKeys: keys }: AppContext, key: ApiKey): Html | string {
+  if (key.ends === null) return 'never'
+  const text = html`<time datetime="${key.ends}" title="${key.ends}">${dayText(lastValidDay(key))}</time>`
+  return keys.isExpired(key) ? html`<span class="wrong">ended ${text}</span>` : html`after ${text}`
+}
+
+function usedText({ apiKeys: keys }: AppContext, key: ApiKey): string {
+  const used = keys.lastUsed(key)
+  if (used === null) return 'never'
+  return used === keys.today() ? 'today' : dayText(used)
+}
+
+function roleFields({ role = 'reader', ends = '' }: KeyFormValues): Html {
+  return html`<fieldset class="roles">
+      <legend>Permissions</legend>
+      ${roles.toReversed().map(
+        (name) =>
+          html`<label>
+            <input type="radio" name="role" value="${name}" ${raw(name === role ? 'checked' : '')} />
+            <span><strong>${name}</strong> <small>${roleDescriptions[name]}</small></span>
+          </label>`,
+      )}
+    </fieldset>
+    <label
+      >Last day <small>in UTC; empty: until you revoke it</small>
+      <input type="date" name="ends" value="${ends}"
+    /></label>`
+}
+
+/** Shows the new key's secret. It is not stored, so it cannot be shown later. */
+function newKeyNotice({ key: { name }, secret }: PutKeyResult): Html {
+  return html`<div class="notice done" role="status">
+    <p><strong>${name}</strong> has a key now. Copy it: nobody can show it to you later.</p>
+    <input type="text" class="secret" value="${secret ?? ''}" readonly aria-label="The key of ${name}" />
+  </div>`
+}
+
+function keysView(shop: AppContext, message: Html | '' = '', typed: KeyFormValues = {}): View {
+  const rows = shop.apiKeys
+    .list()
+    .toSorted((one, other) => one.name.localeCompare(other.name, 'en'))
+    .map((key) => [
+      html`<a href="${keyHref(key)}">${key.name}</a
+        ><small>by ${key.by}, ${relativeTime(shop, key.createdAt)}</small>`,
+      key.role,
+      usedText(shop, key),
+      endText(shop, key),
+    ])
+  const body = html`<h1>Keys</h1>
+    ${message}
+    <div class="columns">
+      <section>
+        ${
+          rows.length === 0
+            ? html`<p class="nothing">Nobody has a key of their own yet.</p>`
+            : table('list', ['Name', 'Role', 'Last used', 'Ends'], rows)
+        }
+      </section>
+      <section class="box">
+        <h2>New key</h2>
+        <form method="post" action="${path}">
+          ${hidden({ key: typed.key ?? randomUUID() })}
+          <label
+            >Name of the person or program
+            <input name="name" value="${typed.name ?? ''}" maxlength="60" required autocomplete="off" />
+            <small>The history of each change shows it.</small>
+          </label>
+          ${roleFields(typed)}
+          <button>Make the key</button>
+        </form>
+      </section>
+    </div>`
+  return { title: 'Keys', body }
+}
+
+function keyView(shop: AppContext, key: ApiKey, message: string | null = null, typed?: KeyFormValues): View {
+  const { name, role, by, createdAt } = key
+  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="${path}">Keys</a></nav>
+    <header class="page-head">
+      <h1>${name} <small>made by ${by}, ${relativeTime(shop, createdAt)}</small></h1>
+      <div class="toolbar">
+        <details class="import">
+          <summary role="button" class="secondary outline">Revoke the key</summary>
+          <form method="post" action="${keyHref(key)}/revoke">
+            <p>Within a second no server takes it any more. ${name} needs a new key then.</p>
+            <button class="secondary">Yes, revoke it</button>
+          </form>
+        </details>
+      </div>
+    </header>
+    ${alert(message)}
+    <section class="box">
+      <form method="post" action="${keyHref(key)}">
+        ${roleFields(typed ?? { role, ends: lastValidDay(key) })}
+        <button>Save</button>
+      </form>
+    </section>`
+  return { title: `Key of ${name}`, body }
+}
+
+const keyFormSchema = z.object({
+  role: z.enum(roles),
+  ends: z
+    .union([z.literal(''), z.iso.date()])
+    .default('')
+    .transform((last) => (last === '' ? null : new Date(Date.parse(last) + dayMs).toISOString())),
+})
+
+function requireKey({ shop, context }: AdminVisit): ApiKey {
+  const name = context.req.param('name')
+  const key = shop.apiKeys.list().find((one) => one.name === name)
+  if (key === undefined) throw new SoukError('not-found', 'nobody of this name has a key')
+  return key
+}
+
+async function create({ shop, context, staff }: AdminVisit): Promise<View> {
+  const form = await readForm(context)
+  try {
+    const name = parseNewKeyName(form['name'])
+    const made = await shop.apiKeys.put({ name, ...check(keyFormSchema, form, 'form') }, staff, {
+      requestKey: check(keyField, form['key'], 'key'),
+      isNew: true,
+    })
+    return keysView(shop, newKeyNotice(made))
+  } catch (error) {
+    return renderWithError(error, (reason) => keysView(shop, alert(reason), form))
+  }
+}
+
+async function save(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context, staff } = visit
+  const key = requireKey(visit)
+  const form = await readForm(context)
+  try {
+    await shop.apiKeys.put({ name: key.name, ...check(keyFormSchema, form, 'form') }, staff)
+    return seeOther(shop, path)
+  } catch (error) {
+    return renderWithError(error, (reason) => keyView(shop, key, reason, form))
+  }
+}
+
+/** The admin pages on which operators create, edit and revoke API keys. */
+export const keyPages: readonly Page[] = [
+  adminPage.get(path, ({ shop }) => keysView(shop)),
+  adminPage.post(path, create),
+  adminPage.get(`${path}/:name`, (visit) => keyView(visit.shop, requireKey(visit))),
+  adminPage.post(`${path}/:name`, save),
+  adminPage.post(`${path}/:name/revoke`, async ({ shop, context }) => {
+    await shop.apiKeys.revoke(context.req.param('name') ?? '')
+    return seeOther(shop, path)
+  }),
+]

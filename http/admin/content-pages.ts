@@ -1,0 +1,219 @@
+/** Content pages: their storefront view, their admin editor and their JSON API. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Context } from 'hono'
+import { html } from 'hono/html'
+import { z } from '@hono/zod-openapi'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { administrator } from '../api/endpoint.ts'
+import type { Endpoint } from '../api/endpoint.ts'
+import { check } from '../common/input.ts'
+import { productFormSizeBytesMax } from '../common/limits.ts'
+import { problemKinds } from '../common/problems.ts'
+import type { AdminVisit } from './login.ts'
+import { adminPage } from './login.ts'
+import { slugify } from './products/draft.ts'
+import { plainTextToHtml } from './products/plain-text.ts'
+import { safeDescription } from '../ui/format.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../ui/pages.ts'
+import { alert, hidden, table } from '../ui/components.ts'
+import { plainText } from '../ui/seo.ts'
+import type { AppContext } from '../context.ts'
+import { brandSizeBytesMax } from '../brand/brand.ts'
+import {
+  contentPageHref,
+  contentPagesSetting,
+  contentPagesMax,
+  contentPagesSchema,
+  titleLengthMax,
+} from '../brand/content-page.ts'
+import type { ContentPage } from '../brand/content-page.ts'
+
+const pagesBodySchema = z
+  .strictObject({
+    pages: contentPagesSchema,
+    revision: z
+      .int()
+      .min(0)
+      .openapi({ description: 'The one that was read last; 0 when nobody has set any' }),
+  })
+  .openapi('OwnPages')
+
+/** The endpoints that read and replace all content pages. */
+export const contentPageRoutes: readonly Endpoint[] = [
+  administrator.get('/api/admin/pages', {
+    summary: 'The merchant’s own pages, such as an imprint',
+    answers: { 200: pagesBodySchema },
+    handler: ({ shop }) => {
+      const { value, revision } = shop.node.settings.read(contentPagesSetting)
+      return shop.responses.json({ pages: value, revision })
+    },
+  }),
+  administrator.put('/api/admin/pages', {
+    summary: 'Replaces them all. They stand in the footer in this order',
+    body: pagesBodySchema,
+    bodySizeBytesMax: brandSizeBytesMax,
+    answers: { 200: pagesBodySchema },
+    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, body: { pages, revision } }) =>
+      shop.responses.json({
+        pages,
+        revision: await shop.node.settings.write(contentPagesSetting, pages, revision),
+      }),
+  }),
+]
+
+const listPath = '/admin/pages'
+
+type PageRequest = { readonly shop: AppContext; readonly context: Context }
+
+function findPage({ shop, context }: PageRequest): ContentPage | null {
+  return shop.branding.pages.find(({ name }) => name === context.req.param('name')) ?? null
+}
+
+/** @throws `not-found` */
+function requirePage(request: PageRequest): ContentPage {
+  const found = findPage(request)
+  if (found === null) throw new SoukError('not-found', 'there is no such page')
+  return found
+}
+
+function contentPageView(page: ContentPage): View {
+  const body = html`<section class="own-page">
+    <h1>${page.title}</h1>
+    ${safeDescription(page.text)}
+  </section>`
+  return { title: page.title, canonical: contentPageHref(page), description: plainText(page.text), body }
+}
+
+type PageFormValues = { readonly title: string; readonly text: string; readonly revision: number }
+
+/** `name` is null for a new page. */
+function pageForm(name: string | null, { title, text, revision }: PageFormValues): Html {
+  const remove = html`<details class="ask">
+    <summary role="button" class="secondary outline">Delete</summary>
+    <p>Its address will lead nowhere.</p>
+    <button class="secondary" name="remove" value="true" formnovalidate>Yes, delete it</button>
+  </details>`
+  return html`<form
+    method="post"
+    action="${name === null ? listPath : `${listPath}/${encodeURIComponent(name)}`}"
+  >
+    ${hidden({ revision: String(revision) })}
+    <label for="title">Title</label>
+    <input id="title" name="title" value="${title}" required maxlength="${titleLengthMax}" />
+    <div class="field">
+      <label for="text">Text</label>
+      <textarea id="text" name="text" rows="12" class="rich" aria-describedby="help-text">
+${`\n${text}`}</textarea>
+      <small id="help-text"
+        >Plain text: an empty line begins a paragraph, lines with - make a list, **bold**. Or HTML.</small
+      >
+    </div>
+    <div class="toolbar"><button>Save</button> ${name === null ? '' : remove}</div>
+  </form>`
+}
+
+function editView(page: ContentPage, typed: PageFormValues, message: Html | string | null = null): View {
+  const body = html`<a href="${listPath}">Your pages</a>
+    <header class="page-head">
+      <h1>${page.title}</h1>
+      <a href="${contentPageHref(page)}">See it in the shop</a>
+    </header>
+    ${alert(message)} ${pageForm(page.name, typed)}`
+  return { title: page.title, body }
+}
+
+function listView(
+  shop: AppContext,
+  typed: PageFormValues,
+  message: Html | string | null = null,
+  isSaved = false,
+): View {
+  const { pages } = shop.branding
+  const rows = pages.map((page) => [
+    html`<a href="${listPath}/${encodeURIComponent(page.name)}">${page.title}</a>`,
+    html`<a href="${contentPageHref(page)}">${contentPageHref(page)}</a>`,
+  ])
+  const body = html`<a href="/admin/shop">Your shop</a>
+    <h1>Your pages</h1>
+    <p>
+      Tell shoppers the essentials before they buy: shipping and returns, your imprint, how you treat their
+      data. The footer of the shop leads to each.
+    </p>
+    ${alert(message)}
+    ${isSaved ? html`<p class="notice" role="status">Saved. The footer shows it now.</p>` : ''}
+    ${rows.length === 0 ? '' : table('list', ['Page', 'Address'], rows)}
+    ${
+      pages.length < contentPagesMax
+        ? html`<h2>A new page</h2>
+            ${pageForm(null, typed)}`
+        : ''
+    }`
+  return { title: 'Your pages', body }
+}
+
+/** Returns the pages with the submitted form applied. `name` is null for a new page, whose slug comes from its title. */
+function applyForm(
+  pages: readonly ContentPage[],
+  name: string | null,
+  fields: { [name: string]: string },
+): ContentPage[] {
+  if (fields['remove'] === 'true') return pages.filter((page) => page.name !== name)
+  const { title = '', text = '' } = fields
+  const written = { title: title.trim(), text: plainTextToHtml(text) }
+  const edited = { name: name ?? slugify(title), ...written }
+  // Resubmitting a new page after a lost response is idempotent.
+  if (name === null && pages.some((page) => isDeepStrictEqual(page, edited))) return [...pages]
+  const next = name === null ? [...pages, edited] : pages.map((page) => (page.name === name ? edited : page))
+  return check(contentPagesSchema, next, 'pages')
+}
+
+function saveErrorMessage({ code, message }: SoukError): Html | string {
+  return code === 'precondition-failed'
+    ? html`Somebody else has changed your pages meanwhile. Nothing was saved.
+        <a href="${listPath}" target="_blank">See what they saved</a>, or save again.`
+    : `Nothing was saved. ${message}.`
+}
+
+/** `page` is null for a new page, or if the edited page was deleted concurrently. */
+async function save({ shop, context }: AdminVisit, page: ContentPage | null): Promise<View | Response> {
+  const fields = await readForm(context, productFormSizeBytesMax)
+  const { settings } = shop.node
+  const saved = (): Response => seeOther(shop, `${listPath}?saved=true`)
+  if (page === null && fields['remove'] === 'true') return saved()
+  try {
+    const next = applyForm(shop.branding.pages, page?.name ?? null, fields)
+    await settings.write(contentPagesSetting, next, Number(fields['revision']))
+    return saved()
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'internal') throw error
+    // Adopt the current revision only after showing the conflict, so that overwriting it is deliberate.
+    const isConflict = error.code === 'precondition-failed'
+    const revision = isConflict ? settings.read(contentPagesSetting).revision : Number(fields['revision'])
+    const typed = { title: fields['title'] ?? '', text: fields['text'] ?? '', revision }
+    const message = saveErrorMessage(error)
+    const view = page === null ? listView(shop, typed, message) : editView(page, typed, message)
+    return { ...view, status: problemKinds[error.code].status }
+  }
+}
+
+/** The storefront route that shows a content page. */
+export const storefrontContentPages: readonly Page[] = [
+  visitors.get('/pages/:name', (visit) => contentPageView(requirePage(visit))),
+]
+/** The admin pages that list and edit content pages. */
+export const adminContentPages: readonly Page[] = [
+  adminPage.get(listPath, ({ shop, context }) => {
+    const { revision } = shop.node.settings.read(contentPagesSetting)
+    return listView(shop, { title: '', text: '', revision }, null, context.req.query('saved') === 'true')
+  }),
+  adminPage.post(listPath, async (visit) => await save(visit, null)),
+  adminPage.get(`${listPath}/:name`, ({ shop, context }) => {
+    const { revision } = shop.node.settings.read(contentPagesSetting)
+    const page = requirePage({ shop, context })
+    return editView(page, { ...page, revision })
+  }),
+  adminPage.post(`${listPath}/:name`, async (visit) => await save(visit, findPage(visit))),
+]

@@ -1,0 +1,89 @@
+import { html } from 'hono/html'
+import type { ErasureReport } from '../../node/shop/erasure/erasure.ts'
+import { check } from '../common/input.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readForm } from '../ui/pages.ts'
+import { descriptionList, hidden } from '../ui/components.ts'
+import type { AdminVisit } from './login.ts'
+import { adminPage } from './login.ts'
+import { orderHref } from './orders/components.ts'
+import { erasePerson, erasureBody } from '../api/admin/erasures.ts'
+
+const path = '/admin/erasures'
+
+function view(title: string, content: Html): View {
+  const body = html`<article class="narrow">
+    <h1>${title}</h1>
+    ${content}
+  </article>`
+  return { title, body }
+}
+
+function searchView(notice: Html | '' = ''): View {
+  return view(
+    'Erase a person',
+    html`${notice}
+      <p>Finds the account and all orders with an e-mail address. You see them before anything is erased.</p>
+      <form method="post" action="${path}/preview">
+        <label>
+          E-mail address
+          <input name="email" inputmode="email" required minlength="3" maxlength="254" autocomplete="off" />
+        </label>
+        <button>Find</button>
+      </form>`,
+  )
+}
+
+function reportHtml({ account, closedOrders, openOrders, pending }: ErasureReport): Html {
+  const counts = descriptionList({
+    Account: account === null ? 'none' : 'yes',
+    'Closed orders': closedOrders,
+    'Open orders': openOrders,
+  })
+  if (openOrders === 0) return counts
+  return html`${counts}
+    <p>Open orders keep their contact until they are shipped, cancelled or refunded, and then lose it:</p>
+    <ul>
+      ${pending.map(({ id, number }) => html`<li><a href="${orderHref(id)}">${number ?? id}</a></li>`)}
+      ${openOrders > pending.length ? html`<li>and ${openOrders - pending.length} more</li>` : ''}
+    </ul>`
+}
+
+async function readEmail({ context }: AdminVisit): Promise<string> {
+  return check(erasureBody, await readForm(context), 'form').email
+}
+
+async function preview(visit: AdminVisit): Promise<View> {
+  const email = await readEmail(visit)
+  const report = await visit.shop.node.erasures.preview(email)
+  if (report.account === null && report.closedOrders + report.openOrders === 0)
+    return searchView(html`<p class="notice" role="status">No account and no order has ${email}.</p>`)
+  return view(
+    `Erase ${email}?`,
+    html`${reportHtml(report)}
+      <p>
+        The account, its addresses and the cart are deleted. The orders stay, without contact, note and
+        tracking number. This can’t be undone.
+      </p>
+      <form method="post" action="${path}">${hidden({ email })}<button>Yes, erase</button></form>
+      <p><a href="${path}">Back</a></p>`,
+  )
+}
+
+async function erase(visit: AdminVisit): Promise<View> {
+  const report = await erasePerson(visit.shop, visit.staff, await readEmail(visit))
+  return view(
+    'The person is erased',
+    html`${reportHtml(report)}
+      <p>Exports, backups and the systems that receive your webhooks may still have the data.</p>
+      <p><a href="${path}">Erase another person</a></p>`,
+  )
+}
+
+/** The admin pages that erase a person's data: search by email, preview, confirm. Operators only. */
+export const erasurePages: readonly Page[] = [
+  adminPage.get(path, () => searchView()),
+  adminPage.post(`${path}/preview`, preview),
+  adminPage.post(path, erase),
+]

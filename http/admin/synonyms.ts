@@ -1,0 +1,132 @@
+/** Search synonyms: the JSON API and the admin page, which takes one group per line ("sofa = couch, settee"). */
+import { html } from 'hono/html'
+import { z } from '@hono/zod-openapi'
+import { isSoukError } from '../../node/util/errors.ts'
+import {
+  synonymGroupsMax,
+  synonymLengthMax,
+  synonymsPerGroupMax,
+  synonyms as preference,
+} from '../../node/shop/catalog/synonyms.ts'
+import type { Synonyms } from '../../node/shop/catalog/synonyms.ts'
+import { administrator } from '../api/endpoint.ts'
+import type { Endpoint } from '../api/endpoint.ts'
+import { productFormSizeBytesMax, productSizeBytesMax } from '../common/limits.ts'
+import { adminPage } from './login.ts'
+import { renderWithError } from './components.ts'
+import type { View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readForm, seeOther } from '../ui/pages.ts'
+import { alert, textarea, hidden } from '../ui/components.ts'
+
+const synonymsBodySchema = z
+  .strictObject({
+    groups: z
+      .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
+      .max(synonymGroupsMax)
+      .openapi({
+        description: 'In each group all texts mean the same',
+        example: [['sofa', 'couch', 'settee']],
+      }),
+    revision: z
+      .int()
+      .min(0)
+      .openapi({ description: 'The one that was read last; 0 when nobody has set any' }),
+  })
+  .openapi('Synonyms')
+
+/** The endpoints that read and replace the search synonyms. */
+export const synonymRoutes: readonly Endpoint[] = [
+  administrator.get('/api/admin/synonyms', {
+    summary: 'Words that mean the same in searches',
+    answers: { 200: synonymsBodySchema },
+    handler: ({ shop }) => {
+      const { value, revision } = shop.node.settings.read(preference)
+      return shop.responses.json({ groups: value, revision })
+    },
+  }),
+  administrator.put('/api/admin/synonyms', {
+    summary: 'Replace them all',
+    body: synonymsBodySchema,
+    bodySizeBytesMax: productSizeBytesMax,
+    answers: { 200: synonymsBodySchema },
+    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, body: { groups, revision } }) =>
+      shop.responses.json({
+        groups,
+        revision: await shop.node.settings.write(preference, groups, revision),
+      }),
+  }),
+]
+
+/** Formats synonym groups as text, one group per line. */
+export function formatSynonyms(groups: Synonyms): string {
+  return groups.map(([first, ...others]) => `${first} = ${others.join(', ')}`).join('\n')
+}
+
+/** Parses one synonym group per line. Returns an error message for invalid input. */
+export function parseSynonyms(text: string): string[][] | string {
+  const groups: string[][] = []
+  for (const [index, line] of text.split(/\r?\n/).entries()) {
+    if (line.trim() === '') continue
+    const words = [...new Set(line.split(/[=,]/).map((word) => word.trim()))].filter((word) => word !== '')
+    const problem =
+      words.length < 2
+        ? 'needs two words that mean the same, such as “sofa = couch”'
+        : words.length > synonymsPerGroupMax
+          ? `has more than ${synonymsPerGroupMax} words`
+          : words.some((word) => word.length > synonymLengthMax)
+            ? `has a word with more than ${synonymLengthMax} letters`
+            : null
+    if (problem !== null) return `Line ${index + 1} ${problem}.`
+    groups.push(words)
+  }
+  return groups.length > synonymGroupsMax ? `There are more than ${synonymGroupsMax} lines.` : groups
+}
+
+function synonymsView(text: string, revision: number, message: string | null, isSaved = false): View {
+  const body = html`<h1>Synonyms</h1>
+    <p>
+      Shoppers who search for one of these words find products with the others, too. Each line is a group of
+      its own, such as <code>sofa = couch, settee</code>. Plurals and typing mistakes need no line.
+    </p>
+    ${alert(message)}
+    ${isSaved ? html`<p class="notice" role="status">Saved. Searches know these words now.</p>` : ''}
+    <form method="post" action="/admin/synonyms">
+      ${hidden({ revision: String(revision) })}
+      ${textarea('text', 'Words that mean the same', text, 'rows="12"')}
+      <button>Save</button>
+    </form>`
+  return { title: 'Synonyms', body }
+}
+
+/** Messages by error code, for errors that the user can resolve. */
+const errorMessages: { readonly [code: string]: string } = {
+  'precondition-failed':
+    'Somebody else has changed the synonyms meanwhile. Yours are below and not saved yet: compare them with those of a new tab, and save again.',
+  conflict: 'Some servers run an earlier release. Upgrade them first.',
+}
+
+/** The admin page that edits the search synonyms. */
+export const synonymPages: readonly Page[] = [
+  adminPage.get('/admin/synonyms', ({ shop, context }) => {
+    const { value, revision } = shop.node.settings.read(preference)
+    return synonymsView(formatSynonyms(value), revision, null, context.req.query('saved') !== undefined)
+  }),
+  adminPage.post('/admin/synonyms', async ({ shop, context }) => {
+    const { text = '', revision: seen = '' } = await readForm(context, productFormSizeBytesMax)
+    const revision = /^\d{1,15}$/.test(seen) ? Number(seen) : 0
+    const groups = parseSynonyms(text)
+    if (typeof groups === 'string') return { ...synonymsView(text, revision, groups), status: 400 }
+    const { settings } = shop.node
+    try {
+      await settings.write(preference, groups, revision)
+    } catch (error) {
+      const code = isSoukError(error) ? error.code : ''
+      // Adopt the current revision only after showing the conflict, so that overwriting it is deliberate.
+      const next = code === 'precondition-failed' ? settings.read(preference).revision : revision
+      return renderWithError(error, (reason) => synonymsView(text, next, errorMessages[code] ?? reason))
+    }
+    return seeOther(shop, '/admin/synonyms?saved=')
+  }),
+]

@@ -1,0 +1,359 @@
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import { isSoukError } from '../../node/util/errors.ts'
+import { omitUndefined } from '../../node/util/id-schemas.ts'
+import { eventTypes } from '../../node/shop/events/event.ts'
+import type { EventType } from '../../node/shop/events/event.ts'
+import { webhookNamePattern } from '../../node/shop/webhooks/webhook.ts'
+import type { Delivery, WebhookState, WebhookView } from '../../node/shop/webhooks/webhook.ts'
+import { parseFeedCursor, feedCursorSchema } from '../api/admin/event-serializer.ts'
+import { check, invalidRequest } from '../common/input.ts'
+import { keyField } from '../common/request-schemas.ts'
+import type { Html, View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { readForm, seeOther } from '../ui/pages.ts'
+import { alert, hidden, table } from '../ui/components.ts'
+import type { AppContext } from '../context.ts'
+import type { AdminVisit } from './login.ts'
+import { adminPage } from './login.ts'
+import { renderWithError, relativeTime } from './components.ts'
+import { unknownWebhook, webhookBody, webhookName } from '../api/admin/webhooks.ts'
+
+const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'The shop' } as const
+
+type Form = {
+  readonly name?: string
+  readonly url: string
+  readonly events: readonly string[]
+  /** The idempotency key of the form that creates a webhook. */
+  readonly key?: string
+}
+type WebhookDetails = NonNullable<Awaited<ReturnType<AppContext['node']['webhooks']['find']>>>
+
+function eventLabel(type: EventType): string {
+  const label = type.replace(/^\w+\./, '').replace('-', ' ')
+  // Subscribing to the whole group does not deliver the reset link, because it is a credential.
+  return type === 'account.password-forgotten' ? `${label}, with a link for a new one` : label
+}
+
+const webhookHref = (name: string): string => `/admin/webhooks/${name}`
+
+function eventsHtml(chosen: readonly string[]): Html {
+  const box = (type: string, label: string): Html =>
+    html`<label
+      ><input type="checkbox" name="event.${type}" ${raw(chosen.includes(type) ? 'checked' : '')} />
+      ${label}</label
+    >`
+  return html`<div class="event-types">
+    ${Object.entries(subjects).map(
+      ([subject, title]) =>
+        html`<fieldset>
+          <legend>${title}</legend>
+          ${box(subject, 'all of these')}
+          ${eventTypes
+            .filter((type) => type.startsWith(`${subject}.`))
+            .map((type) => box(type, eventLabel(type)))}
+        </fieldset>`,
+    )}
+  </div>`
+}
+
+function fieldsHtml({ url, events }: Form): Html {
+  return html`<label
+      >Address
+      <input
+        type="url"
+        name="url"
+        value="${url}"
+        required
+        maxlength="1000"
+        placeholder="https://example.com/souk"
+        autocomplete="off"
+      />
+    </label>
+    <p>Choose its events. <small>With nothing ticked, it gets all of them.</small></p>
+    ${eventsHtml(events)}`
+}
+
+/** Short receiver outages are normal, so only an hour of failures counts as a problem. */
+const failingMaxMs = 3_600_000
+
+/** Returns whether a webhook needs attention: it was disabled automatically, or has been failing for over an hour. */
+export function isFailing({ off, state }: WebhookView, nowMs: number): boolean {
+  if (off !== null) return off.why !== null
+  const since = state?.failingSince ?? null
+  return since !== null && nowMs - Date.parse(since) > failingMaxMs
+}
+
+const healthyBadge = html`<span class="badge active">works</span>`
+
+function stateHtml(shop: AppContext, { off, state }: Pick<WebhookView, 'off' | 'state'>): Html {
+  if (off !== null)
+    return html`<span class="badge ${off.why === null ? '' : 'dead'}">off</span> since
+      ${relativeTime(shop, off.at)}`
+  if (state === null) return html`<span class="badge">not known right now</span>`
+  const { waiting, hasMore, oldestAt, failingSince } = state
+  if (failingSince !== null)
+    return html`<span class="badge dead">fails</span> since ${relativeTime(shop, failingSince)},
+      ${waitingText(state)}`
+  return waiting === 0 && !hasMore
+    ? healthyBadge
+    : html`${healthyBadge}
+      ${waitingText(state)}${oldestAt === null ? '' : html`, the oldest from ${relativeTime(shop, oldestAt)}`}`
+}
+
+function waitingText({ waiting, hasMore }: WebhookState): string {
+  return `${waiting}${hasMore ? ' or more' : ''} ${waiting === 1 && !hasMore ? 'event waits' : 'events wait'}`
+}
+
+function listView(
+  shop: AppContext,
+  webhooks: readonly WebhookView[],
+  form: Form = { url: '', events: [] },
+  message: string | null = null,
+): View {
+  const rows = webhooks.map((webhook) => [
+    html`<a href="${webhookHref(webhook.name)}">${webhook.name}</a>`,
+    html`<span class="receiver">${webhook.url}</span>`,
+    stateHtml(shop, webhook),
+  ])
+  const body = html`<h1>Webhooks</h1>
+    <p>
+      The shop tells other programs what happens: payment, mail, shipping, bookkeeping, stock.
+      <a href="/docs">How they listen</a>
+    </p>
+    ${rows.length === 0 ? '' : table('list', ['Name', 'Address', 'State'], rows)}
+    <details ${raw(rows.length === 0 || message !== null ? 'open' : '')}>
+      <summary role="button" class="outline">New webhook</summary>
+      ${alert(message)}
+      <form method="post" action="/admin/webhooks">
+        ${hidden({ key: form.key ?? randomUUID() })}
+        <label
+          >Name
+          <input
+            name="name"
+            value="${form.name ?? ''}"
+            required
+            maxlength="40"
+            pattern="[a-z0-9][a-z0-9\\-]*"
+            placeholder="bookkeeping"
+            autocomplete="off"
+          />
+          <small>Small letters, digits and dashes.</small>
+        </label>
+        ${fieldsHtml(form)}
+        <button>Make the webhook</button>
+      </form>
+    </details>`
+  return { title: 'Webhooks', body }
+}
+
+const notices: { readonly [done: string]: string } = {
+  saved: 'Saved.',
+  tested: 'A test was sent. Its answer is the first one below.',
+  replayed: 'Everything since then is being sent again.',
+}
+
+function deliveriesHtml(shop: AppContext, name: string, deliveries: readonly Delivery[]): Html {
+  const responseCell = ({ status, answer, durationMs }: Delivery): Html => {
+    const isSuccess = status !== null && status >= 200 && status < 300
+    return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? 'no answer'}</span>
+      <small>after ${durationMs.toLocaleString('en')} ms</small>
+      <span class="answer">${answer}</span>`
+  }
+  const eventCell = ({ event, type, subject }: Delivery): Html => {
+    if (event === null) return html`a test`
+    const isOrder = type.startsWith('order.')
+    return html`${type}
+      <small>${isOrder ? html`<a href="/admin/orders/${subject}">order</a>` : subject}</small>`
+  }
+  const rows = deliveries.map((delivery) => [
+    relativeTime(shop, delivery.at),
+    eventCell(delivery),
+    responseCell(delivery),
+    delivery.event === null ? '' : replayForm(name, delivery.event - 1),
+  ])
+  if (rows.length === 0) return html`<p class="nothing">Nothing was sent lately.</p>`
+  return table('list deliveries', ['When', 'Event', 'Answer', ''], rows)
+}
+
+/** Replays everything from an event onward: resending a single event would deliver an order's events out of order. */
+function replayForm(name: string, after: number): Html {
+  return html`<form method="post" action="${webhookHref(name)}/replay">
+    ${hidden({ after: String(after) })}<button class="link">Again from here</button>
+  </form>`
+}
+
+function givenUpHtml(shop: AppContext, name: string, { givenUp }: WebhookState): Html | '' {
+  if (givenUp.length === 0) return ''
+  return html`<section>
+    <h2>Given up</h2>
+    <p>The program refused these for three days, and accepted others.</p>
+    <ul>
+      ${givenUp.map(
+        ({ event, at }) =>
+          html`<li>Event ${event}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}</li>`,
+      )}
+    </ul>
+  </section>`
+}
+
+function secretHtml(secret: string): Html {
+  return html`<div class="notice done" role="status">
+    <p>This secret checks the signatures. Copy it now, because it is not shown again:</p>
+    <p><code class="secret">${secret}</code></p>
+  </div>`
+}
+
+/** `typed` is the input of a failed edit, shown again in the form. */
+function actionsHtml({ name, off, url, events }: WebhookDetails, typed?: Form): Html {
+  const button = (action: string, label: string): Html =>
+    html`<form method="post" action="${webhookHref(name)}/${action}">
+      <button class="secondary">${label}</button>
+    </form>`
+  return html`<div class="webhook-actions">
+      ${button('test', 'Send a test')}
+      ${off === null ? button('off', 'Switch off') : button('on', 'Switch on')}
+      ${button('secret', 'Make another secret')}
+    </div>
+    <details ${raw(typed === undefined ? '' : 'open')}>
+      <summary>Change</summary>
+      <form method="post" action="${webhookHref(name)}">
+        ${fieldsHtml(typed ?? { url, events })}
+        <button>Save</button>
+      </form>
+    </details>
+    <details>
+      <summary>Send everything again</summary>
+      <form method="post" action="${webhookHref(name)}/replay">
+        <label
+          >After the event
+          <input name="after" value="oldest" required pattern="\\d+|oldest|latest" maxlength="15" />
+          <small>
+            The number of an event, “oldest” for all that the shop still has, or “latest” to skip what waits.
+            Programs know events that they had already by their numbers.
+          </small>
+        </label>
+        <button>Send again</button>
+      </form>
+    </details>
+    <details>
+      <summary>Delete</summary>
+      <form method="post" action="${webhookHref(name)}/delete">
+        <p>The program hears nothing more. Its secret is gone for good.</p>
+        <button>Delete ${name}</button>
+      </form>
+    </details>`
+}
+
+function detailView(shop: AppContext, found: WebhookDetails, top: Html | '' = '', typed?: Form): View {
+  const { name, url, off, state, deliveries } = found
+  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="/admin/webhooks">Webhooks</a></nav>
+    <header class="page-head">
+      <h1>${name} <small class="receiver">${url}</small></h1>
+    </header>
+    ${top}
+    <p>${stateHtml(shop, found)}</p>
+    ${off === null ? '' : html`<p>${off.why ?? 'An operator switched it off.'} When it is on again, it goes on where it was.</p>`}
+    ${actionsHtml(found, typed)} ${state === null ? '' : givenUpHtml(shop, name, state)}
+    <h2>Last deliveries</h2>
+    ${deliveriesHtml(shop, name, deliveries)}`
+  return { title: name, body }
+}
+
+async function requireWebhook({ shop, context }: AdminVisit): Promise<WebhookDetails> {
+  const found = await shop.node.webhooks.find(webhookName(context))
+  if (found === null) throw unknownWebhook()
+  return found
+}
+
+function parseForm(fields: { readonly [name: string]: string }): Form {
+  const events = Object.keys(fields).flatMap((name) => (name.startsWith('event.') ? [name.slice(6)] : []))
+  const { name = '', url = '', key } = fields
+  return { name: name.trim(), url: url.trim(), events, ...omitUndefined({ key }) }
+}
+
+async function create({ shop, context }: AdminVisit): Promise<View> {
+  const { webhooks } = shop.node
+  const form = parseForm(await readForm(context))
+  const { name = '' } = form
+  try {
+    if (!webhookNamePattern.test(name)) throw invalidRequest('The name needs small letters, digits or dashes')
+    const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
+    const secret = await webhooks.save(name, { url, events, isOn: true }, check(keyField, form.key, 'key'))
+    const found = await webhooks.find(name)
+    if (found === null) throw unknownWebhook()
+    return detailView(shop, found, secret === null ? '' : secretHtml(secret))
+  } catch (error) {
+    const known = await webhooks.list()
+    return renderWithError(error, (reason) => listView(shop, known, form, reason))
+  }
+}
+
+/** Runs an action. If it fails, renders the webhook's page with the error. */
+async function withErrorNotice(
+  visit: AdminVisit,
+  work: () => Promise<View | Response>,
+  typed?: Form,
+): Promise<View | Response> {
+  try {
+    return await work()
+  } catch (error) {
+    if (isSoukError(error) && error.code === 'not-found') throw error
+    const found = await requireWebhook(visit)
+    return renderWithError(error, (reason) => detailView(visit.shop, found, alert(reason), typed))
+  }
+}
+
+/** The admin pages that manage webhooks and show their deliveries. */
+export const webhookPages: readonly Page[] = [
+  adminPage.get('/admin/webhooks', async ({ shop }) => listView(shop, await shop.node.webhooks.list())),
+  adminPage.post('/admin/webhooks', create),
+  adminPage.get('/admin/webhooks/:name', async (visit) => {
+    const notice = notices[visit.context.req.query('done') ?? '']
+    const top = notice === undefined ? '' : html`<p class="notice done" role="status">${notice}</p>`
+    return detailView(visit.shop, await requireWebhook(visit), top)
+  }),
+  adminPage.post('/admin/webhooks/:name', async (visit) => {
+    const form = parseForm(await readForm(visit.context))
+    const change = async (): Promise<Response> => {
+      const { name, off } = await requireWebhook(visit)
+      const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
+      await visit.shop.node.webhooks.save(name, { url, events, isOn: off === null })
+      return seeOther(visit.shop, `${webhookHref(name)}?done=saved`)
+    }
+    return await withErrorNotice(visit, change, form)
+  }),
+  adminPage.post('/admin/webhooks/:name/:action', async (visit) => {
+    const { shop, context } = visit
+    const { after = '' } = await readForm(context)
+    return await withErrorNotice(visit, async () => {
+      const { webhooks } = shop.node
+      const { name, url, events } = await requireWebhook(visit)
+      const action = context.req.param('action')
+      const done = (what: string): Response => seeOther(shop, `${webhookHref(name)}?done=${what}`)
+      switch (action) {
+        case 'test':
+          await webhooks.test(name)
+          return done('tested')
+        case 'on':
+        case 'off':
+          await webhooks.save(name, { url, events, isOn: action === 'on' })
+          return done('saved')
+        case 'secret': {
+          const secret = await webhooks.rotateSecret(name)
+          return detailView(shop, await requireWebhook(visit), secretHtml(secret))
+        }
+        case 'replay':
+          if (!feedCursorSchema.safeParse(after).success) throw invalidRequest('That is no event')
+          await webhooks.replay(name, parseFeedCursor(after))
+          return done('replayed')
+        case 'delete':
+          await webhooks.delete(name)
+          return seeOther(shop, '/admin/webhooks')
+        default:
+          throw unknownWebhook()
+      }
+    })
+  }),
+]

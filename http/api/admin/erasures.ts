@@ -1,0 +1,52 @@
+/** Erasure of personal data by email. The email is sent in the body because proxies log URLs. */
+import { z } from '@hono/zod-openapi'
+import { openOrdersListedMax } from '../../../node/shop/erasure/erasure.ts'
+import type { ErasureReport } from '../../../node/shop/erasure/erasure.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { administrator } from '../endpoint.ts'
+import type { Staff } from '../../security/roles.ts'
+import type { AppContext } from '../../context.ts'
+
+/** The erasure request. The email format is not validated, because an order's contact email is not either. */
+export const erasureBody = z
+  .strictObject({ email: z.string().trim().min(3).max(254) })
+  .openapi('ErasureRequest')
+
+const erasureReportSchema = z
+  .object({
+    account: z.string().nullable().openapi({ description: 'The id of the account with this address' }),
+    closedOrders: z.int().openapi({ description: 'Orders that lose contact, note and shipment at once' }),
+    openOrders: z.int().openapi({ description: 'Orders that lose them when they are closed' }),
+    pending: z
+      .array(z.object({ id: z.string(), number: z.string().nullable() }))
+      .openapi({ description: `The oldest ${openOrdersListedMax} open orders` }),
+  })
+  .openapi('Erasure')
+
+/**
+ * Erases a person's data and logs the acting staff member, but not the email. Throws what `ErasureService.erase` throws.
+ */
+export async function erasePerson(shop: AppContext, staff: Staff, email: string): Promise<ErasureReport> {
+  const report = await shop.node.erasures.erase(email)
+  const { account, closedOrders, openOrders } = report
+  shop.logger.info({ by: staff.name, account, closedOrders, openOrders }, 'erased a person')
+  return report
+}
+
+/** The endpoints that preview and perform an erasure. Operators only. */
+export const erasureRoutes: readonly Endpoint[] = [
+  administrator.post('/api/admin/erasures/preview', {
+    summary: 'What erasing the person with this e-mail address would erase; changes nothing',
+    body: erasureBody,
+    answers: { 200: erasureReportSchema },
+    problems: ['conflict', 'no-primary'],
+    handler: async ({ shop, body }) => shop.responses.json(await shop.node.erasures.preview(body.email)),
+  }),
+  administrator.post('/api/admin/erasures', {
+    summary: 'Erase the account and the personal data of all orders with this e-mail address; safe to repeat',
+    body: erasureBody,
+    answers: { 200: erasureReportSchema },
+    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, staff, body }) => shop.responses.json(await erasePerson(shop, staff, body.email)),
+  }),
+]

@@ -1,0 +1,89 @@
+import { z } from '@hono/zod-openapi'
+import { eventTypes } from '../../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../../node/shop/events/event.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import type { PasswordLinks } from '../../security/password-links.ts'
+import { orderResponse, productResponse } from '../../common/response-schemas.ts'
+import { serializeOrder, serializeProduct } from '../../common/serializers.ts'
+
+const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
+const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...subjects])
+
+/** An event type or subject to filter by. Unknown names are rejected, because a typo would silently match nothing. */
+export const eventTypeFilter = z
+  .string()
+  .refine((type) => knownTypes.has(type), `not one of ${[...knownTypes].join(', ')}`)
+
+/** A cursor into the event feed: an event id, `oldest` or `latest`. */
+export const feedCursorSchema = z
+  .string()
+  .regex(/^(\d{1,15}|oldest|latest)$/, 'the `id` of an event, `oldest`, or `latest`')
+
+/** Converts a validated cursor to the feed's `after` argument. `oldest` becomes null. */
+export function parseFeedCursor(text: string): number | 'latest' | null {
+  if (text === 'latest') return text
+  return text === 'oldest' ? null : Number(text)
+}
+
+/** The schema of an event, as the feed and webhooks deliver it. */
+export const eventResponse = z
+  .object({
+    id: z
+      .string()
+      .openapi({ description: 'Never used twice. Send it as `after` to go on behind this event' }),
+    type: z
+      .string()
+      .openapi({ description: `One of ${eventTypes.join(', ')}. Later releases may add others` }),
+    timestamp: z.iso.datetime(),
+    data: z.object({
+      order: orderResponse.optional().openapi({ description: 'With the status that it had then' }),
+      account: z
+        .object({ id: z.string(), email: z.string().optional(), name: z.string().optional() })
+        .optional()
+        .openapi({ description: 'Without `email`: the account was deleted since' }),
+      reset: z.object({ url: z.string(), expiresAt: z.iso.datetime() }).optional().openapi({
+        description:
+          'With `account.password-forgotten`: the page where the shopper sets a new password. Mail it to nobody but the address of the account. Absent when it was used or is too old, and for keys that are not an operator’s',
+      }),
+      product: z
+        .object({ handle: z.string(), now: productResponse.nullable() })
+        .optional()
+        .openapi({ description: '`now`: the product as it is now; null when it was deleted' }),
+      fork: z.string().optional().openapi({
+        description:
+          'With `shop.restored`: the `id` of the last event that was kept. Later events that you got before this one are lost',
+      }),
+    }),
+  })
+  .openapi('ShopEvent')
+type EventResponse = z.input<typeof eventResponse>
+
+function serializeEventData(event: ShopEvent, currency: Currency, links: PasswordLinks | null): object {
+  const { type, subject, order, account, product } = event
+  if (order !== undefined) return { order: serializeOrder(order, currency) }
+  if (event.fork !== undefined) return { fork: String(event.fork) }
+  if (type.startsWith('account.')) {
+    const reset = links?.forEvent(event) ?? null
+    return { account: account ?? { id: subject }, ...(reset === null ? {} : { reset }) }
+  }
+  if (!type.startsWith('product.')) return {}
+  return {
+    product: {
+      handle: subject,
+      now: product === undefined ? null : JSON.parse(serializeProduct(product, currency)),
+    },
+  }
+}
+
+/**
+ * Serializes an event for the feed or a webhook. Pass null as `links` to omit password reset links, which give access to
+ * accounts.
+ */
+export function serializeEvent(
+  event: ShopEvent,
+  currency: Currency,
+  links: PasswordLinks | null,
+): EventResponse {
+  const { number, type, at } = event
+  return { id: String(number), type, timestamp: at, data: serializeEventData(event, currency, links) }
+}

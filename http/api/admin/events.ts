@@ -1,0 +1,165 @@
+import { z } from '@hono/zod-openapi'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
+import type { PasswordLinks } from '../../security/password-links.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { administrator } from '../endpoint.ts'
+import type { EventStream } from '../../common/event-streams.ts'
+import { check } from '../../common/input.ts'
+import { eventsPageDefault, eventsPageMax } from '../../common/limits.ts'
+import { openStream, streamEndpoint } from '../store/events.ts'
+import type { AppContext } from '../../context.ts'
+import {
+  eventResponse,
+  serializeEvent,
+  parseFeedCursor,
+  feedCursorSchema,
+  eventTypeFilter,
+} from './event-serializer.ts'
+
+const feedQuery = z.object({
+  after: feedCursorSchema.default('oldest').openapi({
+    description:
+      'The `id` of an event, or `next` of a page: only what came after it. `latest`: nothing but the place where the feed ends now',
+  }),
+  types: z
+    .string()
+    .max(500)
+    .transform((types) => types.split(',').filter((type) => type !== ''))
+    .pipe(z.array(eventTypeFilter))
+    .default([])
+    .openapi({
+      type: 'string',
+      description: 'Like `order.placed,product`: only these types, or all of a subject',
+    }),
+  limit: z
+    .string()
+    .regex(/^\d{1,4}$/)
+    .transform(Number)
+    .pipe(z.int().min(1).max(eventsPageMax))
+    .default(eventsPageDefault)
+    .openapi({ type: 'integer', minimum: 1, maximum: eventsPageMax, default: eventsPageDefault }),
+})
+
+/** Export URLs from which a client resynchronizes when its cursor is no longer valid. */
+const exports = {
+  orders: '/api/admin/orders/export?format=jsonl',
+  accounts: '/api/admin/accounts/export',
+  products: '/api/admin/export?format=jsonl',
+}
+
+async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
+  try {
+    return await shop.node.feed.read(query)
+  } catch (error) {
+    if (!isSoukError(error) || !['too-old', 'other-timeline'].includes(error.code)) throw error
+    const { newest, fork } = error.data as { newest: number; fork?: number | null }
+    const forkMember = fork === undefined ? {} : { fork: fork?.toString() ?? null }
+    throw new SoukError(error.code, error.message, { ...forkMember, exports, latest: String(newest) })
+  }
+}
+
+type StreamQuery = Omit<FeedQuery, 'after'> & { readonly cursor: number }
+
+/** Streams the feed to one client from a cursor, page by page, with backpressure. */
+class FeedStreamer {
+  readonly #shop: AppContext
+  readonly #stream: EventStream
+  readonly #links: PasswordLinks | null
+  readonly #query: Omit<FeedQuery, 'after'>
+  #cursor: number
+  #isSending = false
+  #hasMore = false
+
+  constructor(shop: AppContext, stream: EventStream, links: PasswordLinks | null, query: StreamQuery) {
+    const { cursor: place, ...wanted } = query
+    this.#shop = shop
+    this.#stream = stream
+    this.#links = links
+    this.#query = wanted
+    this.#cursor = place
+  }
+
+  /** Reads and sends any new events. A call during a running read causes one more read. */
+  poll(): void {
+    this.#hasMore = true
+    if (this.#isSending) return
+    this.#isSending = true
+    this.#send()
+      .catch((error: unknown) => {
+        // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the error when it
+        // reconnects.
+        if (!isSoukError(error) || error.code !== 'no-primary') this.#stream.close()
+        if (!isSoukError(error)) this.#shop.logger.error({ err: error }, 'a stream of the feed failed')
+      })
+      .finally(() => {
+        this.#isSending = false
+      })
+  }
+
+  async #send(): Promise<void> {
+    while (this.#hasMore && (await this.#stream.waitForCapacity())) {
+      // Clear the flag before the read, so that an event that arrives during it is not missed.
+      this.#hasMore = false
+      const page = await this.#shop.node.feed.read({
+        ...this.#query,
+        after: this.#cursor,
+        isCurrent: false,
+      })
+      if (!page.isEnd) this.#hasMore = true
+      this.#cursor = page.next
+      this.send(page)
+    }
+  }
+
+  send({ events }: FeedPage): void {
+    const currency = this.#shop.node.catalog.currency()
+    const documents = events.map((event) => serializeEvent(event, currency, this.#links))
+    this.#stream.sendAll(
+      documents.map((event) => ({ id: event.id, event: event.type, data: JSON.stringify(event) })),
+    )
+  }
+}
+
+/** The endpoint for the shop's event feed, as JSON pages or as server-sent events. */
+export const feedRoutes: readonly Endpoint[] = [
+  administrator.get('/api/admin/events', {
+    summary:
+      'The events of orders, accounts and products, each once and in order. With `Accept: text/event-stream` as server-sent events that go on',
+    query: feedQuery,
+    headers: streamEndpoint.headers,
+    answers: {
+      200: {
+        'application/json': z.object({
+          items: z.array(eventResponse),
+          next: z.string().openapi({ description: 'For `after`, also when `items` is empty' }),
+          more: z.boolean().openapi({ description: 'There is more already' }),
+        }),
+        ...streamEndpoint.answers[200],
+      },
+    },
+    problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],
+    handler: async ({ shop, context, staff, query: { after: given, types, limit } }) => {
+      const links = staff.role === 'operator' ? shop.passwordLinks : null
+      const isStream = (context.req.header('accept') ?? '').includes('text/event-stream')
+      const last = isStream ? (context.req.header('last-event-id') ?? '') : ''
+      const after = parseFeedCursor(last === '' ? given : check(feedCursorSchema, last, 'Last-Event-ID'))
+      const wanted = { types, limit }
+      const page = await read(shop, { ...wanted, after })
+      if (!isStream)
+        return shop.responses.json({
+          items: page.events.map((event) => serializeEvent(event, shop.node.catalog.currency(), links)),
+          next: String(page.next),
+          more: !page.isEnd,
+        })
+      const listener = { kind: 'administrator', subject: 'feed', isGood: () => true } as const
+      return openStream(shop, context, listener, [], (stream) => {
+        const streamer = new FeedStreamer(shop, stream, links, { ...wanted, cursor: page.next })
+        streamer.send(page)
+        const stop = shop.node.feed.follow(() => streamer.poll())
+        if (!page.isEnd) streamer.poll()
+        return stop
+      })
+    },
+  }),
+]

@@ -1,0 +1,137 @@
+import { z } from '@hono/zod-openapi'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
+import { parseUserId } from '../../../node/util/ids.ts'
+import type { NodeApi } from '../../../node/api.ts'
+import type { OrderChange, OrderStep } from '../../../node/shop/orders/order.ts'
+import { orderStepSchema } from '../../../node/shop/orders/order.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { administrator } from '../endpoint.ts'
+import {
+  cartResponse,
+  orderResponse,
+  orderReadResponse,
+  orderListResponse,
+  staleHeader,
+} from '../../common/response-schemas.ts'
+import { invalidRequest, pathId, pathOrder } from '../../common/input.ts'
+import {
+  adminOrdersQuery,
+  localQuery,
+  orderChangeHeaders,
+  orderExportQuery,
+  orderStatusBody,
+} from '../../common/request-schemas.ts'
+import { readIfMatch, parseRevision } from '../../common/versions.ts'
+import {
+  serializeCart,
+  serializeOrder,
+  toOrderResponse,
+  orderHeaders,
+  toOrderPageResponse,
+} from '../../common/serializers.ts'
+import { exportOrders } from '../../import-export/order-export.ts'
+import { toOrderQuery } from '../../import-export/order-query.ts'
+
+type Body = z.output<typeof orderStatusBody>
+
+/**
+ * @throws `invalid-request` for a payment or refund without a reference, which is needed to tell a retry from a second
+ * payment
+ */
+function toOrderChange(to: OrderStep, { reference, shipment }: Body): OrderChange {
+  if (reference === undefined && (to === 'paid' || to === 'refunded'))
+    throw invalidRequest(`${to} needs the reference of the payment or refund`, [
+      { path: 'reference', message: 'missing' },
+    ])
+  return { to, ...omitUndefined({ reference, shipment: shipment && omitUndefined(shipment) }) }
+}
+
+/** Returns the current revision when a request corrects a shipped order's tracking number without If-Match. */
+async function implicitRevision(
+  orders: NodeApi['orders'],
+  id: OrderId,
+  { status, shipment }: Body,
+): Promise<number | undefined> {
+  if (status !== 'shipped' || shipment === undefined) return undefined
+  const { order } = await orders.get(id)
+  return order.status === 'shipped' ? order.history.length : undefined
+}
+
+/** The admin endpoints for the orders and shopping carts of all users. */
+export const adminOrderRoutes: readonly Endpoint[] = [
+  administrator.get('/api/admin/orders', {
+    summary: 'Orders of all users; local=true: the rows of this node',
+    query: adminOrdersQuery,
+    answers: { 200: orderListResponse },
+    responseHeaders: staleHeader,
+    problems: ['no-primary'],
+    handler: async ({ shop, query: { local, ...query } }) => {
+      const { orders } = shop.node
+      const wanted = toOrderQuery(query)
+      // A local read is stale by request, so it gets no stale marker.
+      const page = local === true ? { ...orders.listLocal(wanted), stale: false } : await orders.list(wanted)
+      return toOrderPageResponse(shop, page, serializeOrder)
+    },
+  }),
+  // Must precede `/api/admin/orders/{id}`, which would also match.
+  administrator.get('/api/admin/orders/export', {
+    summary: 'Orders as CSV (a row for each line) or JSON Lines, streamed, newest first',
+    query: orderExportQuery,
+    answers: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    responseHeaders: staleHeader,
+    problems: ['no-primary'],
+    handler: ({ shop, context, query }) => exportOrders(shop, context, query),
+  }),
+  administrator.get('/api/admin/orders/{id}', {
+    summary: 'One order, with an ETag that counts its changes',
+    answers: { 200: orderReadResponse },
+    responseHeaders: staleHeader,
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context }) =>
+      toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
+  }),
+  administrator.patch('/api/admin/orders/{id}', {
+    summary:
+      'An order becomes paid, shipped, cancelled or refunded; a shipped one gets another tracking number',
+    headers: orderChangeHeaders,
+    body: orderStatusBody,
+    answers: { 200: orderResponse },
+    problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, staff, body }) => {
+      const { orders } = shop.node
+      const id = pathOrder(context)
+      const step = orderStepSchema.safeParse(body.status)
+      if (!step.success) {
+        const { status } = (await orders.get(id)).order
+        throw new SoukError('conflict', `an order that is ${status} can't become ${body.status}`, { status })
+      }
+      const matched = parseRevision(shop, readIfMatch(context))
+      const change = {
+        ...toOrderChange(step.data, body),
+        by: staff.name,
+        ...omitUndefined({ revision: matched ?? (await implicitRevision(orders, id, body)) }),
+      }
+      const order = await orders.change(id, change)
+      return shop.responses.json(
+        serializeOrder(order, shop.node.catalog.currency()),
+        200,
+        orderHeaders(shop, order),
+      )
+    },
+  }),
+  administrator.get('/api/admin/carts/{user}', {
+    summary: 'A cart as its home has it; local=true: as this node has it',
+    query: localQuery,
+    answers: { 200: cartResponse },
+    problems: ['not-found', 'no-home'],
+    handler: async ({ shop, context, query }) => {
+      const user = pathId(context, 'user', parseUserId, 'user')
+      const { carts } = shop.node
+      const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'look')
+      if (cart === null) throw new SoukError('not-found', 'this node holds no cart of the user')
+      return shop.responses.json(serializeCart(cart, shop.node.catalog.currency()))
+    },
+  }),
+]

@@ -1,0 +1,190 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { ProductChange, ProductOutcome } from '../../../node/shop/catalog/product.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import type { CommandId, Handle } from '../../../node/util/ids.ts'
+import { parseHandle } from '../../../node/util/ids.ts'
+import { serializeProductList, productAnswer, productList, extractCatalogVersion } from '../store/catalog.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { administrator } from '../endpoint.ts'
+import { productResponse } from '../../common/response-schemas.ts'
+import {
+  computeCommandId,
+  idempotencyKey,
+  invalidField,
+  pathHandle,
+  requireSameAsPath,
+} from '../../common/input.ts'
+import { productSizeBytesMax } from '../../common/limits.ts'
+import {
+  adminProductsQuery,
+  changeHeaders,
+  productBody,
+  productPatchBody,
+} from '../../common/request-schemas.ts'
+import type { Staff } from '../../security/roles.ts'
+import type { AppContext } from '../../context.ts'
+import { toProductFields, toProductPatch } from '../../import-export/product-input.ts'
+
+/** A product's ETag is the catalog version that last changed it. */
+function parseEtag(tag: string): number | null {
+  const digits = /^"(\d{1,15})"$/.exec(tag)?.[1]
+  return digits === undefined ? null : Number(digits)
+}
+
+/**
+ * Parses If-Match and If-None-Match (RFC 9110, sections 13.1.1 and 13.1.2). A command carries only one version, so from a
+ * list this picks the tag that matches the local product. A weak or unknown tag becomes version 0, which never matches.
+ */
+function parsePrecondition(
+  { shop, context }: ProductRequest,
+  handle: Handle,
+): Pick<ProductChange, 'ifMatch'> {
+  const ifMatch = context.req.header('if-match')?.trim()
+  const ifNoneMatch = context.req.header('if-none-match')?.trim()
+  if (ifNoneMatch !== undefined && (ifNoneMatch !== '*' || ifMatch !== undefined))
+    throw invalidField('If-None-Match', 'a change takes only *, and not together with If-Match')
+  if (ifMatch === undefined) return ifNoneMatch === undefined ? {} : { ifMatch: 'none' }
+  if (ifMatch === '*') return { ifMatch }
+  const tags = ifMatch.split(',').map((tag) => tag.trim())
+  if (!tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) throw invalidField('If-Match', 'not an entity tag')
+  const versions = tags.map(parseEtag)
+  const text = shop.node.catalog.productJson(handle)
+  const here = text === null ? null : Number(extractCatalogVersion(text))
+  return { ifMatch: versions.find((version) => version !== null && version === here) ?? versions[0] ?? 0 }
+}
+
+/** `version` is the catalog version after the change. */
+type AppliedChange = ProductOutcome & { readonly version: number }
+
+/**
+ * Commits one product change. A repeated `id` returns the first result.
+ * @throws the code of the rejection, such as `precondition-failed` or `conflict`
+ */
+export async function commitProductChange(
+  shop: AppContext,
+  change: ProductChange,
+  by: string,
+  id?: CommandId,
+): Promise<AppliedChange> {
+  const { outcomes, version } = await shop.node.catalog.change([change], by, id)
+  const outcome = outcomes[0]
+  if (outcome === undefined) throw new Error('a change has no outcome')
+  if (outcome.outcome !== 'rejected') return { ...outcome, version }
+  throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
+}
+
+type ProductRequest = { readonly shop: AppContext; readonly context: Context }
+
+async function run(
+  { shop, context, staff }: ProductRequest & { readonly staff: Staff },
+  change: ProductChange,
+): Promise<AppliedChange> {
+  const key = idempotencyKey(context)
+  const id = key === undefined ? undefined : computeCommandId('product', [key, context.req.method, change])
+  return await commitProductChange(shop, change, staff.name, id)
+}
+
+/** Responds with the product as of this change, even if it has been changed again since. */
+function changedProductResponse(
+  { shop, context }: ProductRequest,
+  handle: Handle,
+  { version }: AppliedChange,
+): Response {
+  const { catalog } = shop.node
+  const text = catalog.productAt(handle, version) ?? catalog.productJson(handle)
+  if (text === null || catalog.version() < version)
+    throw new SoukError('outcome-unknown', `changed in version ${version}, which this node can not show`)
+  return productAnswer(shop, context, text)
+}
+
+function productNotFound(cause?: unknown): SoukError {
+  return new SoukError('not-found', 'there is no such product', {}, { cause })
+}
+
+const changeEndpoint = {
+  headers: changeHeaders.extend({
+    'If-Match': z.string().optional(),
+    'If-None-Match': z.literal('*').optional(),
+  }),
+  bodySizeBytesMax: productSizeBytesMax,
+  answers: { 200: productResponse },
+  problems: [
+    'not-found',
+    'precondition-failed',
+    'conflict',
+    'no-primary',
+    'outcome-unknown',
+    'overloaded',
+    'disk-full',
+  ],
+} as const
+
+/** The admin endpoints that list, read and change products of any status. */
+export const productRoutes: readonly Endpoint[] = [
+  administrator.get('/api/admin/products', {
+    summary: 'Products of every status',
+    query: adminProductsQuery,
+    answers: { 200: productList },
+    handler: ({ shop, query }) =>
+      shop.responses.jsonText(serializeProductList(shop.node.catalog, query, query.status)),
+  }),
+  administrator.get('/api/admin/products/{handle}', {
+    summary: 'One product of any status',
+    answers: { 200: productResponse, 304: 'Not changed' },
+    problems: ['not-found'],
+    handler: ({ shop, context }) => {
+      const text = shop.node.catalog.productJson(pathHandle(context))
+      if (text === null) throw productNotFound()
+      return productAnswer(shop, context, text)
+    },
+  }),
+  administrator.put('/api/admin/products/{handle}', {
+    ...changeEndpoint,
+    summary: 'Creates or replaces a product',
+    body: productBody,
+    handler: async (request) => {
+      const handle = parseHandle(request.context.req.param('handle'))
+      requireSameAsPath('handle', handle, request.body.handle)
+      const fields = toProductFields(request.body, request.shop.node.catalog.currency())
+      const changed = await run(request, {
+        op: 'replace',
+        handle,
+        fields,
+        ...parsePrecondition(request, handle),
+      })
+      return changedProductResponse(request, handle, changed)
+    },
+  }),
+  administrator.patch('/api/admin/products/{handle}', {
+    ...changeEndpoint,
+    summary: 'Changes a product (JSON Merge Patch, RFC 7396)',
+    body: productPatchBody,
+    bodyTypes: ['application/merge-patch+json', 'application/json'],
+    handler: async (request) => {
+      const handle = pathHandle(request.context)
+      requireSameAsPath('handle', handle, request.body.handle)
+      const given = parsePrecondition(request, handle)
+      const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
+      const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
+      const changed = await run(request, change).catch((error: unknown) => {
+        // Without a client precondition, only the implicit `ifMatch: '*'` can fail, which means 404.
+        const isMissing =
+          given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
+        throw isMissing ? productNotFound(error) : error
+      })
+      return changedProductResponse(request, handle, changed)
+    },
+  }),
+  administrator.delete('/api/admin/products/{handle}', {
+    ...changeEndpoint,
+    summary: 'Deletes a product',
+    answers: { 204: 'Deleted' },
+    handler: async (request) => {
+      const handle = pathHandle(request.context)
+      const { outcome } = await run(request, { op: 'delete', handle, ...parsePrecondition(request, handle) })
+      if (outcome === 'absent') throw productNotFound()
+      return request.shop.responses.empty(204)
+    },
+  }),
+]

@@ -1,0 +1,166 @@
+/** Declares each API endpoint once, for both request validation and the OpenAPI document. */
+import type { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { ErrorCode } from '../../node/util/errors.ts'
+import type { UserId } from '../../node/util/ids.ts'
+import { requireRole } from '../security/auth.ts'
+import type { AuthenticatedShopper } from '../security/auth.ts'
+import { withHomeHeader } from '../security/home-header.ts'
+import { rolesFor } from '../security/roles.ts'
+import type { Role, Staff } from '../security/roles.ts'
+import { toErrorResponse } from '../common/error-responses.ts'
+import {
+  readHeader,
+  invalidRequest,
+  readJson,
+  readQuery,
+  requireKnownParameters,
+  requireKnownPreconditions,
+  requireNoBody,
+} from '../common/input.ts'
+import { jsonSizeBytesMax } from '../common/limits.ts'
+import type { AppContext } from '../context.ts'
+
+type HandlerResult = Response | Promise<Response>
+/** Response schemas by media type. */
+export type Media = { readonly [type: string]: z.ZodType }
+
+/** The part of an endpoint that the OpenAPI document shows. */
+export type EndpointSpec = {
+  readonly summary: string
+  readonly headers?: z.ZodObject
+  /** `application/json` when absent. */
+  readonly bodyTypes?: readonly string[]
+  readonly bodySizeBytesMax?: number
+  readonly isBodyOptional?: boolean
+  /** The handler reads the body itself, as a stream. */
+  readonly isUpload?: boolean
+  /** The successful responses by status. A string describes a response without a body. */
+  readonly answers: { readonly [status: number]: z.ZodType | Media | string }
+  readonly responseHeaders?: z.ZodObject
+  readonly problems?: readonly ErrorCode[]
+}
+
+/** An API endpoint: its OpenAPI description and its handler. */
+export type Endpoint = EndpointSpec & {
+  readonly method: 'get' | 'post' | 'put' | 'patch' | 'delete'
+  /** OpenAPI form: `/api/products/{handle}`. */
+  readonly path: string
+  readonly caller: 'anybody' | 'shopper' | 'administrator' | 'shopper or administrator'
+  /** The staff roles that may call the endpoint. */
+  readonly roles: readonly Role[]
+  readonly query?: z.ZodObject
+  readonly body?: z.ZodType
+  readonly answer: (shop: AppContext, context: Context) => HandlerResult
+}
+
+type Caller = { readonly user: UserId | null }
+/** A handler's argument: the authenticated caller, and the validated query and body. */
+type Request<Who, Query extends z.ZodType, Body extends z.ZodType> = Who & {
+  readonly shop: AppContext
+  readonly context: Context
+  readonly query: z.output<Query>
+  readonly body: z.output<Body>
+}
+
+async function readBody(context: Context, endpoint: Omit<Endpoint, 'answer'>): Promise<unknown> {
+  const { body, isUpload = false, isBodyOptional = false } = endpoint
+  if (isUpload) return undefined
+  if (body === undefined) return await requireNoBody(context)
+  const { bodyTypes: types = ['application/json'], bodySizeBytesMax: sizeBytesMax = jsonSizeBytesMax } =
+    endpoint
+  return await readJson(context, body, { types, sizeBytesMax, isOptional: isBodyOptional })
+}
+
+type EndpointDefinition<Who, Query extends z.ZodType, Body extends z.ZodType> = EndpointSpec & {
+  readonly query?: Query
+  readonly body?: Body
+  readonly handler: (request: Request<Who, Query, Body>) => HandlerResult
+}
+
+function createEndpointBuilder<Who extends Caller>(
+  caller: Endpoint['caller'],
+  authenticate: (shop: AppContext, context: Context, roles: readonly Role[]) => Who,
+) {
+  const method =
+    (name: Endpoint['method']) =>
+    <Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
+      path: string,
+      { handler, ...described }: EndpointDefinition<Who, Query, Body>,
+    ): Endpoint => {
+      const roles = caller.includes('administrator') ? rolesFor(name, path) : []
+      const endpoint = { ...described, method: name, path, caller, roles }
+      const parameters = Object.keys(endpoint.query?.shape ?? {})
+      const headers = Object.keys(endpoint.headers?.shape ?? {})
+      // Monitoring tools append their own parameters to probes such as /healthz.
+      const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
+      const answer = (shop: AppContext, context: Context): HandlerResult => {
+        const who = authenticate(shop, context, roles)
+        const run = (): HandlerResult => {
+          if (isQueryStrict) requireKnownParameters(context, parameters)
+          if (name !== 'get') requireKnownPreconditions(context, headers)
+          else if (Number(readHeader(context, 'content-length') ?? 0) > 0)
+            throw invalidRequest('a GET request takes no body; put its parameters into the query')
+          const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
+          const handle = (body: unknown): HandlerResult =>
+            handler({ ...who, shop, context, query, body: body as z.output<Body> })
+          // GET handlers are called synchronously, so that catalog reads need no promise.
+          return name === 'get' ? handle(undefined) : readBody(context, endpoint).then(handle)
+        }
+        return who.user === null ? run() : runForShopper(shop, context, who.user, run)
+      }
+      return { ...endpoint, answer }
+    }
+  return {
+    get: method('get'),
+    post: method('post'),
+    put: method('put'),
+    patch: method('patch'),
+    delete: method('delete'),
+  }
+}
+
+/** Runs a shopper's request and adds the Souk-Home header, also to error responses. */
+async function runForShopper(
+  shop: AppContext,
+  context: Context,
+  user: UserId,
+  run: () => HandlerResult,
+): Promise<Response> {
+  try {
+    return withHomeHeader(shop, user, await run())
+  } catch (error) {
+    return withHomeHeader(shop, user, toErrorResponse(shop, context, error))
+  }
+}
+
+/** Defines endpoints that need no authentication. */
+export const anybody = createEndpointBuilder('anybody', () => ({ user: null }))
+
+/** Defines endpoints that need a shopper's session. */
+export const shopper = createEndpointBuilder(
+  'shopper',
+  (shop, context): { user: UserId; session: AuthenticatedShopper } => {
+    const session = shop.auth.requireShopper(context)
+    return { user: session.claims.user, session }
+  },
+)
+
+/** Defines endpoints that need an API key with a permitted role, or the admin token. */
+export const administrator = createEndpointBuilder(
+  'administrator',
+  (shop, context, roles): { user: null; staff: Staff } => ({
+    user: null,
+    staff: shop.auth.requireStaff(context, roles),
+  }),
+)
+
+/** Defines endpoints for both shoppers and staff. The handler's `user` is null for staff. */
+export const shopperOrAdministrator = createEndpointBuilder(
+  'shopper or administrator',
+  (shop, context, roles): Caller => {
+    const given = shop.auth.authenticate(context)
+    if (given.kind === 'staff') requireRole(given.staff, roles)
+    return { user: given.kind === 'staff' ? null : shop.auth.requireShopper(context).claims.user }
+  },
+)

@@ -1,0 +1,164 @@
+/** Generates the OpenAPI 3.1 document from the schemas that validate the requests. */
+import type { RouteConfig } from '@hono/zod-openapi'
+import { z } from '@hono/zod-openapi'
+import type { ErrorCode } from '../../node/util/errors.ts'
+import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
+import { sessionCookie } from '../security/auth.ts'
+import {
+  responseHeaders,
+  problemResponse,
+  requestHeaders,
+  shopperResponseHeaders,
+} from '../common/response-schemas.ts'
+import { problemKinds } from '../common/problems.ts'
+import type { AppContext } from '../context.ts'
+
+type EndpointMetadata = Omit<Endpoint, 'answer'>
+
+const security = {
+  anybody: [],
+  shopper: ['session', 'cookie'],
+  administrator: ['administrator'],
+  'shopper or administrator': ['session', 'cookie', 'administrator'],
+} as const satisfies { [caller in Endpoint['caller']]: readonly string[] }
+
+/** Lists the alternative security requirements. Roles go into the scope list, as OpenAPI 3.1 allows. */
+function toSecurity({ caller, roles }: EndpointMetadata): { [scheme: string]: string[] }[] {
+  return security[caller].flatMap((name): { [scheme: string]: string[] }[] =>
+    name === 'administrator' ? roles.map((role) => ({ [name]: [role] })) : [{ [name]: [] }],
+  )
+}
+
+/** Returns an id such as `getApiProductsHandle`, which client generators use as the function name. */
+function toOperationId({ method, path }: EndpointMetadata): string {
+  const words = path.match(/[A-Za-z]+/g) ?? []
+  return method + words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('')
+}
+
+function pathParameters(path: string): { params?: z.ZodObject } {
+  const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name = '']) => name)
+  return names.length === 0
+    ? {}
+    : { params: z.object(Object.fromEntries(names.map((name) => [name, z.string()]))) }
+}
+
+function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
+  return Object.fromEntries(Object.entries(media).map(([type, schema]) => [type, { schema }]))
+}
+
+function requestBody(endpoint: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
+  const { body, bodyTypes = ['application/json'], isBodyOptional = false } = endpoint
+  if (body === undefined) return {}
+  const media = Object.fromEntries(bodyTypes.map((type) => [type, body]))
+  return { body: { required: !isBodyOptional, content: toContent(media) } }
+}
+
+function getResponseHeaders({ caller }: EndpointMetadata): z.ZodObject {
+  return security[caller].includes('session' as never) ? shopperResponseHeaders : responseHeaders
+}
+
+function successes(endpoint: EndpointMetadata): RouteConfig['responses'] {
+  const headers = getResponseHeaders(endpoint).extend(endpoint.responseHeaders?.shape ?? {})
+  const response = (answer: EndpointSpec['answers'][number]): RouteConfig['responses'][string] => {
+    if (typeof answer === 'string') return { description: answer, headers }
+    const media = answer instanceof z.ZodType ? { 'application/json': answer } : answer
+    return { description: endpoint.summary, headers, content: toContent(media) }
+  }
+  return Object.fromEntries(
+    Object.entries(endpoint.answers).map(([status, answer]) => [status, response(answer)]),
+  )
+}
+
+/** Returns the error responses by status, including the errors that any endpoint can return. */
+function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
+  const codes = new Set<ErrorCode>([
+    'invalid-request',
+    'behind',
+    'internal',
+    'overloaded',
+    'too-many-requests',
+  ])
+  for (const code of endpoint.problems ?? []) codes.add(code)
+  if (endpoint.caller !== 'anybody') codes.add('unauthorized').add('forbidden')
+  if (endpoint.body !== undefined) codes.add('unsupported-type').add('too-large').add('too-slow')
+  const byStatus = Map.groupBy(codes, (code) => problemKinds[code].status)
+  const response = (names: readonly ErrorCode[]): RouteConfig['responses'][string] => ({
+    description: names.map((name) => `${name}: ${problemKinds[name].title}`).join('; '),
+    headers: getResponseHeaders(endpoint),
+    content: { 'application/problem+json': { schema: problemResponse } },
+  })
+  return Object.fromEntries([...byStatus].map(([status, names]) => [status, response(names)]))
+}
+
+/** Adds an endpoint to the document. */
+export function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetadata): void {
+  const { method, path, summary, query, headers } = endpoint
+  const schemes = toSecurity(endpoint)
+  shop.app.openAPIRegistry.registerPath({
+    method,
+    path,
+    operationId: toOperationId(endpoint),
+    summary,
+    tags: [tag],
+    ...(schemes.length === 0 ? {} : { security: schemes }),
+    request: {
+      ...pathParameters(path),
+      ...(query === undefined ? {} : { query }),
+      headers: requestHeaders.extend(headers?.shape ?? {}),
+      ...requestBody(endpoint),
+    },
+    responses: { ...successes(endpoint), ...failures(endpoint) },
+  })
+}
+
+/** Adds an HTML page to the document. */
+function registerPage(shop: AppContext, path: string, summary: string): void {
+  const answers = { 200: { 'text/html': z.string() } }
+  const problems = path.includes('{') ? (['not-found'] as const) : []
+  registerEndpoint(shop, 'system', {
+    method: 'get',
+    path,
+    summary,
+    caller: 'anybody',
+    roles: [],
+    answers,
+    problems,
+  })
+}
+
+const description =
+  'A shop that runs on many servers. Any of them answers any request. Every answer names the server that gave it in `Souk-Node`, and carries `Souk-Catalog-Version`; a request may carry `Souk-Catalog-Version: n` to be answered from that version or a later one. Answers to a shopper name the shopper’s home in `Souk-Home`, with its URL: a client that can reach it may talk to it directly and save a hop between two servers. A change may be repeated with its `Idempotency-Key` at any server: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem documents.'
+
+/** Caches the document, which is built on first use. */
+const documents = new WeakMap<AppContext, object>()
+
+/** Returns the app's OpenAPI document. */
+export function openApiDocument(shop: AppContext): object {
+  const known = documents.get(shop) ?? build(shop)
+  documents.set(shop, known)
+  return known
+}
+
+function build(shop: AppContext): object {
+  const registry = shop.app.openAPIRegistry
+  const bearer = { type: 'http', scheme: 'bearer' } as const
+  registry.registerComponent('securitySchemes', 'session', { ...bearer, description: 'A session token' })
+  registry.registerComponent('securitySchemes', 'administrator', {
+    ...bearer,
+    description:
+      'A key with one of the roles that the operation names, or the administrator token, which may do everything',
+  })
+  registry.registerComponent('securitySchemes', 'cookie', {
+    type: 'apiKey',
+    in: 'cookie',
+    name: sessionCookie,
+    description: 'Set with every new session. For changes it counts only from pages of the same origin',
+  })
+  registerPage(shop, '/docs', 'This document as a page')
+  registerPage(shop, '/problems/{name}', 'The meaning of a problem, and its remedy')
+  return shop.app.getOpenAPI31Document({
+    openapi: '3.1.0',
+    info: { title: 'Souk', version: shop.version, description },
+    servers: [...(shop.publicUrl === null ? [] : [{ url: shop.publicUrl }]), { url: '/' }],
+  })
+}

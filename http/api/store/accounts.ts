@@ -1,0 +1,275 @@
+/** The JSON API for guests, accounts and sessions, and the operations that it shares with the HTML pages. */
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
+import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import { isGuest } from '../../../node/util/ids.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { anybody, shopper } from '../endpoint.ts'
+import type { Shopper } from '../../security/auth.ts'
+import { getIncoming } from '../../security/client-ip.ts'
+import { withHomeHeader } from '../../security/home-header.ts'
+import type { SessionClaims } from '../../security/tokens.ts'
+import { currentSessionResponse, sessionResponse } from '../../common/response-schemas.ts'
+import { computeCommandId, idempotencyKey } from '../../common/input.ts'
+import {
+  accountBody,
+  deleteAccountBody,
+  resetRequestBody,
+  keyHeader,
+  logoutQuery,
+  loginBody,
+  passwordBody,
+  resetBody,
+} from '../../common/request-schemas.ts'
+import type { AppContext } from '../../context.ts'
+import { serializeSession } from '../../common/serializers.ts'
+import { addressRoutes } from './addresses.ts'
+
+/**
+ * Runs a login, registration or password reset with the guest whose session came with the request, and then revokes that session.
+ * By then the merge of the guest's cart and orders is done or scheduled, so a retry needs no guest.
+ */
+async function replacingGuest(
+  shop: AppContext,
+  context: Context,
+  authenticate: (guest: UserId | undefined) => Promise<AuthenticatedUser>,
+): Promise<AuthenticatedUser> {
+  const credentials = shop.auth.authenticate(context)
+  if (credentials.kind !== 'session' || !isGuest(credentials.claims.user))
+    return await authenticate(undefined)
+  const { user, id, expiresAtMs } = credentials.claims
+  const admitted = await authenticate(user)
+  try {
+    shop.node.users.revoke(id, expiresAtMs)
+  } catch (error) {
+    rethrowAfterSideEffect('the guest was linked to the account', error)
+  }
+  return admitted
+}
+
+function clientIp(shop: AppContext, context: Context): string {
+  return shop.clientIps.resolve(getIncoming(context))
+}
+
+/** Creates a guest. @throws `no-home`, `too-many-requests` */
+export async function createGuest(shop: AppContext, context: Context): Promise<AuthenticatedUser> {
+  shop.attempts.beforeGuest(clientIp(shop, context))
+  return await shop.node.users.createGuest()
+}
+
+/**
+ * Creates an account and merges the request's guest into it. `key` is the idempotency key.
+ * @throws `email-taken`, `too-many-requests`
+ */
+export async function register(
+  shop: AppContext,
+  context: Context,
+  account: z.output<typeof accountBody>,
+  key?: string,
+): Promise<AuthenticatedUser> {
+  shop.attempts.beforeRegistration(clientIp(shop, context))
+  // The command id covers the password, so replaying a guessed idempotency key does not yield a session.
+  const content = [key, account.email.toLowerCase(), account.password]
+  const id = key === undefined ? undefined : computeCommandId('account', content)
+  return await replacingGuest(shop, context, (guest) =>
+    shop.node.users.register(omitUndefined({ ...account, guest, id })),
+  )
+}
+
+/**
+ * Requests a password reset link, without revealing whether the account exists.
+ * @throws `too-many-requests`, `no-primary`, `outcome-unknown`
+ */
+export async function requestPasswordReset(
+  shop: AppContext,
+  context: Context,
+  { email }: z.output<typeof resetRequestBody>,
+  key?: string,
+): Promise<void> {
+  shop.attempts.beforePasswordLink(clientIp(shop, context))
+  const id = key === undefined ? undefined : computeCommandId('forgotten', [key, email.toLowerCase()])
+  await shop.node.users.requestPasswordReset(omitUndefined({ email, id }))
+}
+
+/**
+ * Sets a new password with a reset token.
+ * @throws `forbidden` for an invalid, expired or used token, `unauthorized` for a deleted account, `too-many-requests`
+ */
+export async function resetPassword(
+  shop: AppContext,
+  context: Context,
+  { token, password }: z.output<typeof resetBody>,
+): Promise<AuthenticatedUser> {
+  const claims = shop.passwordLinks.verify(token)
+  if (claims === null) throw new SoukError('forbidden', 'this link is not good, or no longer')
+  return await shop.attempts.withPassword(claims.user, clientIp(shop, context), 'forbidden', () =>
+    replacingGuest(shop, context, (guest) =>
+      shop.node.users.resetPassword(omitUndefined({ ...claims, password, guest })),
+    ),
+  )
+}
+
+/** Verifies the credentials and merges the request's guest into the account. @throws `unauthorized`, `too-many-requests` */
+export async function logIn(
+  shop: AppContext,
+  context: Context,
+  credentials: z.output<typeof loginBody>,
+): Promise<AuthenticatedUser> {
+  return await shop.attempts.withPassword(credentials.email, clientIp(shop, context), 'unauthorized', () =>
+    replacingGuest(shop, context, (guest) => shop.node.users.logIn(omitUndefined({ ...credentials, guest }))),
+  )
+}
+
+/** Revokes all of the user's sessions. A guest has only the current session. */
+export async function logOutEverywhere(shop: AppContext, claims: SessionClaims): Promise<void> {
+  const { users } = shop.node
+  if (isGuest(claims.user)) users.revoke(claims.id, claims.expiresAtMs)
+  else await users.logOutEverywhere(claims.user)
+}
+
+/**
+ * Changes the password, revokes all sessions and returns a new session.
+ * @throws `forbidden` for a wrong password, `too-many-requests`
+ */
+export async function changePassword(
+  shop: AppContext,
+  context: Context,
+  user: UserId,
+  passwords: z.output<typeof passwordBody>,
+): Promise<Shopper> {
+  const since = await shop.attempts.withPassword(user, clientIp(shop, context), 'forbidden', () =>
+    shop.node.users.changePassword({ user, ...passwords }),
+  )
+  return shop.tokens.issue(user, since)
+}
+
+/** Deletes the account. @throws `forbidden` for a wrong password, `too-many-requests` */
+export async function deleteAccount(
+  shop: AppContext,
+  context: Context,
+  user: UserId,
+  { password }: z.output<typeof deleteAccountBody>,
+): Promise<void> {
+  await shop.attempts.withPassword(user, clientIp(shop, context), 'forbidden', () =>
+    shop.node.users.deleteAccount({ user, password }),
+  )
+}
+
+/** Issues a session token and returns it both in the body and as a cookie. */
+function sessionAnswer(
+  shop: AppContext,
+  context: Context,
+  status: 200 | 201,
+  admitted: AuthenticatedUser,
+): Response {
+  const { user, assignment, sessionsSince } = admitted
+  const issued = shop.tokens.issue(user.id, sessionsSince)
+  const document = serializeSession(issued.token, user, assignment)
+  const response = shop.responses.json(document, status, {
+    'Set-Cookie': shop.auth.createSessionCookie(context, issued),
+  })
+  return withHomeHeader(shop, user.id, response)
+}
+
+function loggedOutResponse(shop: AppContext, context: Context): Response {
+  return shop.responses.empty(204, { 'Set-Cookie': shop.auth.createSessionCookie(context, null) })
+}
+
+const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'] as const
+
+/** The endpoints for guests, registration, sessions, passwords and addresses. */
+export const accountRoutes: readonly Endpoint[] = [
+  anybody.post('/api/guests', {
+    summary: 'A new guest with a session',
+    answers: { 201: sessionResponse },
+    problems: ['no-home', 'overloaded', 'too-many-requests'],
+    handler: async ({ shop, context }) => sessionAnswer(shop, context, 201, await createGuest(shop, context)),
+  }),
+  anybody.post('/api/accounts', {
+    summary: 'A new account with a session; the cart of a guest is merged, and the guest’s token ends',
+    body: accountBody,
+    answers: { 201: sessionResponse },
+    problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, body }) =>
+      sessionAnswer(shop, context, 201, await register(shop, context, body, idempotencyKey(context))),
+  }),
+  anybody.post('/api/session', {
+    summary: 'Log on; the cart of a guest is merged, and the guest’s token ends',
+    body: loginBody,
+    answers: { 200: sessionResponse },
+    problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
+    handler: async ({ shop, context, body }) =>
+      sessionAnswer(shop, context, 200, await logIn(shop, context, body)),
+  }),
+  anybody.post('/api/password-resets', {
+    summary:
+      'For a shopper who forgot the password: the feed tells `account.password-forgotten` with a link to mail. The answer doesn’t say whether there is such an account',
+    headers: keyHeader,
+    body: resetRequestBody,
+    answers: { 204: 'If there is such an account, and it didn’t ask too often, the feed tells it' },
+    problems: ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, body }) => {
+      await requestPasswordReset(shop, context, body, idempotencyKey(context))
+      return shop.responses.empty(204)
+    },
+  }),
+  anybody.post('/api/password-resets/finish', {
+    summary: 'A new password, with the `token` of the mailed link; all sessions end, the answer is a new one',
+    body: resetBody,
+    answers: { 200: sessionResponse },
+    problems: ['forbidden', 'unauthorized', ...accountProblems],
+    handler: async ({ shop, context, body }) =>
+      sessionAnswer(shop, context, 200, await resetPassword(shop, context, body)),
+  }),
+  shopper.get('/api/session', {
+    summary: 'The session: user, home, server set',
+    answers: { 200: currentSessionResponse },
+    problems: ['no-home', 'no-primary'],
+    handler: async ({ shop, session: { token, claims, byCookie } }) => {
+      const { user, assignment } = await shop.node.users.describe(claims.user)
+      return shop.responses.json(serializeSession(byCookie ? null : token, user, assignment))
+    },
+  }),
+  shopper.delete('/api/session', {
+    summary: 'Log off: the token, or all of the user, is refused everywhere from now on',
+    query: logoutQuery,
+    answers: { 204: 'Logged off' },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, query, session: { claims } }) => {
+      if (query.everywhere === true) await logOutEverywhere(shop, claims)
+      else shop.node.users.revoke(claims.id, claims.expiresAtMs)
+      return loggedOutResponse(shop, context)
+    },
+  }),
+  shopper.put('/api/account/password', {
+    summary: 'Another password; all other sessions of the account end, the answer is a new one',
+    body: passwordBody,
+    answers: { 200: currentSessionResponse },
+    problems: accountProblems,
+    handler: async ({ shop, context, body, session }) => {
+      const fresh = await changePassword(shop, context, session.claims.user, body)
+      const { user, assignment } = await shop.node.users
+        .describe(session.claims.user)
+        .catch((error: unknown) => rethrowAfterSideEffect('the password was changed', error))
+      const document = serializeSession(session.byCookie ? null : fresh.token, user, assignment)
+      return shop.responses.json(document, 200, {
+        'Set-Cookie': shop.auth.createSessionCookie(context, fresh),
+      })
+    },
+  }),
+  shopper.delete('/api/account', {
+    summary:
+      'Erase the account with its personal data; its orders stay, and lose contact, note and shipment once they are closed',
+    body: deleteAccountBody,
+    answers: { 204: 'Erased' },
+    problems: accountProblems,
+    handler: async ({ shop, context, body, user }) => {
+      await deleteAccount(shop, context, user, body)
+      return loggedOutResponse(shop, context)
+    },
+  }),
+  ...addressRoutes,
+]

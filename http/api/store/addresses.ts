@@ -1,0 +1,48 @@
+import { SoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { shopper } from '../endpoint.ts'
+import { addressResponse, addressListResponse } from '../../common/response-schemas.ts'
+import { requireSameAsPath } from '../../common/input.ts'
+import { addressBody } from '../../common/request-schemas.ts'
+
+const writeProblems = ['no-primary', 'outcome-unknown'] as const
+
+/** @throws `not-found` if `raw` is not a valid address id. */
+function parseAddressId(raw: string | undefined): string {
+  const id = savedAddressSchema.shape.id.safeParse(raw)
+  if (!id.success) throw new SoukError('not-found', 'there is no such address')
+  return id.data
+}
+
+/** The JSON API of an account's address book. */
+export const addressRoutes: readonly Endpoint[] = [
+  shopper.get('/api/account/addresses', {
+    summary: 'The address book of the account; empty for a guest',
+    answers: { 200: addressListResponse },
+    problems: ['no-primary'],
+    handler: async ({ shop, user }) => shop.responses.json({ items: await shop.node.addresses.list(user) }),
+  }),
+  shopper.put('/api/account/addresses/{id}', {
+    summary: 'Saves an address under an id that the client chooses; an account has up to 20',
+    body: addressBody,
+    answers: { 200: addressResponse },
+    problems: ['not-found', 'conflict', ...writeProblems],
+    handler: async ({ shop, context, user, body }) => {
+      const address = { ...omitUndefined(body), id: parseAddressId(context.req.param('id')) }
+      requireSameAsPath('id', address.id, body.id)
+      await shop.node.addresses.save(user, address)
+      return shop.responses.json(address)
+    },
+  }),
+  shopper.delete('/api/account/addresses/{id}', {
+    summary: 'Deletes an address, also when it is not there',
+    answers: { 204: 'Deleted' },
+    problems: writeProblems,
+    handler: async ({ shop, context, user }) => {
+      await shop.node.addresses.delete(user, parseAddressId(context.req.param('id')))
+      return shop.responses.empty(204)
+    },
+  }),
+]

@@ -1,0 +1,98 @@
+import { createHash } from 'node:crypto'
+import type { Context } from 'hono'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import type { Sku, UserId } from '../../../node/util/ids.ts'
+import { parseSku } from '../../../node/util/ids.ts'
+import type { CartChange, CartChangeResult } from '../../../node/shop/carts/cart.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { shopper } from '../endpoint.ts'
+import { cartResponse } from '../../common/response-schemas.ts'
+import { idempotencyKey } from '../../common/input.ts'
+import { addItemBody, keyHeader, setItemBody } from '../../common/request-schemas.ts'
+import type { AppContext } from '../../context.ts'
+import { serializeCart, serializeCartErrorChanges } from '../../common/serializers.ts'
+
+/** Returns the change that sets a SKU's quantity. Zero removes the SKU. */
+export function quantityChange(sku: Sku, quantity: number): CartChange {
+  return quantity === 0 ? { kind: 'remove', sku } : { kind: 'set', sku, quantity }
+}
+
+/** Derives a stable idempotency key for one of several changes that share a form's key. */
+export function deriveIdempotencyKey(key: string, part: string): string {
+  return createHash('sha256').update(`${key} ${part}`).digest('hex')
+}
+
+/**
+ * Applies a change to the user's cart. `key` is the idempotency key.
+ * @throws `not-for-sale`, with the old and new price in `changes`
+ */
+export async function changeCart(
+  shop: AppContext,
+  user: UserId,
+  change: CartChange,
+  key: string | undefined,
+): Promise<CartChangeResult> {
+  try {
+    return await shop.node.carts.change(user, change, key)
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'not-for-sale' || !('sku' in change)) throw error
+    const changes = serializeCartErrorChanges(error.data['changes'], change.sku, shop.node.catalog.currency())
+    throw new SoukError(error.code, error.message, { ...error.data, changes }, { cause: error })
+  }
+}
+
+type CartRequest = { readonly shop: AppContext; readonly context: Context; readonly user: UserId }
+
+async function respondToChange({ shop, context, user }: CartRequest, change: CartChange): Promise<Response> {
+  const { cart, acks, wanted } = await changeCart(shop, user, change, idempotencyKey(context))
+  return shop.responses.json(serializeCart(cart, shop.node.catalog.currency()), 200, {
+    'Souk-Cart-Acks': `${acks}/${wanted}`,
+  })
+}
+
+const changeEndpoint = {
+  headers: keyHeader,
+  answers: { 200: cartResponse },
+  problems: ['no-home', 'outcome-unknown', 'key-reused', 'overloaded', 'disk-full'],
+} as const
+const addEndpoint = {
+  ...changeEndpoint,
+  problems: [...changeEndpoint.problems, 'not-found', 'not-for-sale'],
+} as const
+
+/** The JSON API of the shopping cart. */
+export const cartRoutes: readonly Endpoint[] = [
+  shopper.get('/api/cart', {
+    summary: 'The cart',
+    answers: { 200: cartResponse },
+    problems: ['no-home'],
+    handler: async ({ shop, user }) =>
+      shop.responses.json(serializeCart(await shop.node.carts.view(user), shop.node.catalog.currency())),
+  }),
+  shopper.post('/api/cart/items', {
+    ...addEndpoint,
+    summary: 'Adds to the cart',
+    body: addItemBody,
+    handler: (request) => respondToChange(request, { kind: 'add', ...request.body }),
+  }),
+  shopper.put('/api/cart/items/{sku}', {
+    ...addEndpoint,
+    summary: 'Sets the quantity of one SKU; 0 removes it',
+    body: setItemBody,
+    handler: (request) => {
+      const sku = parseSku(request.context.req.param('sku'))
+      return respondToChange(request, quantityChange(sku, request.body.quantity))
+    },
+  }),
+  shopper.delete('/api/cart/items/{sku}', {
+    ...changeEndpoint,
+    summary: 'Removes a SKU, also when it is not there',
+    handler: (request) =>
+      respondToChange(request, { kind: 'remove', sku: parseSku(request.context.req.param('sku')) }),
+  }),
+  shopper.delete('/api/cart', {
+    ...changeEndpoint,
+    summary: 'Empties the cart',
+    handler: (request) => respondToChange(request, { kind: 'clear' }),
+  }),
+]

@@ -1,0 +1,128 @@
+/** The public catalog API. For speed, responses concatenate the stored product JSON instead of parsing it. */
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { NodeApi } from '../../../node/api.ts'
+import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { anybody } from '../endpoint.ts'
+import {
+  categoriesResponse,
+  facetsResponse,
+  createListSchema,
+  productResponse,
+} from '../../common/response-schemas.ts'
+import { nearestSchema, suggestionsSchema } from './catalog-schemas.ts'
+import { readHeader, pathHandle } from '../../common/input.ts'
+import { productsQuery, suggestionsQuery } from '../../common/request-schemas.ts'
+import { serializeProduct } from '../../common/serializers.ts'
+import type { AppContext } from '../../context.ts'
+import { suggest } from '../../storefront/catalog/suggestions.ts'
+
+/** Response schema of a page of products. */
+export const productList = createListSchema(productResponse, {
+  total: z.int(),
+  catalogVersion: z.int(),
+  facets: facetsResponse.optional(),
+  nearest: nearestSchema.nullable().optional(),
+})
+
+/** Headers that let clients cache a catalog response but require revalidation. */
+export const revalidate = { 'Cache-Control': 'no-cache' }
+
+/** Converts the parameters of a product list request to a catalog query. */
+export function toProductQuery(
+  { facets: _facets, q, sort = 'relevance', ...filters }: z.output<typeof productsQuery>,
+  status: ProductQuery['status'],
+): ProductQuery {
+  const words = q?.trim() ?? ''
+  return {
+    ...omitUndefined({ ...filters, status }),
+    ...(words === '' ? {} : { q: words }),
+    // Relevance is undefined without search terms.
+    sort: sort === 'relevance' && words === '' ? 'title' : sort,
+  }
+}
+
+/** Returns a page of products as JSON. Facets are opt-in, because they cost more than the page itself. */
+export function serializeProductList(
+  catalog: NodeApi['catalog'],
+  query: z.output<typeof productsQuery>,
+  status: ProductQuery['status'],
+): string {
+  const wanted = toProductQuery(query, status)
+  const { items, next, total, nearest: found } = catalog.products(wanted)
+  const facets = query.facets === true ? `,"facets":${JSON.stringify(catalog.facets(wanted))}` : ''
+  const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
+  const products = serializeProduct(items.join(','), catalog.currency())
+  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}}`
+}
+
+/**
+ * Extracts `catalogVersion` from product JSON without parsing it. No option can match, because option values are quoted.
+ */
+export function extractCatalogVersion(productText: string): string {
+  return /"catalogVersion":(\d+)/.exec(productText)?.[1] ?? '0'
+}
+
+/**
+ * Returns whether product JSON has status `active`. A substring hit is confirmed by parsing, since an option may be named
+ * "status".
+ */
+export function isActive(productText: string): boolean {
+  if (!productText.includes('"status":"draft"') && !productText.includes('"status":"archived"')) return true
+  return (JSON.parse(productText) as { status: string }).status === 'active'
+}
+
+/** Returns whether If-None-Match matches `etag`, by weak comparison (RFC 9110, section 13.1.2). */
+export function isUnchanged(context: Context, etag: string): boolean {
+  const tags = readHeader(context, 'if-none-match')?.split(',') ?? []
+  return tags.some((tag) => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === etag)
+}
+
+/** Responds with the product and its ETag, or with 304 if the client's copy is current. */
+export function productAnswer(shop: AppContext, context: Context, text: string): Response {
+  const headers = { ETag: `"${extractCatalogVersion(text)}"`, ...revalidate }
+  if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
+  return shop.responses.jsonText(serializeProduct(text, shop.node.catalog.currency()), 200, headers)
+}
+
+/** Returns the stored JSON of the active product named in the path. @throws `not-found` */
+export function activeProduct(shop: AppContext, context: Context): string {
+  const text = shop.node.catalog.productJson(pathHandle(context))
+  if (text === null || !isActive(text)) throw new SoukError('not-found', 'there is no such product')
+  return text
+}
+
+/** The public endpoints for products, categories and search suggestions. */
+export const catalogRoutes: readonly Endpoint[] = [
+  anybody.get('/api/products', {
+    summary: 'Active products: search, filter, sort',
+    query: productsQuery,
+    answers: { 200: productList },
+    handler: ({ shop, query }) =>
+      shop.responses.jsonText(serializeProductList(shop.node.catalog, query, 'active'), 200, {
+        ...revalidate,
+      }),
+  }),
+  anybody.get('/api/products/{handle}', {
+    summary: 'One active product',
+    answers: { 200: productResponse, 304: 'Not changed since the ETag in If-None-Match' },
+    problems: ['not-found'],
+    handler: ({ shop, context }) => productAnswer(shop, context, activeProduct(shop, context)),
+  }),
+  anybody.get('/api/suggestions', {
+    summary: 'A few products and categories that match while a shopper types',
+    query: suggestionsQuery,
+    answers: { 200: suggestionsSchema },
+    handler: ({ shop, query }) =>
+      shop.responses.json(suggest(shop.node.catalog, query.q), 200, { ...revalidate }),
+  }),
+  anybody.get('/api/categories', {
+    summary: 'Categories of active products, with their counts',
+    answers: { 200: categoriesResponse },
+    handler: ({ shop }) =>
+      shop.responses.json({ items: shop.node.catalog.categories() }, 200, { ...revalidate }),
+  }),
+]

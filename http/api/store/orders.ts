@@ -1,0 +1,175 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { OrderRecord, PlaceOrderResult, OrderReadResult } from '../../../node/shop/orders/order.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { shopper, shopperOrAdministrator } from '../endpoint.ts'
+import { getIncoming } from '../../security/client-ip.ts'
+import {
+  orderResponse,
+  orderReadResponse,
+  orderListResponse,
+  staleHeader,
+} from '../../common/response-schemas.ts'
+import { idempotencyKey, invalidRequest, pathOrder } from '../../common/input.ts'
+import { keyHeader, orderBody, ordersQuery } from '../../common/request-schemas.ts'
+import type { AppContext } from '../../context.ts'
+import {
+  serializeCart,
+  serializeOrderChanges,
+  serializeOrder,
+  serializeOrderForShopper,
+  toOrderResponse,
+  toOrderPageResponse,
+  withPaymentUrl,
+} from '../../common/serializers.ts'
+
+/** Returns the error that explains why the order was refused. */
+async function toRefusalError(
+  shop: AppContext,
+  user: UserId,
+  { order, cart }: PlaceOrderResult,
+): Promise<SoukError> {
+  const currency = shop.node.catalog.currency()
+  switch (order.reason) {
+    case 'price-changed':
+      return new SoukError('price-changed', 'prices are not those agreed to', {
+        changes: serializeOrderChanges(order, currency),
+      })
+    case 'not-for-sale':
+      return new SoukError('not-for-sale', 'not everything is for sale', {
+        changes: serializeOrderChanges(order, currency),
+      })
+    case 'cart-changed':
+      return new SoukError('cart-changed', 'the cart is not the one agreed to', {
+        cart: serializeCart(cart ?? (await shop.node.carts.view(user)), currency),
+      })
+    case 'already-sold':
+      return new SoukError('already-sold', 'entries of the cart were taken by another order', {
+        order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null,
+      })
+    case 'empty-cart':
+      return new SoukError('empty-cart', 'there was nothing to order')
+    case undefined:
+      return new SoukError('conflict', 'the order was cancelled before it was placed', {
+        order: serializeOrderForShopper(order, currency),
+      })
+    default: {
+      const never: never = order.reason
+      throw new Error(`unknown reason ${String(never)}`)
+    }
+  }
+}
+
+/**
+ * Places an order for the user's cart, once per idempotency `key`. The returned order may still be pending.
+ * @throws the reason of a refusal (such as `price-changed`), or `too-many-requests`
+ */
+export async function placeOrder(
+  shop: AppContext,
+  context: Context,
+  user: UserId,
+  key: string,
+  { contact, ...body }: z.output<typeof orderBody>,
+): Promise<OrderRecord> {
+  const request = { key, ...omitUndefined({ ...body, contact: contact && omitUndefined(contact) }) }
+  const address = shop.clientIps.resolve(getIncoming(context))
+  const result = await shop.orderLimiter.place({ address, user }, request)
+  const { status, number } = result.order
+  // A canceled order that has a number was placed successfully first, so it is not a refusal.
+  const isRefused = status === 'refused' || (status === 'cancelled' && number === null)
+  if (isRefused) throw await toRefusalError(shop, user, result)
+  return result.order
+}
+
+/**
+ * Returns an order of `user`, or of any user if `user` is null.
+ * @throws `not-found`, also for another user's order, so that ids cannot be probed
+ */
+export async function requireOrder(
+  shop: AppContext,
+  user: UserId | null,
+  id: OrderRecord['id'],
+): Promise<OrderReadResult> {
+  const found = await shop.node.orders.get(id, user ?? undefined)
+  if (user !== null && found.order.user !== user) throw new SoukError('not-found', 'there is no such order')
+  return found
+}
+
+/** The endpoints with which a shopper places, reads and cancels orders. */
+export const orderRoutes: readonly Endpoint[] = [
+  shopper.post('/api/orders', {
+    summary: 'Orders the cart, once for each Idempotency-Key',
+    headers: keyHeader.required(),
+    body: orderBody,
+    answers: { 201: orderResponse, 202: orderResponse },
+    problems: [
+      'no-home',
+      'no-primary',
+      'outcome-unknown',
+      'price-changed',
+      'not-for-sale',
+      'cart-changed',
+      'already-sold',
+      'empty-cart',
+      'conflict',
+      'key-reused',
+      'overloaded',
+      'disk-full',
+    ],
+    handler: async ({ shop, context, user, body }) => {
+      const key = idempotencyKey(context)
+      if (key === undefined)
+        throw invalidRequest('an order needs an Idempotency-Key', [
+          { path: 'Idempotency-Key', message: 'missing' },
+        ])
+      const order = await placeOrder(shop, context, user, key, body)
+      const status = order.status === 'pending' ? 202 : 201
+      const document = withPaymentUrl(
+        shop,
+        order,
+        serializeOrderForShopper(order, shop.node.catalog.currency()),
+      )
+      return shop.responses.json(document, status, { Location: `/api/orders/${order.id}` })
+    },
+  }),
+  shopper.get('/api/orders', {
+    summary: 'Orders of the user, newest first',
+    query: ordersQuery,
+    answers: { 200: orderListResponse },
+    responseHeaders: staleHeader,
+    problems: ['no-primary', 'no-home'],
+    handler: async ({ shop, user, query }) =>
+      toOrderPageResponse(
+        shop,
+        await shop.node.orders.list({ user, ...omitUndefined(query) }),
+        serializeOrderForShopper,
+      ),
+  }),
+  shopperOrAdministrator.get('/api/orders/{id}', {
+    summary: 'One order of the user; any for the administrator',
+    answers: { 200: orderReadResponse },
+    responseHeaders: staleHeader,
+    problems: ['not-found', 'no-primary', 'no-home'],
+    handler: async ({ shop, context, user }) =>
+      toOrderResponse(
+        shop,
+        await requireOrder(shop, user, pathOrder(context)),
+        user === null ? serializeOrder : serializeOrderForShopper,
+      ),
+  }),
+  shopper.post('/api/orders/{id}/cancel', {
+    summary: 'Cancels an order that is not shipped',
+    answers: { 200: orderResponse },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, user }) =>
+      shop.responses.json(
+        serializeOrderForShopper(
+          await shop.node.orders.cancel(user, pathOrder(context)),
+          shop.node.catalog.currency(),
+        ),
+      ),
+  }),
+]

@@ -1,0 +1,208 @@
+/** Splits the product changes of an import into batches and commits each batch as one log entry. */
+import { createHash } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
+import type {
+  CatalogChangeResult,
+  CatalogHistoryEntry,
+  ProductChange,
+} from '../../node/shop/catalog/product.ts'
+import { catalogChangeSizeBytesMax } from '../../node/shop/catalog/product.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { parseCommandId } from '../../node/util/ids.ts'
+import type { ImportResponse } from '../common/response-schemas.ts'
+import {
+  importBatchProductsMax,
+  importBatchesInFlightMax,
+  importBatchSizeBytesMax,
+  importDetailsSizeBytesMax,
+  importDiffMax,
+  importRetryMs,
+  importRetryPauseMs,
+  rejectedLinesMax,
+} from '../common/limits.ts'
+import type { AppContext } from '../context.ts'
+import type { LineChange, RejectedLine } from './csv/products.ts'
+
+/** The size limit of one product's change: that of a command, minus room for its envelope. */
+export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
+
+type Difference = NonNullable<ImportResponse['diff']>[number]
+
+/** A list that drops further items once it reaches a count or size limit. */
+class BoundedList<T> {
+  readonly items: T[] = []
+  readonly #max: number
+  #leftBytes = importDetailsSizeBytesMax
+
+  constructor(max: number) {
+    this.#max = max
+  }
+
+  push(detail: T): void {
+    if (this.items.length === this.#max || this.#leftBytes < 0) return
+    this.#leftBytes -= Buffer.byteLength(JSON.stringify(detail))
+    if (this.#leftBytes >= 0) this.items.push(detail)
+  }
+}
+
+type Result = CatalogChangeResult & { readonly history?: readonly CatalogHistoryEntry[] }
+
+/** Accumulates the outcome of an import: counts, rejected lines and the dry-run diff. */
+export class ImportTally {
+  readonly counts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
+  catalogVersion: number
+  /** The CSV columns that the import did not recognize. */
+  ignoredColumns: string[] = []
+  readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
+  readonly #differences = new BoundedList<Difference>(importDiffMax)
+  /** The highest catalog version among the results so far. */
+  #newest = 0
+
+  constructor(catalogVersion: number) {
+    this.catalogVersion = catalogVersion
+  }
+
+  reject(rejected: RejectedLine): void {
+    this.counts.rejectedLines += 1
+    this.#rejected.push(rejected)
+  }
+
+  /**
+   * Records a batch's result; call it in file order. Returns the items to retry individually: those whose batch was too
+   * large as a whole, and SKU conflicts of a batch that an election reordered ahead of an earlier batch.
+   */
+  add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
+    const isReordered = version < this.#newest
+    this.#newest = Math.max(this.#newest, version)
+    this.catalogVersion = Math.max(this.catalogVersion, version)
+    const retries = items.filter((item, index) => {
+      const code = outcomes[index]?.code
+      if ((code === 'too-large' && items.length > 1) || (code === 'conflict' && isReordered)) return true
+      this.#count(item, outcomes[index])
+      return false
+    })
+    const lines = new Map(items.map(({ change, line }) => [change.handle, line]))
+    for (const { handle, change, fields } of history)
+      if (change !== 'deleted')
+        this.#differences.push({ handle, line: lines.get(handle) ?? 0, change, fields })
+    return retries
+  }
+
+  #count({ line }: LineChange, result: Result['outcomes'][number] | undefined): void {
+    this.counts.done += 1
+    const outcome = result?.outcome
+    if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
+    else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
+    else this.counts.unchanged += 1
+  }
+
+  /** Returns the import report, which includes `diff` only for a dry run. */
+  toReport(isDryRun: boolean): ImportResponse {
+    const { created, updated, unchanged } = this.counts
+    const rejected = this.#rejected.items.toSorted((a, b) => a.line - b.line)
+    const diff = isDryRun ? { diff: this.#differences.items } : {}
+    const { catalogVersion, ignoredColumns } = this
+    const ignored = ignoredColumns.length === 0 ? {} : { ignoredColumns }
+    return { created, updated, unchanged, rejected, catalogVersion, ...ignored, ...diff }
+  }
+}
+
+/** Groups lines, each `[line, change]` as JSON, into batches limited by count and size. */
+async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<LineChange[]> {
+  let batch: LineChange[] = []
+  let sizeBytes = 0
+  for await (const text of lines) {
+    const textSizeBytes = Buffer.byteLength(text)
+    const isFull =
+      batch.length >= importBatchProductsMax || sizeBytes + textSizeBytes > importBatchSizeBytesMax
+    if (batch.length > 0 && isFull) {
+      yield batch
+      batch = []
+      sizeBytes = 0
+    }
+    const [line, change] = JSON.parse(text) as [number, ProductChange]
+    batch.push({ line, change })
+    sizeBytes += textSizeBytes
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** Sends one batch. `isFirst` means that the import has not changed anything yet. */
+type Send = (changes: readonly ProductChange[], isFirst: boolean) => Promise<Result>
+
+/** Errors after which a batch can be retried with the same command id. */
+const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
+
+/**
+ * Returns a sender that commits batches. Errors of the first batch propagate. After that, a 503 would wrongly claim that
+ * nothing changed, so later batches are retried through an election and finally fail with `outcome-unknown`.
+ */
+function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
+  // Pipelining: the next batch can be committed while this node is still applying the previous batch.
+  let ownVersion = 0
+  return async (changes, isFirst) => {
+    // The command id hashes the handles, not the position, because a retried import may be batched differently.
+    const handles = changes.map(({ handle }) => handle).join(' ')
+    const id = parseCommandId(`batch:${createHash('sha256').update(keyHash).update(handles).digest('hex')}`)
+    const deadlineMs = performance.now() + importRetryMs
+    for (;;) {
+      try {
+        const result = await shop.node.catalog.change(changes, by, id, { ownVersion })
+        ownVersion = Math.max(ownVersion, result.version)
+        return result
+      } catch (error) {
+        if (isFirst || !isSoukError(error)) throw error
+        if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
+          const message = `a part was changed, then it failed: ${error.message}; repeat the request with its Idempotency-Key`
+          throw new SoukError('outcome-unknown', message, {}, { cause: error })
+        }
+        await setTimeout(importRetryPauseMs)
+      }
+    }
+  }
+}
+
+function createDryRunSender(shop: AppContext): Send {
+  return async (changes) => await Promise.resolve(shop.node.catalog.preview(changes))
+}
+
+/**
+ * Commits all changes (each line is `[line, change]` as JSON) in pipelined batches, and waits until this node has applied
+ * them. A dry run changes nothing. Calls `onProgress` after each batch.
+ */
+export async function sendAll(
+  shop: AppContext,
+  lines: AsyncIterable<string>,
+  { dryRun, by, keyHash }: { readonly dryRun: boolean; readonly by: string; readonly keyHash: string },
+  tally: ImportTally,
+  onProgress: () => void = () => undefined,
+): Promise<void> {
+  const send = dryRun ? createDryRunSender(shop) : createLogSender(shop, keyHash, by)
+  const inFlight: { readonly batch: readonly LineChange[]; readonly result: Promise<Result> }[] = []
+  const begin = (batch: readonly LineChange[], isFirst = false): void => {
+    const changes = batch.map(({ change }) => change)
+    const result = send(changes, isFirst)
+    // Avoids an unhandled rejection; `finish` awaits the result later.
+    result.catch(() => undefined)
+    inFlight.push({ batch, result })
+  }
+  const finish = async (): Promise<void> => {
+    const oldest = inFlight.shift()
+    if (oldest === undefined) return
+    for (const item of tally.add(oldest.batch, await oldest.result))
+      tally.add([item], await send([item.change], false))
+    onProgress()
+  }
+  let isFirst = true
+  try {
+    for await (const batch of splitIntoBatches(lines)) {
+      begin(batch, isFirst)
+      if (isFirst || inFlight.length >= importBatchesInFlightMax) await finish()
+      isFirst = false
+    }
+    while (inFlight.length > 0) await finish()
+  } finally {
+    await Promise.allSettled(inFlight.map(({ result }) => result))
+  }
+  if (!dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
+}

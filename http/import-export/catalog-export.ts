@@ -1,0 +1,39 @@
+import { setImmediate } from 'node:timers/promises'
+import type { Context } from 'hono'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import type { FileFormat } from '../common/responses.ts'
+import { serializeProduct } from '../common/serializers.ts'
+import type { AppContext } from '../context.ts'
+import { optionColumnsMin } from './csv/columns.ts'
+import { formatCsvHeader, formatCsvProduct } from './csv/export.ts'
+
+/** Yield to the event loop this often: a large export takes seconds, and the node must keep renewing its lease. */
+const productsPerTick = 50
+
+async function* products(shop: AppContext): AsyncGenerator<string> {
+  let count = 0
+  for (const text of shop.node.catalog.allProducts()) {
+    yield text
+    count += 1
+    if (count % productsPerTick === 0) await setImmediate()
+  }
+}
+
+async function* exportChunks(shop: AppContext, format: FileFormat): AsyncGenerator<string> {
+  const currency = shop.node.catalog.currency()
+  if (format === 'jsonl') {
+    for await (const text of products(shop)) yield `${serializeProduct(text, currency)}\n`
+    return
+  }
+  let columns = optionColumnsMin
+  for await (const text of products(shop))
+    columns = Math.max(columns, (JSON.parse(text) as Product).options.length)
+  yield formatCsvHeader(columns)
+  for await (const text of products(shop))
+    yield formatCsvProduct(JSON.parse(text) as Product, columns, currency.digits)
+}
+
+/** Streams the whole catalog as a CSV or JSON Lines download. */
+export function exportCatalog(shop: AppContext, context: Context, format: FileFormat): Response {
+  return shop.responses.file(context, 'catalog', format, exportChunks(shop, format))
+}

@@ -1,0 +1,135 @@
+/** A streaming CSV reader (RFC 4180) that tracks line numbers. */
+import { finished } from 'node:stream/promises'
+import { setImmediate } from 'node:timers/promises'
+import { CsvError, parse } from 'csv-parse'
+import { SoukError } from '../../../node/util/errors.ts'
+import { Header } from './columns.ts'
+
+/** `line` is the line on which the record begins; the header is on line 1. */
+type CsvRecord = { readonly line: number; readonly fields: readonly string[] }
+/** A parsed header and the data records, which can be iterated only once. */
+export type CsvFile = { readonly header: Header; readonly records: AsyncIterable<CsvRecord> }
+
+/** A longer record indicates an unclosed quote, since a product field has at most 100,000 characters. */
+const recordLengthMax = 2_000_000
+
+/**
+ * Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs per line of the wrong width, even an empty line.
+ */
+const bytesPerTick = 4_096
+
+type Parsed = { record: string[]; info: { bytes: number } }
+
+function unreadable(why: string, cause?: unknown): SoukError {
+  return new SoukError('invalid-request', `the CSV file is not readable: ${why}`, {}, { cause })
+}
+
+/** Tracks line numbers. csv-parse's own count is unusable: it counts a quoted CRLF twice. */
+class LineCounter {
+  #bytes: Buffer = Buffer.alloc(0)
+  /** The file offset of `#bytes[0]`, which is on line `line`. */
+  #offset = 0
+  line = 1
+
+  get end(): number {
+    return this.#offset + this.#bytes.length
+  }
+
+  add(chunk: Buffer): void {
+    this.#bytes = Buffer.concat([this.#bytes, chunk])
+  }
+
+  /** Advances past the record that ends at offset `end`, which may fall between the CR and LF of a line break. */
+  advance(end: number): void {
+    const bytes = this.#bytes
+    let length = end - this.#offset
+    if (bytes[length - 1] === 13 && bytes[length] === 10) length += 1
+    for (let at = 0; at < length; at += 1) {
+      if (bytes[at] === 10) this.line += 1
+      else if (bytes[at] === 13 && bytes[at + 1] !== 10) this.line += 1
+    }
+    this.#bytes = bytes.subarray(length)
+    this.#offset += length
+  }
+}
+
+/** Yields to the event loop regularly: a large file takes seconds, and blocking that long would cost the node its lease. */
+async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvRecord> {
+  let found: Parsed[] = []
+  const counter = new LineCounter()
+  const decoder = new TextDecoder('utf-8', { fatal: true })
+  const parser = parse({
+    bom: true,
+    info: true,
+    relax_column_count: true,
+    max_record_size: recordLengthMax,
+    record_delimiter: ['\r\n', '\n', '\r'],
+  })
+  parser.on('data', (record: Parsed) => found.push(record))
+  const ended = finished(parser)
+  // Avoids an unhandled rejection; `ended` is awaited below.
+  ended.catch(() => undefined)
+  const numbered = function* (complete: boolean): Generator<CsvRecord> {
+    const ready = found
+    found = []
+    for (const [index, { record, info }] of ready.entries()) {
+      // The record ends at the chunk boundary, so an LF may still follow its CR.
+      if (!complete && info.bytes >= counter.end) {
+        found = [...ready.slice(index), ...found]
+        return
+      }
+      yield { line: counter.line, fields: record }
+      counter.advance(info.bytes)
+    }
+  }
+  for await (const chunk of chunks) {
+    if (parser.destroyed) break
+    requireUtf8(decoder, chunk)
+    counter.add(chunk)
+    for (let at = 0; at < chunk.length && !parser.destroyed; at += bytesPerTick) {
+      parser.write(chunk.subarray(at, at + bytesPerTick))
+      await setImmediate()
+      yield* numbered(false)
+    }
+  }
+  requireUtf8(decoder, null)
+  parser.end()
+  try {
+    await ended
+  } catch (error) {
+    if (error instanceof CsvError) throw unreadable(error.message, error)
+    throw error
+  }
+  yield* numbered(true)
+}
+
+function requireUtf8(decoder: TextDecoder, chunk: Buffer | null): void {
+  try {
+    if (chunk === null) decoder.decode()
+    else decoder.decode(chunk, { stream: true })
+  } catch (error) {
+    throw new SoukError('invalid-request', 'the CSV file is not UTF-8', {}, { cause: error })
+  }
+}
+
+async function* skipEmptyRecords(records: AsyncIterator<CsvRecord>): AsyncGenerator<CsvRecord> {
+  for (;;) {
+    const next = await records.next()
+    if (next.done === true) return
+    if (next.value.fields.some((field) => field !== '')) yield next.value
+  }
+}
+
+/**
+ * Reads the header and returns it with an iterator over the non-empty records.
+ * @throws `invalid-request` for a malformed file, here or during iteration
+ */
+export async function readCsv(chunks: AsyncIterable<Buffer>): Promise<CsvFile> {
+  const records = parseRecords(chunks)
+  const first = await records.next()
+  if (first.done === true) throw unreadable('it is empty')
+  const header = new Header(first.value.fields)
+  if (!header.has('Handle')) throw unreadable('it has no Handle column')
+  if (header.repeated.length > 0) throw unreadable(`it has the column ${header.repeated[0]} twice`)
+  return { header, records: skipEmptyRecords(records) }
+}

@@ -1,0 +1,206 @@
+import { randomUUID } from 'node:crypto'
+import type { NodeApi } from '../../node/api.ts'
+import type { Logger } from '../../node/util/clock.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import type { ImportResponse, ImportJob } from '../common/response-schemas.ts'
+import { retainedImportJobsMax, concurrentImportsMax } from '../common/limits.ts'
+import { toProblemOrInternal } from '../common/problems.ts'
+import { PreviewFiles } from './preview-files.ts'
+
+/** The progress counters of an import. `products` is 0 until the whole file has been read. */
+export type Progress = Pick<
+  ImportJob,
+  'state' | 'read' | 'products' | 'done' | 'created' | 'updated' | 'unchanged' | 'rejectedLines'
+>
+/** An uploaded file that is ready to be imported. */
+export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
+  readonly run: (onProgress: (progress: Progress) => void) => Promise<ImportResponse>
+  /** Deletes the spooled file. */
+  readonly drop: () => Promise<void>
+  /** Set for a dry run whose file is retained for the import that may follow. */
+  readonly previewFile?: PreviewFile
+}
+/** The retained file of a dry run. */
+type PreviewFile = { readonly importFor: (by: string) => ImportTask; readonly drop: () => Promise<void> }
+type Started = { readonly id: string; readonly ended: Promise<ImportResponse> }
+
+const initialProgress = {
+  read: 0,
+  products: 0,
+  done: 0,
+  created: 0,
+  updated: 0,
+  unchanged: 0,
+  rejectedLines: 0,
+}
+/** How often to poll an import that runs on another node. */
+const pollIntervalMs = 1_000
+
+/** Strips the diff and the rejected lines, which would make a list of jobs megabytes long. */
+function withoutDetails(job: ImportJob): ImportJob {
+  if (job.answer === null) return job
+  const { diff: _diff, ...answer } = job.answer
+  return { ...job, answer: { ...answer, rejected: [] } }
+}
+
+/** Runs this node's imports and looks up the imports of all nodes. Jobs are held in memory only. */
+export class ImportJobs {
+  readonly #clusterImports: NodeApi['imports']
+  readonly #logger: Logger
+  readonly #now: () => number
+  /** By id, oldest first. */
+  readonly #jobs = new Map<string, ImportJob>()
+  readonly #listeners = new Map<string, Set<(job: ImportJob) => void>>()
+  readonly #files = new PreviewFiles<PreviewFile>()
+  #running = 0
+
+  constructor(clusterImports: NodeApi['imports'], logger: Logger, now: () => number) {
+    this.#clusterImports = clusterImports
+    this.#logger = logger
+    this.#now = now
+    clusterImports.register((id) => {
+      if (id === null) return [...this.#jobs.values()].map(withoutDetails)
+      const job = this.#jobs.get(id)
+      return job === undefined ? [] : [job]
+    }, this.#importLocalPreview.bind(this))
+  }
+
+  /**
+   * Imports a previewed file on the node that holds it, and returns the new job's id.
+   * @throws `not-found` if no node has the file anymore
+   */
+  async importPreviewed(preview: string, by: string): Promise<string> {
+    const id = await this.#clusterImports.importPreviewed(preview, by)
+    if (id === null) throw new SoukError('not-found', 'the file is no longer here')
+    return id
+  }
+
+  /** Idempotent: a retry returns the same job id. Returns null if this node does not hold the file. */
+  async #importLocalPreview(preview: string, by: string): Promise<string | null> {
+    const before = this.#jobs.get(preview)?.importedAs
+    if (before !== undefined) return before
+    const file = this.#files.take(preview)
+    if (file === null) return null
+    try {
+      const { id } = await this.start(() => Promise.resolve(file.importFor(by)))
+      if (this.#jobs.has(preview)) this.#change(preview, { importedAs: id })
+      return id
+    } catch (error) {
+      this.#files.keep(preview, file)
+      throw error
+    }
+  }
+
+  async stop(): Promise<void> {
+    await this.#files.stop()
+  }
+
+  /** Returns a job from any node. @throws `not-found` if the job has been evicted or its node is down */
+  async get(id: string): Promise<ImportJob> {
+    const [job] = await this.#find(id)
+    if (job !== undefined) return job
+    throw new SoukError('not-found', 'no server knows this import')
+  }
+
+  async newestFirst(): Promise<ImportJob[]> {
+    return (await this.#find(null)).toSorted((a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt))
+  }
+
+  async #find(id: string | null): Promise<ImportJob[]> {
+    return (await this.#clusterImports.find(id)) as ImportJob[]
+  }
+
+  /** Calls `listener` when the job changes, polling if it runs on another node. Returns the unsubscribe function. */
+  subscribe(id: string, listener: (job: ImportJob) => void): () => void {
+    if (this.#jobs.has(id)) return this.#onChange(id, listener)
+    let lastText = ''
+    const poll = async (): Promise<void> => {
+      const [job] = await this.#find(id)
+      const text = JSON.stringify(job)
+      if (job === undefined || text === lastText) return
+      lastText = text
+      if (job.endedAt !== null) clearInterval(timer)
+      listener(job)
+    }
+    const timer = setInterval(() => {
+      poll().catch((error: unknown) => {
+        // The node that runs the import may be busy or down. The next poll retries.
+        if (!isSoukError(error)) throw error
+      })
+    }, pollIntervalMs).unref()
+    return () => clearInterval(timer)
+  }
+
+  #onChange(id: string, listener: (job: ImportJob) => void): () => void {
+    const listeners = this.#listeners.get(id) ?? new Set()
+    this.#listeners.set(id, listeners.add(listener))
+    return () => {
+      listeners.delete(listener)
+      if (listeners.size === 0) this.#listeners.delete(id)
+    }
+  }
+
+  /**
+   * Starts an import. Resolves once the upload is received; `ended` settles when the import finishes.
+   * @throws `overloaded` if too many imports are running
+   */
+  async start(receive: () => Promise<ImportTask>): Promise<Started> {
+    if (this.#running >= concurrentImportsMax) throw new SoukError('overloaded', 'other imports are running')
+    this.#running += 1
+    try {
+      const { run, drop, previewFile: kept, ...about } = await receive()
+      const id = randomUUID()
+      const startedAt = new Date(this.#now()).toISOString()
+      const job = { id, state: 'reading', ...initialProgress, ...about, startedAt } as const
+      this.#set({ ...job, endedAt: null, answer: null, problem: null })
+      const ended = this.#runAndCleanUp(id, run, { drop, kept })
+      // Avoids an unhandled rejection. The job records the error for clients that poll.
+      ended.catch(() => undefined)
+      return { id, ended }
+    } catch (error) {
+      this.#running -= 1
+      throw error
+    }
+  }
+
+  /** Runs the job, then retains the file of a successful preview and deletes any other file. */
+  async #runAndCleanUp(
+    id: string,
+    run: ImportTask['run'],
+    { drop, kept }: { readonly drop: ImportTask['drop']; readonly kept: PreviewFile | undefined },
+  ): Promise<ImportResponse> {
+    try {
+      return await this.#run(id, run)
+    } finally {
+      if (kept !== undefined && this.#jobs.get(id)?.state === 'done') this.#files.keep(id, kept)
+      else await drop()
+    }
+  }
+
+  async #run(id: string, run: ImportTask['run']): Promise<ImportResponse> {
+    const end = (change: Partial<ImportJob>): void =>
+      this.#change(id, { ...change, endedAt: new Date(this.#now()).toISOString() })
+    try {
+      const answer = await run((progress) => this.#change(id, progress))
+      end({ state: 'done', answer })
+      return answer
+    } catch (error) {
+      end({ state: 'failed', problem: toProblemOrInternal(this.#logger, error, { import: id }).body })
+      throw error
+    } finally {
+      this.#running -= 1
+    }
+  }
+
+  #change(id: string, change: Partial<ImportJob>): void {
+    this.#set({ ...(this.#jobs.get(id) as ImportJob), ...change })
+  }
+
+  #set(job: ImportJob): void {
+    this.#jobs.set(job.id, job)
+    const finished = [...this.#jobs.values()].filter(({ endedAt }) => endedAt !== null)
+    for (const { id } of finished.slice(0, Math.max(0, this.#jobs.size - retainedImportJobsMax)))
+      this.#jobs.delete(id)
+    for (const listener of this.#listeners.get(job.id) ?? []) listener(job)
+  }
+}

@@ -1,0 +1,107 @@
+import { stringify } from 'csv-stringify/sync'
+import type { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { OrderPage, OrderRecord, OrderStep } from '../../node/shop/orders/order.ts'
+import { SoukError } from '../../node/util/errors.ts'
+import type { FileFormat } from '../common/responses.ts'
+import { formatPrice } from '../common/price.ts'
+import { orderExportPageMax } from '../common/limits.ts'
+import type { orderExportQuery } from '../common/request-schemas.ts'
+import type { AppContext } from '../context.ts'
+import { serializeOrder, staleHeaders } from '../common/serializers.ts'
+import { toOrderQuery } from './order-query.ts'
+import type { Currency } from '../../node/util/currencies.ts'
+
+/** `line` is undefined for an order that was canceled before its lines were committed. */
+type Row = {
+  readonly order: OrderRecord
+  readonly line: OrderRecord['lines'][number] | undefined
+  readonly price: (amount: number) => string
+}
+
+function findSteps({ history }: OrderRecord, step: OrderStep): OrderRecord['history'] {
+  return history.filter(({ status }) => status === step)
+}
+
+/** Joins the payment references of a step. There is usually just one. */
+function joinReferences(order: OrderRecord, step: OrderStep): string {
+  return findSteps(order, step)
+    .map(({ reference }) => reference)
+    .join(', ')
+}
+
+/** One row per order line, repeating the order's fields, so that a spreadsheet can filter and sum the rows. */
+const columns: { readonly [title: string]: (row: Row) => string | null | undefined } = {
+  Number: ({ order }) => order.number,
+  Id: ({ order }) => order.id,
+  User: ({ order }) => order.user,
+  Status: ({ order }) => order.status,
+  Reason: ({ order }) => order.reason,
+  'Created at': ({ order }) => order.createdAt,
+  'Placed at': ({ order }) => order.placedAt,
+  'Changed at': ({ order }) => order.history.at(-1)?.at,
+  Currency: ({ order }) => order.currency,
+  Total: ({ order, price }) => price(order.total),
+  'Line SKU': ({ line }) => line?.sku,
+  'Line title': ({ line }) => line?.title,
+  'Line quantity': ({ line }) => line && String(line.quantity),
+  'Line price': ({ line, price }) => line && price(line.unitPrice),
+  'Line total': ({ line, price }) => line && price(line.unitPrice * line.quantity),
+  'Contact name': ({ order }) => order.contact?.name,
+  'Contact e-mail': ({ order }) => order.contact?.email,
+  'Contact address': ({ order }) => order.contact?.address,
+  'Contact postal code': ({ order }) => order.contact?.postalCode,
+  'Contact city': ({ order }) => order.contact?.city,
+  'Contact region': ({ order }) => order.contact?.region,
+  'Contact country': ({ order }) => order.contact?.country,
+  'Contact phone': ({ order }) => order.contact?.phone,
+  Note: ({ order }) => order.note,
+  Carrier: ({ order }) => order.shipment?.carrier,
+  'Tracking number': ({ order }) => order.shipment?.tracking,
+  Payment: ({ order }) => order.payment,
+  'Paid at': ({ order }) => findSteps(order, 'paid')[0]?.at,
+  'Payment reference': ({ order }) => joinReferences(order, 'paid'),
+  'Refunded at': ({ order }) => findSteps(order, 'refunded')[0]?.at,
+  'Refund reference': ({ order }) => joinReferences(order, 'refunded'),
+}
+
+/** Escapes cells that start with =, +, - or @, to prevent CSV formula injection through names and notes. */
+function csvText(rows: string[][]): string {
+  return stringify(rows, { escape_formulas: true })
+}
+
+function toRows(order: OrderRecord, { digits }: Currency): string[][] {
+  const price = (amount: number): string => formatPrice(amount, digits)
+  const lines = order.lines.length === 0 ? [undefined] : order.lines
+  return lines.map((line) => Object.values(columns).map((cell) => cell({ order, line, price }) ?? ''))
+}
+
+function formatOrders(orders: readonly OrderRecord[], format: FileFormat, currency: Currency): string {
+  if (format === 'csv') return csvText(orders.flatMap((order) => toRows(order, currency)))
+  return orders.map((order) => `${JSON.stringify(serializeOrder(order, currency))}\n`).join('')
+}
+
+/**
+ * Streams the matching orders as CSV or JSON Lines. Either every page is a linearizable read, or the headers mark the file
+ * as stale. The first page is read before streaming starts, so its failure still gets an error response.
+ */
+export async function exportOrders(
+  shop: AppContext,
+  context: Context,
+  { format, ...query }: z.output<typeof orderExportQuery>,
+): Promise<Response> {
+  const filter = toOrderQuery({ ...query, limit: orderExportPageMax })
+  const first = await shop.node.orders.list(filter)
+  const texts = async function* (): AsyncGenerator<string> {
+    if (format === 'csv') yield csvText([Object.keys(columns)])
+    for (let page: OrderPage = first; ;) {
+      yield formatOrders(page.items, format, shop.node.catalog.currency())
+      if (page.next === null) return
+      page = await shop.node.orders.list({ ...filter, cursor: page.next })
+      // The headers are already sent and cannot mark the file as stale, so abort the download.
+      if (page.stale && !first.stale)
+        throw new SoukError('no-primary', 'the majority of the voters was lost during the export')
+    }
+  }
+  return shop.responses.file(context, 'orders', format, texts(), staleHeaders(first))
+}

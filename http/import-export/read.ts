@@ -1,0 +1,120 @@
+/** Phase 1 of an import: validates the file and spools its changes to disk, before the catalog is touched. */
+import { setImmediate } from 'node:timers/promises'
+import type { z } from 'zod'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import { productChangeSchema } from '../../node/shop/catalog/product.ts'
+import type { Currency } from '../../node/util/currencies.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { compiled } from '../../node/util/id-schemas.ts'
+import type { ImportJob } from '../common/response-schemas.ts'
+import { listFieldErrors, parseJson } from '../common/input.ts'
+import { importProductsMax } from '../common/limits.ts'
+import { productLine } from '../common/request-schemas.ts'
+import type { AppContext } from '../context.ts'
+import { toProductPatch } from './product-input.ts'
+import { changeSizeBytesMax } from './batches.ts'
+import type { ImportTally } from './batches.ts'
+import type { ProductLookup, LineChange, OnReject } from './csv/products.ts'
+import { readCsvProducts } from './csv/products.ts'
+import { readCsv } from './csv/records.ts'
+import { Spool, readLines } from './spool.ts'
+
+type Source = { readonly type: ImportJob['type']; readonly file: Spool }
+
+/** Yield to the event loop after this many products. */
+const productsPerTick = 100
+/** Well above the product size limit of 512 KiB. */
+const lineLengthMax = 2_000_000
+
+/** Yields the changes in file order. @throws `invalid-request` for a malformed file */
+async function* readChanges(
+  shop: AppContext,
+  { type, file }: Source,
+  tally: ImportTally,
+): AsyncGenerator<LineChange> {
+  const reject: OnReject = (rejected) => tally.reject(rejected)
+  const { catalog } = shop.node
+  const currency = catalog.currency()
+  if (type === 'application/jsonl')
+    return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, reject)
+  const current: ProductLookup = (handle) => {
+    const text = catalog.productJson(handle)
+    return text === null ? null : (JSON.parse(text) as Product)
+  }
+  const rows = await Spool.open()
+  try {
+    const reading = { currency: currency.code, digits: currency.digits, current }
+    const csv = await readCsv(file.chunks())
+    tally.ignoredColumns = csv.header.ignored
+    yield* readCsvProducts(csv, rows, reading, reject)
+  } finally {
+    await rows.close()
+  }
+}
+
+async function* readJsonLines(
+  lines: AsyncIterable<string>,
+  currency: Currency,
+  reject: OnReject,
+): AsyncGenerator<LineChange> {
+  const seen = new Set<string>()
+  let line = 0
+  for await (const raw of lines) {
+    line += 1
+    const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
+    if (text.trim() === '') continue
+    const change = parseJsonChange(text, currency)
+    if (typeof change === 'string') reject({ line, reason: change })
+    else if (seen.has(change.handle)) reject({ line, reason: 'the handle occurs twice in the file' })
+    else {
+      if (seen.size >= importProductsMax)
+        throw new SoukError('too-large', `an import has at most ${importProductsMax} products`)
+      seen.add(change.handle)
+      yield { line, change }
+    }
+  }
+}
+
+/** Returns the line's change, or an error message. */
+function parseJsonChange(text: string, currency: Currency): LineChange['change'] | string {
+  try {
+    const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
+    if (!parsed.success) return issueText(parsed.error)
+    const { handle, ...patch } = parsed.data
+    return { op: 'merge', handle, fields: toProductPatch(patch, currency) }
+  } catch (error) {
+    if (isSoukError(error)) return error.message
+    throw error
+  }
+}
+
+function issueText(error: z.ZodError): string {
+  const { path = '', message = 'not valid' } = listFieldErrors(error)[0] ?? {}
+  return path === '' ? message : `${path}: ${message}`
+}
+
+/** Writes the valid changes to `changes` as `[line, change]`, and reports their running count to `onProgress`. */
+export async function spoolChanges(
+  shop: AppContext,
+  source: Source,
+  changes: Spool,
+  tally: ImportTally,
+  onProgress: (count: number) => void,
+): Promise<void> {
+  let count = 0
+  for await (const { line, change } of readChanges(shop, source, tally)) {
+    const checked = compiled(productChangeSchema).safeParse(change)
+    const text = checked.success ? JSON.stringify([line, checked.data]) : ''
+    if (!checked.success) tally.reject({ line, reason: issueText(checked.error) })
+    else if (Buffer.byteLength(text) > changeSizeBytesMax)
+      tally.reject({ line, reason: 'the product is too large' })
+    else {
+      await changes.appendLine(text)
+      count += 1
+      if (count % productsPerTick !== 0) continue
+      onProgress(count)
+      await setImmediate()
+    }
+  }
+  onProgress(count)
+}

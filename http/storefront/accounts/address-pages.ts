@@ -1,0 +1,122 @@
+/** Storefront pages for an account's address book. */
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { Address, SavedAddress } from '../../../node/shop/accounts/account.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { isGuest, parseOrderId } from '../../../node/util/ids.ts'
+import type { Shopper } from '../../security/auth.ts'
+import { hasErrors } from '../../ui/fields.ts'
+import type { Errors, FormValues } from '../../ui/fields.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page, Visit } from '../../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../../ui/pages.ts'
+import { alert } from '../../ui/components.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { addressFields, addressHtml, validateAddress, addressToFormValues } from './address.ts'
+
+const addressBookPath = '/account/addresses'
+
+/** Renders the saved addresses with edit, delete and add controls. */
+export function addressList(words: Words, saved: readonly SavedAddress[]): Html {
+  return html`<ul class="addresses">
+      ${saved.map(
+        ({ id, ...address }) =>
+          html`<li>
+            ${addressHtml(words, address)}
+            <div class="toolbar">
+              <a href="${addressBookPath}/${id}">${words.say('address.edit')}</a>
+              <form method="post" action="${addressBookPath}/${id}/delete">
+                <button class="link">${words.say('address.delete')}</button>
+              </form>
+            </div>
+          </li>`,
+      )}
+    </ul>
+    <p><a role="button" class="secondary" href="${addressBookPath}/new">${words.say('address.add')}</a></p>`
+}
+
+type AddressForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string }
+
+function addressView(words: Words, id: string, { typed, errors = {}, message }: AddressForm): View {
+  const title = words.say('address.title')
+  const body = html`<article class="narrow">
+    <h1>${title}</h1>
+    ${alert(message ?? null)}
+    <form method="post" action="${addressBookPath}/${id}" novalidate>
+      ${addressFields(words, { typed, errors, optional: words.say('address.optional') })}
+      <button>${words.say('address.save')}</button>
+    </form>
+    <p><a href="/account">${words.say('address.back')}</a></p>
+  </article>`
+  return { title, body }
+}
+
+/** Returns the address of the order named by `?order=`, to prefill a new address. Empty without that parameter. */
+async function loadOrderAddress({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
+  const id = context.req.query('order')
+  if (id === undefined) return {}
+  const { order } = await shop.node.orders.get(parseOrderId(id), claims.user)
+  if (order.user !== claims.user) throw new SoukError('not-found', 'there is no such order')
+  const { email: _email, ...address } = order.contact ?? {}
+  return address
+}
+
+async function loadSavedAddress({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
+  const saved = await shop.node.addresses.list(claims.user)
+  const found = saved.find(({ id }) => id === context.req.param('address'))
+  if (found === undefined) throw new SoukError('not-found', 'there is no such address')
+  const { id: _id, ...address } = found
+  return address
+}
+
+/** Wraps a page handler so that guests and anonymous visitors are redirected to the login page. */
+function requireAccount(run: (visit: Visit, shopper: Shopper) => Promise<View | Response>) {
+  return async (visit: Visit): Promise<View | Response> => {
+    const { shop, shopper } = visit
+    if (shopper === null || isGuest(shopper.claims.user)) return seeOther(shop, '/log-on?next=/account')
+    return await run(visit, shopper)
+  }
+}
+
+async function saveAddress({ shop, context }: Visit, { claims }: Shopper): Promise<View | Response> {
+  const { words } = shop
+  const id = context.req.param('address') ?? ''
+  const typed = await readForm(context)
+  const { address, errors } = validateAddress(words, typed)
+  if (hasErrors(errors)) return { ...addressView(words, id, { typed, errors }), status: 422 }
+  try {
+    await shop.node.addresses.save(claims.user, { ...address, id })
+    return seeOther(shop, '/account')
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'conflict') throw error
+    return { ...addressView(words, id, { typed, message: words.say('address.many') }), status: 409 }
+  }
+}
+
+/** The pages that add, edit and delete a saved address. */
+export const addressPages: readonly Page[] = [
+  visitors.get(
+    `${addressBookPath}/new`,
+    requireAccount(async (visit, shopper) =>
+      // The id is generated with the form, so submitting it twice adds only one address.
+      addressView(visit.shop.words, randomUUID(), {
+        typed: addressToFormValues(await loadOrderAddress(visit, shopper)),
+      }),
+    ),
+  ),
+  visitors.get(
+    `${addressBookPath}/:address`,
+    requireAccount(async (visit, shopper) => {
+      const typed = addressToFormValues(await loadSavedAddress(visit, shopper))
+      return addressView(visit.shop.words, visit.context.req.param('address') ?? '', { typed })
+    }),
+  ),
+  visitors.post(`${addressBookPath}/:address`, requireAccount(saveAddress)),
+  visitors.post(
+    `${addressBookPath}/:address/delete`,
+    requireAccount(async ({ shop, context }, { claims }) => {
+      await shop.node.addresses.delete(claims.user, context.req.param('address') ?? '')
+      return seeOther(shop, '/account')
+    }),
+  ),
+]

@@ -1,0 +1,110 @@
+/** Form fields, validation and formatting of postal addresses. */
+import { html } from 'hono/html'
+import type { Address } from '../../../node/shop/accounts/account.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { field } from '../../ui/fields.ts'
+import type { Errors, FormState, FormValues } from '../../ui/fields.ts'
+import type { Html } from '../../ui/layout.ts'
+import type { Words } from '../../i18n/messages.ts'
+import {
+  countryName,
+  countryOptions,
+  hasPostalCode,
+  defaultCountry,
+  isCityFirst,
+  isCountry,
+} from './countries.ts'
+
+/** The maximum length of each field, in form order. Longer values would not fit on a shipping label. */
+const maxLengths = {
+  name: 100,
+  address: 300,
+  postalCode: 20,
+  city: 100,
+  region: 100,
+  country: 2,
+  phone: 40,
+} as const satisfies { [name in keyof Address]: number }
+type FieldName = keyof typeof maxLengths
+const fieldNames = Object.keys(maxLengths) as FieldName[]
+
+/** Deliberately loose: accepts digits with the separators that are common in any country. */
+const phonePattern = /^\+?[\d\s()/.-]{5,}$/
+
+function validateField(words: Words, name: FieldName, text: string, country: string): string | null {
+  const isRequired = name === 'postalCode' ? hasPostalCode(country) : name !== 'region' && name !== 'phone'
+  if (text === '') return isRequired ? words.say(`address.${name}Missing`) : null
+  if (text.length > maxLengths[name]) return words.say('address.tooLong', { length: maxLengths[name] })
+  if (name === 'country' && !isCountry(text)) return words.say('address.countryMissing')
+  if (name === 'phone' && !phonePattern.test(text)) return words.say('address.phoneWrong')
+  return null
+}
+
+/** Validates the submitted address fields. `errors` is empty when the address is valid. */
+export function validateAddress(words: Words, typed: FormValues): { address: Address; errors: Errors } {
+  const texts = Object.fromEntries(fieldNames.map((name) => [name, (typed[name] ?? '').trim()])) as Record<
+    FieldName,
+    string
+  >
+  const found = fieldNames.flatMap((name) => {
+    const error = validateField(words, name, texts[name], texts.country)
+    return error === null ? [] : [[name, error] as const]
+  })
+  const given = Object.entries(texts).filter(([, text]) => text !== '')
+  return { address: Object.fromEntries(given), errors: Object.fromEntries(found) }
+}
+
+/** Converts an address to form field values. */
+export function addressToFormValues(address: Address): FormValues {
+  return omitUndefined(address) as FormValues
+}
+
+/** Renders the input fields of an address, with their values and errors. */
+export function addressFields(words: Words, filled: FormState): Html {
+  const { typed } = filled
+  const text = (
+    name: FieldName,
+    autocomplete: string,
+    more: { isOptional?: boolean; rows?: number } = {},
+  ): Html =>
+    field(filled, {
+      name,
+      label: words.say(`address.${name}`),
+      autocomplete,
+      lengthMax: maxLengths[name],
+      ...more,
+    })
+  const country = field(filled, {
+    name: 'country',
+    label: words.say('address.country'),
+    autocomplete: 'country',
+    lengthMax: maxLengths.country,
+    options: countryOptions(words, typed['country'] ?? defaultCountry(words)),
+  })
+  return html`<div class="fields address">
+    ${country} ${text('name', 'name')} ${text('address', 'street-address', { rows: 2 })}
+    ${text('postalCode', 'postal-code')} ${text('city', 'address-level2')}
+    ${text('region', 'address-level1', { isOptional: true })} ${text('phone', 'tel', { isOptional: true })}
+  </div>`
+}
+
+/** Formats an address as the lines of a shipping label, in the order that its country uses. */
+export function addressLines(words: Words, given: Address): string[] {
+  const { name, address, postalCode, city, region, country } = given
+  const isLocal = country === defaultCountry(words)
+  const localityParts = isCityFirst(country ?? '')
+    ? [[city, region].filter(Boolean).join(', '), postalCode]
+    : [postalCode, city, region]
+  const lines = [
+    name,
+    ...(address ?? '').split('\n'),
+    localityParts.filter(Boolean).join(' '),
+    country === undefined || isLocal ? undefined : countryName(words, country),
+  ]
+  return lines.flatMap((line) => (line === undefined || line.trim() === '' ? [] : [line.trim()]))
+}
+
+/** Renders an address as an `<address>` element. */
+export function addressHtml(words: Words, address: Address): Html {
+  return html`<address>${addressLines(words, address).map((line) => html`${line}<br />`)}</address>`
+}

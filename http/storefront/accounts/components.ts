@@ -1,0 +1,60 @@
+/** Components shared by the login, registration and password forms. */
+import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
+import { itemCountCookie } from '../cart/item-count.ts'
+import { accountBody } from '../../common/request-schemas.ts'
+import { field } from '../../ui/fields.ts'
+import type { Errors, FormState } from '../../ui/fields.ts'
+import type { Html } from '../../ui/layout.ts'
+import type { Visit } from '../../ui/pages.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { bestEffort } from './prefill.ts'
+
+const passwordLengthMin = 8
+const passwordLengthMax = 200
+
+type PasswordField = { readonly name: string; readonly label: string; readonly isNew?: boolean }
+
+/** Renders a password input. With `isNew`, it adds the length hint and the `new-password` autocomplete token. */
+export function passwordField(
+  words: Words,
+  filled: FormState,
+  { name, label, isNew = false }: PasswordField,
+): Html {
+  return field(filled, {
+    name,
+    label,
+    type: 'password',
+    autocomplete: isNew ? 'new-password' : 'current-password',
+    lengthMax: passwordLengthMax,
+    ...(isNew ? { hint: words.say('entry.passwordHint', { length: passwordLengthMin }) } : {}),
+  })
+}
+
+/** Returns the validation message for a new password, or null if it is valid. */
+export function passwordError(words: Words, password = ''): string | null {
+  if (accountBody.shape.password.safeParse(password).success) return null
+  if (password.length > passwordLengthMax) return words.say('entry.passwordLong')
+  return words.say('entry.passwordShort', { length: passwordLengthMin })
+}
+
+/** Returns the validation message for an email, or null if it is valid. */
+export function emailError(words: Words, email = ''): string | null {
+  return accountBody.shape.email.safeParse(email).success ? null : words.say('entry.emailWrong')
+}
+
+/** Drops the fields whose message is null. */
+export function collectErrors(found: { readonly [name: string]: string | null }): Errors {
+  return Object.fromEntries(
+    Object.entries(found).filter((entry): entry is [string, string] => entry[1] !== null),
+  )
+}
+
+/** Returns the cookies to set after login: the session, and the item count of the merged cart if it loads in time. */
+export async function loginCookies(
+  { shop, context }: Visit,
+  { user, sessionsSince }: AuthenticatedUser,
+): Promise<string[]> {
+  const cart = await bestEffort(shop.node.carts.view(user.id))
+  const session = shop.auth.createSessionCookie(context, shop.tokens.issue(user.id, sessionsSince))
+  return cart === null ? [session] : [session, itemCountCookie(shop, context, cart)]
+}

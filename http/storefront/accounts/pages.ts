@@ -1,0 +1,229 @@
+/** Storefront pages for login, logout, registration and account management. */
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { SoukError } from '../../../node/util/errors.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { isGuest } from '../../../node/util/ids.ts'
+import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
+import { itemCountCookie } from '../cart/item-count.ts'
+import type { Shopper } from '../../security/auth.ts'
+import { checkForm } from '../../common/input.ts'
+import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../../common/request-schemas.ts'
+import { field, hasErrors } from '../../ui/fields.ts'
+import type { Errors, FormValues } from '../../ui/fields.ts'
+import { toQueryString } from '../../ui/format.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page, Visit } from '../../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../../ui/pages.ts'
+import { withProblemStatus } from '../../ui/problem-view.ts'
+import { alert, hidden } from '../../ui/components.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { addressList, addressPages } from './address-pages.ts'
+import { passwordResetPages } from './password-reset-pages.ts'
+import { prefillContact, savedAddresses } from './prefill.ts'
+import { loginCookies, emailError, collectErrors, passwordError, passwordField } from './components.ts'
+import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../../api/store/accounts.ts'
+
+/** Returns the message for an error that the shopper can correct in the form, or null for any other error. */
+function formErrorMessage(words: Words, { code }: SoukError): string | null {
+  switch (code) {
+    case 'unauthorized':
+      return words.say('entry.wrong')
+    case 'forbidden':
+      return words.say('account.passwordWrong')
+    case 'email-taken':
+      return words.say('entry.taken')
+    case 'too-many-requests':
+      return words.say('entry.often')
+    case 'conflict':
+      return words.say('account.changedMeanwhile')
+    case 'invalid-request':
+      return words.say('entry.incomplete')
+    default:
+      return null
+  }
+}
+
+async function withFormErrors(
+  words: Words,
+  work: () => Promise<Response>,
+  form: (message: string) => View | Promise<View>,
+): Promise<View | Response> {
+  try {
+    return await work()
+  } catch (error) {
+    const text = isSoukError(error) ? formErrorMessage(words, error) : null
+    if (!isSoukError(error) || text === null) throw error
+    return withProblemStatus(await form(text), error)
+  }
+}
+
+/** Returns `raw` if it is a local path, else `/`. Prevents an open redirect after login. */
+function safeRedirectPath(raw: string | undefined): string {
+  return raw !== undefined && /^\/(?![/\\])[^\s\\]*$/.test(raw) ? raw : '/'
+}
+
+type AuthFormKind = 'log-on' | 'register'
+type AuthForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string | null }
+
+function authView(words: Words, kind: AuthFormKind, { typed, errors = {}, message = null }: AuthForm): View {
+  const isNew = kind === 'register'
+  const title = words.say(isNew ? 'entry.register' : 'entry.logOn')
+  const next = safeRedirectPath(typed['next'])
+  const filled = { typed, errors, optional: words.say('address.optional') }
+  const other = isNew
+    ? html`<a href="/log-on${toQueryString({ next })}">${words.say('entry.logOn')}</a>`
+    : html`<a href="/register${toQueryString({ next })}">${words.say('entry.register')}</a>`
+  const name = { name: 'name', label: words.say('entry.name'), autocomplete: 'name', lengthMax: 200 }
+  const email = { name: 'email', label: words.say('entry.email'), autocomplete: 'email', lengthMax: 254 }
+  const body = html`<article class="narrow">
+    <h1>${title}</h1>
+    ${alert(message)}
+    <form method="post" action="/${kind}" novalidate>
+      ${hidden({ next, key: randomUUID() })} ${isNew ? field(filled, { ...name, isOptional: true }) : ''}
+      ${field(filled, { ...email, type: 'email' })}
+      ${passwordField(words, filled, { name: 'password', label: words.say('entry.password'), isNew })}
+      <button>${title}</button>
+    </form>
+    ${isNew ? '' : html`<p><a href="/forgot">${words.say('forgot.title')}</a></p>`}
+    <p>${words.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link: other })}</p>
+    <p><small>${words.say('entry.cartComes')}</small></p>
+  </article>`
+  return { title, body }
+}
+
+function validateRegistration(words: Words, { email, password }: FormValues): Errors {
+  return collectErrors({ email: emailError(words, email), password: passwordError(words, password) })
+}
+
+function authPages(
+  kind: AuthFormKind,
+  validate: (words: Words, typed: FormValues) => Errors,
+  authenticate: (visit: Visit, typed: FormValues) => Promise<AuthenticatedUser>,
+): Page[] {
+  return [
+    visitors.get(`/${kind}`, async ({ shop, context, shopper }) => {
+      const { next = '/', ended } = context.req.query()
+      const { name = '', email = '' } = shopper === null ? {} : await prefillContact(shop, shopper)
+      const message = ended === 'true' ? shop.words.say('entry.ended') : null
+      return authView(shop.words, kind, { typed: { next, name, email }, message })
+    }),
+    visitors.post(`/${kind}`, async (visit) => {
+      const { shop, context } = visit
+      const { words } = shop
+      const typed = await readForm(context)
+      const errors = validate(words, typed)
+      if (hasErrors(errors)) return { ...authView(words, kind, { typed, errors }), status: 400 }
+      const submit = async (): Promise<Response> => {
+        const cookies = await loginCookies(visit, await authenticate(visit, typed))
+        return seeOther(shop, safeRedirectPath(typed['next']), ...cookies)
+      }
+      return await withFormErrors(words, submit, (message) => authView(words, kind, { typed, message }))
+    }),
+  ]
+}
+
+async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''): Promise<View> {
+  const { words } = shop
+  const filled = { typed: {}, optional: '' }
+  const password = (name: string, label: string, isNew = false): Html =>
+    passwordField(words, filled, { name, label, isNew })
+  const { email = '' } = await prefillContact(shop, shopper)
+  // The hidden username lets password managers match the password to the account.
+  const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
+  const body = html`<article class="narrow account">
+    <h1>${words.say('account.title')}</h1>
+    <form class="whose" method="post" action="/log-off">
+      <span>${email}</span> <button class="link">${words.say('frame.logOff')}</button>
+    </form>
+    ${message}
+    <h2>${words.say('account.addresses')}</h2>
+    ${addressList(words, await savedAddresses(shop, shopper))}
+    <h2>${words.say('account.password')}</h2>
+    <form method="post" action="/account/password">
+      ${usernameField} ${password('current', words.say('account.passwordNow'))}
+      ${password('password', words.say('account.passwordNew'), true)}
+      <button>${words.say('account.passwordChange')}</button>
+      <small>${words.say('account.passwordText')}</small>
+    </form>
+    <h2>${words.say('account.devices')}</h2>
+    <form method="post" action="/account/log-off">
+      <button class="secondary">${words.say('account.logOffAll')}</button>
+      <small>${words.say('account.logOffAllText')}</small>
+    </form>
+    <h2>${words.say('account.delete')}</h2>
+    <form method="post" action="/account/delete">
+      ${usernameField}
+      ${passwordField(words, filled, { name: 'password', label: words.say('entry.password') })}
+      <button class="secondary">${words.say('account.deleteDo')}</button>
+      <small>${words.say('account.deleteText')}</small>
+    </form>
+  </article>`
+  return { title: words.say('account.title'), body }
+}
+
+function hasAccount(shopper: Shopper | null): shopper is Shopper {
+  return shopper !== null && !isGuest(shopper.claims.user)
+}
+
+function accountForm(
+  path: string,
+  run: (visit: Visit, shopper: Shopper, typed: FormValues) => Promise<Response>,
+): Page {
+  return visitors.post(path, async (visit) => {
+    const { shop, context, shopper } = visit
+    // These forms end the session, so a resubmission after a lost response arrives logged out.
+    if (!hasAccount(shopper)) return seeOther(shop, '/log-on?next=/account&ended=true')
+    const typed = await readForm(context)
+    const work = async (): Promise<Response> => await run(visit, shopper, typed)
+    return await withFormErrors(shop.words, work, (message) => accountView(visit, shopper, alert(message)))
+  })
+}
+
+function loggedOutResponse({ shop, context }: Visit): Response {
+  return seeOther(
+    shop,
+    '/',
+    shop.auth.createSessionCookie(context, null),
+    itemCountCookie(shop, context, { items: [] }),
+  )
+}
+
+/** All storefront pages for accounts, including password reset and the address book. */
+export const accountPages: readonly Page[] = [
+  ...authPages(
+    'log-on',
+    () => ({}),
+    async ({ shop, context }, typed) => logIn(shop, context, checkForm(loginBody, typed)),
+  ),
+  ...authPages('register', validateRegistration, async ({ shop, context }, { key, name = '', ...typed }) => {
+    const account = name.trim() === '' ? typed : { ...typed, name }
+    return await register(shop, context, checkForm(accountBody, account), key)
+  }),
+  visitors.post('/log-off', (visit) => {
+    const { shop, shopper } = visit
+    if (shopper !== null) shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
+    return loggedOutResponse(visit)
+  }),
+  visitors.get('/account', async (visit) => {
+    const { shop, context, shopper } = visit
+    if (!hasAccount(shopper)) return seeOther(shop, '/log-on?next=/account')
+    const isChanged = context.req.query('changed') === 'password'
+    const notice = html`<p class="notice" role="status">${shop.words.say('account.passwordChanged')}</p>`
+    return await accountView(visit, shopper, isChanged ? notice : '')
+  }),
+  accountForm('/account/password', async ({ shop, context }, { claims }, typed) => {
+    const session = await changePassword(shop, context, claims.user, checkForm(passwordBody, typed))
+    return seeOther(shop, '/account?changed=password', shop.auth.createSessionCookie(context, session))
+  }),
+  accountForm('/account/log-off', async (visit, { claims }) => {
+    await logOutEverywhere(visit.shop, claims)
+    return loggedOutResponse(visit)
+  }),
+  accountForm('/account/delete', async (visit, { claims }, typed) => {
+    await deleteAccount(visit.shop, visit.context, claims.user, checkForm(deleteAccountBody, typed))
+    return loggedOutResponse(visit)
+  }),
+  ...passwordResetPages,
+  ...addressPages,
+]

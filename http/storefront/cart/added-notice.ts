@@ -1,0 +1,43 @@
+/** HTML fragments that the cart script shows after "Add to cart", without leaving the page. */
+import { html } from 'hono/html'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import type { Sku } from '../../../node/util/ids.ts'
+import { productImage } from '../../ui/image.ts'
+import type { Html } from '../../ui/layout.ts'
+import type { AppContext } from '../../context.ts'
+
+async function noticeFragment({ responses: answers, words }: AppContext, content: Html): Promise<Response> {
+  const text = await html`<div class="added">
+    ${content}
+    <button class="close" type="button" aria-label="${words.say('cart.close')}">×</button>
+  </div>`
+  return answers.html(text.toString())
+}
+
+/** Responds with the fragment that confirms an addition to the cart. */
+export async function addedNotice(
+  shop: AppContext,
+  cart: CartView,
+  sku: Sku,
+  quantity: number,
+): Promise<Response> {
+  const { words } = shop
+  const item = cart.items.find((one) => one.sku === sku)
+  const title = item?.title ?? sku
+  const content = html`${productImage(item?.image, title, '', 'thumbnail')}
+    <p>
+      <strong>${words.say('cart.added')}</strong><br />
+      ${quantity} × ${title}<br />
+      <small>${words.say('cart.totalNow', { total: words.money(cart.total, cart.currency) })}</small>
+    </p>
+    <div class="next">
+      <a role="button" class="secondary outline" href="/cart">${words.say('cart.show')}</a>
+      <a role="button" href="/checkout">${words.say('cart.checkout')}</a>
+    </div>`
+  return await noticeFragment(shop, content)
+}
+
+/** Responds with the fragment that explains why an addition failed. */
+export async function addFailedNotice(shop: AppContext, text: string): Promise<Response> {
+  return await noticeFragment(shop, html`<p class="wrong">${text}</p>`)
+}

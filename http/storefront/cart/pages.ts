@@ -1,0 +1,301 @@
+/** The shopping cart page and its forms. */
+import { randomUUID } from 'node:crypto'
+import type { Context } from 'hono'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import { quantityMax } from '../../../node/shop/carts/cart.ts'
+import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { skuSchema } from '../../../node/util/id-schemas.ts'
+import { createGuest } from '../../api/store/accounts.ts'
+import type { Shopper } from '../../security/auth.ts'
+import { resolveSku } from '../catalog/product-page.ts'
+import { check } from '../../common/input.ts'
+import { keyField } from '../../common/request-schemas.ts'
+import { productImage } from '../../ui/image.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { renderStorefront, readForm, seeOther, visitors } from '../../ui/pages.ts'
+import { alert, hidden } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { addedNotice, addFailedNotice } from './added-notice.ts'
+import { itemCountCookie } from './item-count.ts'
+import { changeCart, deriveIdempotencyKey, quantityChange } from '../../api/store/cart.ts'
+
+/** Parses a quantity field to a number, or to null if it is not one to three digits. */
+const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
+const addForm = z.object({ key: keyField, sku: skuSchema, quantity })
+const changeForm = addForm.extend({
+  /** Set by the plus and minus buttons, which work without JavaScript. */
+  step: z
+    .enum(['1', '-1'])
+    .transform((text) => Number(text))
+    .optional(),
+  remove: z.literal('true').optional(),
+  /** The line's previous title and quantity (`was`), for the status message and for undoing a removal. */
+  title: z.string().max(1_100).default(''),
+  was: z.string().max(9).default(''),
+})
+
+/** Wraps `content` in a form that updates the cart in place with htmx. Enter submits with the first button. */
+function cartChangeForm(content: Html): Html {
+  return html`<form
+    class="change"
+    method="post"
+    action="/cart/change"
+    autocomplete="off"
+    hx-post="/cart/change"
+    hx-trigger="change, submit"
+    hx-sync="#cart:queue all"
+    hx-target="#cart"
+    hx-select="#cart"
+    hx-swap="outerMorph"
+  >
+    ${content}
+  </form>`
+}
+
+function quantityField(words: Words, { sku, title, quantity: count, forSale }: CartItemView): Html {
+  const id = encodeURIComponent(sku)
+  const step = (value: string, sign: string, label: string): Html =>
+    html`<button id="step${value}-${id}" class="step" name="step" value="${value}" aria-label="${label}">
+      ${sign}
+    </button>`
+  const stepper = html`<button class="apply">${words.say('cart.apply')}</button>
+    ${step('-1', '−', words.say('cart.less', { title }))}
+    <input
+      id="quantity-${id}"
+      type="number"
+      name="quantity"
+      value="${count}"
+      min="0"
+      max="${quantityMax}"
+      required
+      aria-label="${words.say('cart.quantityOf', { title })}"
+    />
+    ${step('1', '+', words.say('cart.more', { title }))}`
+  return cartChangeForm(
+    html`${hidden({ key: randomUUID(), sku, title, was: String(count) })}
+      ${forSale ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
+      <button
+        id="remove-${id}"
+        class="link"
+        name="remove"
+        value="true"
+        formnovalidate
+        aria-label="${words.say('cart.removeItem', { title })}"
+      >
+        ${words.say('cart.remove')}
+      </button>`,
+  )
+}
+
+function itemRow(words: Words, item: CartItemView, currency: string): Html {
+  const { sku, title, forSale, previousPrice } = item
+  const was = previousPrice === undefined ? null : words.money(previousPrice, currency)
+  const remark = forSale ? was !== null && words.say('cart.priceWas', { price: was }) : words.say('cart.gone')
+  const href = `/products/${encodeURIComponent(item.handle)}`
+  return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="gone"')}>
+    <a class="thumb" href="${href}" tabindex="-1" aria-hidden="true"
+      >${productImage(item.image, title, '', 'thumbnail')}</a
+    >
+    <div class="what">
+      <a href="${href}">${title}</a>
+      <small>${words.say('cart.each', { price: words.money(item.unitPrice, currency) })}</small>
+      ${remark === false ? '' : html`<small class="remark">${remark}</small>`}
+    </div>
+    ${quantityField(words, item)}
+    <strong class="sum">${words.money(item.lineTotal, currency)}</strong>
+  </li>`
+}
+
+function notices(words: Words, { complete, merged, ordering, items }: CartView): Html {
+  const notice = (text: Html | string): Html => html`<p class="notice">${text}</p>`
+  const findTitle = (sku: string): string => items.find((item) => item.sku === sku)?.title ?? sku
+  const listed = (some: readonly { sku: string; quantity: number }[]): string =>
+    some.map(({ sku, quantity: count }) => `${count} × ${findTitle(sku)}`).join(', ')
+  return html`${complete ? '' : notice(words.say('cart.incomplete'))}
+  ${merged.length === 0 ? '' : notice(words.say('cart.merged', { items: listed(merged) }))}
+  ${ordering.map(({ order, items: ordered }) => {
+    const link = html`<a href="/orders/${order}">${words.say('cart.orderingLink')}</a>`
+    return notice(words.write('cart.ordering', { items: listed(ordered), link }))
+  })}`
+}
+
+function emptyCart(words: Words): Html {
+  return html`<p>${words.say('cart.empty')}</p>
+    <p><a role="button" href="/">${words.say('cart.look')}</a></p>`
+}
+
+function cartList(words: Words, { items, total, currency }: CartView): Html {
+  const isForSale = items.every(({ forSale }) => forSale)
+  return html`<ul class="cart">
+      ${items.map((item) => itemRow(words, item, currency))}
+    </ul>
+    <div class="cart-end">
+      <p>${words.say('cart.total')} <strong id="total">${words.money(total, currency)}</strong></p>
+      ${
+        isForSale
+          ? html`<a role="button" id="checkout" href="/checkout">${words.say('cart.checkout')}</a>`
+          : html`<p class="remark">${words.say('cart.goneFirst')}</p>`
+      }
+      <a href="/">${words.say('cart.look')}</a>
+    </div>`
+}
+
+type CartMessages = {
+  readonly error?: Html | string
+  /** Announces the change to screen readers. */
+  readonly done?: Html | string
+}
+
+function cartView(words: Words, cart: CartView, { error: wrong, done = '' }: CartMessages = {}): View {
+  const body = html`<section id="cart">
+    <h1 tabindex="-1">${words.say('cart.title')}</h1>
+    <div class="said" role="status">${done}</div>
+    ${alert(wrong ?? null)} ${notices(words, cart)}
+    ${cart.items.length === 0 ? emptyCart(words) : cartList(words, cart)}
+  </section>`
+  return { title: words.say('cart.title'), body }
+}
+
+/** Returns the shopper-facing message for a cart error, or null if the error gets the generic error page. */
+function cartErrorMessage(words: Words, { code }: SoukError): string | null {
+  switch (code) {
+    case 'not-for-sale':
+    case 'not-found':
+      return words.say('cart.notForSale')
+    case 'too-large':
+      return words.say('cart.full')
+    case 'invalid-request':
+      return words.say('cart.quantityWrong', { max: quantityMax })
+    default:
+      return null
+  }
+}
+
+/** Returns whether htmx or the cart script sent the request and expects an HTML fragment. */
+function wantsFragment(context: Context): boolean {
+  return context.req.header('hx-request') === 'true'
+}
+
+type CartFormRequest<Form> = {
+  readonly shop: AppContext
+  readonly context: Context
+  readonly shopper: Shopper
+  readonly form: Form
+}
+type CartFormResult = { readonly cart: CartView; readonly response: View | Response }
+
+/** Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session. */
+function cartForm<Form extends z.ZodType>(
+  path: string,
+  schema: Form,
+  run: (request: CartFormRequest<z.output<Form>>) => Promise<CartFormResult>,
+): Page {
+  return visitors.post(path, async ({ shop, context, shopper: known }) => {
+    const chosen = resolveSku(shop, await readForm(context))
+    if ('page' in chosen) return seeOther(shop, chosen.page)
+    const form = check(schema, chosen.fields, 'form')
+    const shopper = known ?? (await guestSession(shop, context))
+    const { cart, response: made } = await run({ shop, context, shopper, form })
+    const response = await renderStorefront(shop, shopper, made)
+    response.headers.append('Set-Cookie', itemCountCookie(shop, context, cart))
+    if (known === null) response.headers.append('Set-Cookie', shop.auth.createSessionCookie(context, shopper))
+    return response
+  })
+}
+
+async function guestSession(shop: AppContext, context: Context): Promise<Shopper> {
+  const { user, sessionsSince } = await createGuest(shop, context)
+  return shop.tokens.issue(user.id, sessionsSince)
+}
+
+/** Renders the unchanged cart with an error message. Rethrows errors that have no such message. */
+async function cartErrorResult(
+  { shop, context, shopper }: CartFormRequest<unknown>,
+  error: unknown,
+  renderFragment: (view: View, text: string) => View | Promise<Response>,
+): Promise<CartFormResult> {
+  const text = isSoukError(error) ? cartErrorMessage(shop.words, error) : null
+  if (text === null) throw error
+  const cart = await shop.node.carts.view(shopper.claims.user)
+  const view = cartView(shop.words, cart, { error: text })
+  if (wantsFragment(context)) return { cart, response: await renderFragment(view, text) }
+  const status = isSoukError(error) && error.code === 'invalid-request' ? 400 : 409
+  return { cart, response: { ...view, status } }
+}
+
+/** @throws `invalid-request` */
+function requireQuantity(typed: number | null, min: number): number {
+  if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a number of items')
+  return typed
+}
+
+async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<CartFormResult> {
+  const { shop, context, shopper, form } = request
+  try {
+    const count = requireQuantity(form.quantity, 1)
+    const change = { kind: 'add', sku: form.sku, quantity: count } as const
+    const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
+    const answer = wantsFragment(context)
+      ? await addedNotice(shop, cart, form.sku, count)
+      : seeOther(shop, '/cart')
+    return { cart, response: answer }
+  } catch (error) {
+    return await cartErrorResult(request, error, (_view, text) => addFailedNotice(shop, text))
+  }
+}
+
+/** Describes the change. After a removal it adds an undo button. */
+function changedText(words: Words, cart: CartView, { sku, title, was }: z.output<typeof changeForm>): Html {
+  const total = words.money(cart.total, cart.currency)
+  const item = cart.items.find((one) => one.sku === sku)
+  if (item !== undefined)
+    return html`${words.say('cart.changed', { title: item.title, quantity: item.quantity, total })}`
+  const quantity = String(Math.min(Number(was) || 1, quantityMax))
+  const back = cartChangeForm(
+    html`${hidden({ key: randomUUID(), sku, title, was: '0', quantity })}
+      <button class="link" id="put-back">${words.say('cart.putBack')}</button>`,
+  )
+  return html`<span>${words.say('cart.removed', { title, total })}</span> ${back}`
+}
+
+async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
+  const { shop, context, shopper, form } = request
+  const { key, sku, quantity: typed, step = 0, remove } = form
+  try {
+    const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
+    // The form is resubmitted with the same key on every edit, so the idempotency key must include the quantity.
+    const idempotencyKey = deriveIdempotencyKey(key, String(count))
+    const user = shopper.claims.user
+    const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), idempotencyKey)
+    const done = changedText(shop.words, cart, form)
+    return {
+      cart,
+      response: wantsFragment(context) ? cartView(shop.words, cart, { done }) : seeOther(shop, '/cart'),
+    }
+  } catch (error) {
+    return await cartErrorResult(request, error, (view) => view)
+  }
+}
+
+/** The `/cart` page and the routes of its forms. */
+export const cartPages: readonly Page[] = [
+  visitors.get('/cart', async ({ shop, context, shopper }) => {
+    const { words } = shop
+    if (shopper === null)
+      return {
+        title: words.say('cart.title'),
+        body: html`<h1>${words.say('cart.title')}</h1>
+          ${emptyCart(words)}`,
+      }
+    const cart = await shop.node.carts.view(shopper.claims.user)
+    const leftOut = context.req.query('missing') === 'true'
+    const view = cartView(words, cart, leftOut ? { error: words.say('cart.leftOut') } : {})
+    return { ...view, headers: { 'Set-Cookie': itemCountCookie(shop, context, cart) } }
+  }),
+  cartForm('/cart/items', addForm, add),
+  cartForm('/cart/change', changeForm, change),
+]

@@ -1,0 +1,154 @@
+/** Facet filters for product lists, shared by the storefront and the admin UI. */
+import { html, raw } from 'hono/html'
+import type { z } from '@hono/zod-openapi'
+import type { FacetCount, ProductFacets } from '../../../node/shop/catalog/queries.ts'
+import { formatPrice, parsePrice } from '../../common/price.ts'
+import { invalidRequest } from '../../common/input.ts'
+import type { productsQuery } from '../../common/request-schemas.ts'
+import { toQueryString } from '../../ui/format.ts'
+import type { Html } from '../../ui/layout.ts'
+import { hidden } from '../../ui/components.ts'
+import type { Words } from '../../i18n/messages.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+
+/** The active filters, as URL query parameters. */
+export type Filter = { readonly [name: string]: string }
+/** What the facet menus need to render their links. */
+export type FacetPanel = {
+  readonly path: string
+  readonly filter: Filter
+  readonly currency: Currency
+  readonly words: Words
+}
+type Facet = 'category' | 'vendor' | 'tag'
+
+/** Returns the filters of a query, without pagination, for use in links. */
+export function toFilter(query: z.output<typeof productsQuery>): Filter {
+  const { limit: _limit, cursor: _cursor, facets: _facets, nearest: _nearest, ...filters } = query
+  const given = Object.entries(filters).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
+}
+
+/** Returns a URL's non-empty query parameters, with the typed prices `from` and `to` converted to minor units. */
+export function parseFilterParams(url: string, currency: Currency): { [name: string]: string } {
+  const given = [...new URL(url).searchParams].filter(([, value]) => value !== '')
+  const { from, to, ...rest } = Object.fromEntries(given)
+  return {
+    ...rest,
+    ...(from === undefined ? {} : { minPrice: parseMinorUnits('from', from, currency) }),
+    ...(to === undefined ? {} : { maxPrice: parseMinorUnits('to', to, currency) }),
+  }
+}
+
+/** Accepts both `$1,000.50` and `1.000,50 €`. */
+function parseMinorUnits(name: string, text: string, { digits }: Currency): string {
+  const plain = text.replace(/[\s\p{Sc}]/gu, '')
+  // A separator before three digits groups thousands, unless the currency has three decimals.
+  const whole = digits === 3 ? plain : plain.replace(/[.,](?=\d{3}(?!\d))/g, '')
+  const amount = parsePrice(whole.replace(',', '.'), digits)
+  if (typeof amount === 'number') return String(amount)
+  throw invalidRequest(`${name}: ${amount}`, [{ path: name, message: amount }])
+}
+
+/** Renders a link that toggles a filter value. */
+function filterLink(
+  { path, filter }: FacetPanel,
+  change: { readonly [name: string]: string },
+  label: string,
+  count: number | null,
+): Html {
+  const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
+  const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
+  return html`<li>
+    <a
+      href="${path}${toQueryString({ ...filter, ...(isCurrent ? none : change) })}"
+      ${isCurrent ? raw('aria-current="true"') : ''}
+    >
+      <span>${label}</span>${count === null ? '' : html`<small>${count}</small>`}
+    </a>
+  </li>`
+}
+
+/** Collapsed, so keyboard users reach the products quickly. The shared `name` keeps at most one menu open. */
+function menu(title: string, choices: Html): Html {
+  return html`<details class="facet" name="facet">
+    <summary>${title}</summary>
+    <div class="choices">${choices}</div>
+  </details>`
+}
+
+function facetMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]): Html | '' {
+  if (counts.length === 0) return ''
+  const { words } = panel
+  return menu(
+    words.say(`catalog.${name}`),
+    html`<ul>
+      ${filterLink(panel, { [name]: '' }, words.say('catalog.any'), null)}
+      ${counts.map(({ name: value, count }) => filterLink(panel, { [name]: value }, value, count))}
+    </ul>`,
+  )
+}
+
+function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' {
+  const { path, currency, words } = panel
+  const { minPrice, maxPrice, ...others } = panel.filter
+  if (price === null && minPrice === undefined && maxPrice === undefined) return ''
+  const bands = (price?.bands ?? []).map(({ count, ...band }) => {
+    const [from, to] = [words.money(band.minPrice, currency.code), words.money(band.maxPrice, currency.code)]
+    const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
+    return filterLink(panel, range, from === to ? from : `${from} – ${to}`, count)
+  })
+  const field = (name: string, label: string, placeholder: string, amount: string | undefined): Html =>
+    html`<input
+      name="${name}"
+      inputmode="decimal"
+      placeholder="${placeholder}"
+      aria-label="${label}"
+      value="${amount === undefined ? '' : formatPrice(Number(amount), currency.digits)}"
+    />`
+  return menu(
+    words.say('catalog.price'),
+    html`<ul>
+        ${bands}
+      </ul>
+      <form class="price-range" method="get" action="${path}">
+        ${hidden(others)}
+        ${field('from', words.say('catalog.priceFrom'), words.say('catalog.from'), minPrice)}
+        ${field('to', words.say('catalog.priceTo'), words.say('catalog.to'), maxPrice)}
+        <button class="secondary outline">${words.say('catalog.go')}</button>
+      </form>`,
+  )
+}
+
+/** Renders the category, price, vendor and tag menus. */
+export function facetPanel(panel: FacetPanel, facets: ProductFacets): Html {
+  return html`${facetMenu(panel, 'category', facets.category)} ${priceMenu(panel, facets.price)}
+  ${facetMenu(panel, 'vendor', facets.vendor)} ${facetMenu(panel, 'tag', facets.tag)}`
+}
+
+function priceRange({ filter: { minPrice, maxPrice }, currency, words }: FacetPanel): string | undefined {
+  const money = (amount: string): string => words.money(Number(amount), currency.code)
+  if (minPrice === undefined)
+    return maxPrice === undefined ? undefined : words.say('catalog.upTo', { price: money(maxPrice) })
+  if (maxPrice === undefined) return words.say('catalog.over', { price: money(minPrice) })
+  return `${money(minPrice)} – ${money(maxPrice)}`
+}
+
+/** Renders the active filters, each as a link that removes it. */
+export function activeFilters(panel: FacetPanel): Html | '' {
+  const { path, filter, words } = panel
+  const { category, vendor, tag } = filter
+  const made = Object.entries({ category, vendor, tag, price: priceRange(panel) })
+  if (made.every(([, text]) => text === undefined)) return ''
+  return html`<p class="chosen">
+    ${made.map(([name, text]) => {
+      if (text === undefined) return ''
+      const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
+      return html`<a
+        href="${path}${toQueryString({ ...filter, ...none })}"
+        aria-label="${words.say('catalog.without', { choice: text })}"
+        >${text} ×</a
+      > `
+    })}
+  </p>`
+}

@@ -1,0 +1,171 @@
+/** The product detail page. The server resolves the variant, so the page also works without JavaScript. */
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { singleVariantTitle } from '../../../node/shop/catalog/product.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { parseHandle } from '../../../node/util/ids.ts'
+import { toQueryString, safeDescription } from '../../ui/format.ts'
+import { productImage } from '../../ui/image.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Visit } from '../../ui/pages.ts'
+import { alert, hidden } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { selectVariant, findVariantImage, formatSelection } from './options.ts'
+import type { VariantSelection, OptionChoice } from './options.ts'
+import { activeProduct, isActive } from '../../api/store/catalog.ts'
+
+const productPath = (handle: string): string => `/products/${encodeURIComponent(handle)}`
+
+function radio(
+  name: string,
+  value: string,
+  isChosen: boolean,
+  more: Html | '' = '',
+  content: Html | string = value,
+): Html {
+  return html`<label>
+    <input type="radio" name="${name}" value="${value}" ${isChosen ? raw('checked') : ''} ${more} required />
+    <span>${content}</span>
+  </label>`
+}
+
+function optionChoice(words: Words, { name, field, values }: OptionChoice): Html {
+  const missing = html` <small>${words.say('product.missing')}</small>`
+  return html`<fieldset class="option">
+    <legend>${name}</legend>
+    ${values.map(({ value, isChosen, isThere }) =>
+      radio(
+        field,
+        value,
+        isChosen,
+        isThere ? '' : raw('disabled'),
+        isThere ? value : html`${value}${missing}`,
+      ),
+    )}
+  </fieldset>`
+}
+
+function variantChoice(words: Words, product: Product, { variant, options }: VariantSelection): Html {
+  if (product.variants.length === 1) return html`${hidden({ sku: variant.sku })}`
+  if (options !== null)
+    return html`${hidden({ product: product.handle })} ${options.map((option) => optionChoice(words, option))}`
+  return html`<fieldset class="option">
+    <legend>${words.say('product.choose')}</legend>
+    ${product.variants.map(({ sku, title }) => radio('sku', sku, sku === variant.sku, '', title || sku))}
+  </fieldset>`
+}
+
+/** With JavaScript, changing an option updates price and image at once. Without it, the variant is resolved on submit. */
+function buyForm(words: Words, product: Product, chosen: VariantSelection, quantity = '1'): Html {
+  const path = productPath(product.handle)
+  const { price } = chosen.variant
+  return html`<p class="price" aria-live="polite">${words.money(price.amount, price.currency)}</p>
+    <form class="add" method="post" action="/cart/items" autocomplete="off">
+      <div
+        class="options"
+        hx-get="${path}"
+        hx-trigger="change"
+        hx-sync="this:replace"
+        hx-include="closest form"
+        hx-target="#product"
+        hx-select="#product"
+        hx-swap="outerMorph"
+      >
+        ${variantChoice(words, product, chosen)}
+      </div>
+      ${hidden({ key: randomUUID() })}
+      <div class="buy">
+        <input
+          type="number"
+          name="quantity"
+          value="${quantity}"
+          min="1"
+          max="999"
+          hx-morph-skip
+          required
+          aria-label="${words.say('product.quantity')}"
+        />
+        <button id="add">${words.say('product.add')}</button>
+      </div>
+    </form>`
+}
+
+function substitutionMessage(
+  words: Words,
+  product: Product,
+  chosen: VariantSelection,
+  query: { [name: string]: string },
+): string | null {
+  if (chosen.isExact) return null
+  const { title, sku } = chosen.variant
+  const wanted = formatSelection(product, query) || (query['sku'] ?? '')
+  const instead = ['', singleVariantTitle].includes(title) ? sku : title
+  return words.say('product.adjusted', { wanted, instead })
+}
+
+/** Renders a product with the variant that the query selects. @throws `not-found` */
+export function productPage({ shop, context }: Visit): View {
+  const { words } = shop
+  const product = JSON.parse(activeProduct(shop, context)) as Product
+  const { handle, title, category, tags, vendor } = product
+  const query = context.req.query()
+  const chosen = selectVariant(product, query)
+  const image = findVariantImage(product, chosen.variant)
+  const others = product.images.filter((one) => one !== image)
+  const body = html`<nav class="crumbs" aria-label="${words.say('product.crumbs')}">
+      <ul>
+        <li><a href="/">${words.say('catalog.home')}</a></li>
+        ${category === '' ? '' : html`<li><a href="/${toQueryString({ category })}">${category}</a></li>`}
+      </ul>
+    </nav>
+    <article class="product" id="product">
+      <div class="product-images">
+        ${productImage(image?.src, title, image?.alt || title, 'page')}
+        ${others.map(({ src, alt }) => productImage(src, title, alt))}
+      </div>
+      <div>
+        <hgroup>
+          <h1>${title}</h1>
+          ${vendor === '' ? '' : html`<p><a href="/${toQueryString({ vendor })}">${vendor}</a></p>`}
+        </hgroup>
+        ${alert(substitutionMessage(words, product, chosen, query))}
+        ${buyForm(words, product, chosen, query['quantity'])}
+        <div class="description">${safeDescription(product.description)}</div>
+        ${
+          tags.length === 0
+            ? ''
+            : html`<nav class="tags" aria-label="${words.say('product.topics')}">
+                ${tags.map((tag) => html`<a href="/${toQueryString({ tag })}">${tag}</a> `)}
+              </nav>`
+        }
+      </div>
+    </article>`
+  // Put the SKU in the URL, so that a shared link opens the same variant.
+  const variantUrl = `${productPath(handle)}${product.variants.length === 1 ? '' : toQueryString({ sku: chosen.variant.sku })}`
+  const headers = context.req.header('hx-request') === 'true' ? { 'HX-Replace-Url': variantUrl } : {}
+  return { title, canonical: productPath(handle), product, body, headers }
+}
+
+type Fields = { [name: string]: string }
+
+/**
+ * Resolves the options of an add-to-cart form to a SKU. If no variant matches, returns instead the URL of the product page,
+ * which offers the closest variant.
+ * @throws `not-found`
+ */
+export function resolveSku(
+  shop: AppContext,
+  fields: Fields,
+): { readonly fields: Fields } | { readonly page: string } {
+  const { product: name, ...others } = fields
+  if (name === undefined) return { fields }
+  const text = shop.node.catalog.productJson(parseHandle(name))
+  if (text === null || !isActive(text)) throw new SoukError('not-found', 'there is no such product')
+  const product = JSON.parse(text) as Product
+  const { variant, isExact } = selectVariant(product, fields)
+  if (isExact) return { fields: { ...others, sku: variant.sku } }
+  const typed = Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field))
+  return { page: `${productPath(product.handle)}${toQueryString(Object.fromEntries(typed))}` }
+}

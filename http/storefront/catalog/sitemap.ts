@@ -1,0 +1,102 @@
+import type { Context } from 'hono'
+import { SoukError } from '../../../node/util/errors.ts'
+import { contentPageHref } from '../../brand/content-page.ts'
+import { toQueryString } from '../../ui/format.ts'
+import { markCompressible } from '../../common/compression.ts'
+import { serve } from '../../requests.ts'
+import type { AppContext } from '../../context.ts'
+
+/** The sitemap protocol allows 50,000 URLs per file; 10,000 render in a few milliseconds. */
+const urlsPerPage = 10_000
+
+/** Private pages and fragments that crawlers should skip. */
+const disallowedPaths = [
+  '/admin',
+  '/cluster',
+  '/api/',
+  '/cart',
+  '/checkout',
+  '/orders',
+  '/find-order',
+  '/suggestions',
+  '/account',
+  '/log-on',
+  '/register',
+  '/forgot',
+  '/new-password',
+] as const
+
+/** Returns the configured public URL, or else the origin of the request. */
+function getBaseUrl({ publicUrl }: AppContext, context: Context): string {
+  return publicUrl ?? new URL(context.req.url).origin
+}
+
+function activeCount({ node }: AppContext): number {
+  return node.catalog.products({ status: 'active', sort: 'title', limit: 1 }).total
+}
+
+const escapes: { readonly [character: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
+
+function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string[]): string {
+  const item = kind === 'urlset' ? 'url' : 'sitemap'
+  const items = urls.map(
+    (url) =>
+      `<${item}><loc>${url.replace(/[&<>]/g, (character) => escapes[character] ?? '')}</loc></${item}>`,
+  )
+  const xmlns = 'http://www.sitemaps.org/schemas/sitemap/0.9'
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
+}
+
+/** Page 1 also lists the home page, the categories and the content pages. */
+function sitemapPage(shop: AppContext, base: string, page: number): string {
+  const { catalog } = shop.node
+  const first = (page - 1) * urlsPerPage
+  const products = catalog.activeHandles(first, urlsPerPage)
+  if (products.length === 0 && page > 1) throw new SoukError('not-found', 'the sitemap has no such page')
+  const categories = catalog.categories().filter(({ name }) => name !== '')
+  const others = [
+    '/',
+    ...categories.map(({ name }) => `/${toQueryString({ category: name })}`),
+    ...shop.branding.pages.map(contentPageHref),
+  ]
+  const more = page > 1 ? [] : others.map((path) => base + path)
+  const links = products.map((handle) => `${base}/products/${encodeURIComponent(handle)}`)
+  return renderSitemapXml('urlset', [...more, ...links])
+}
+
+function sitemap(shop: AppContext, context: Context): string {
+  const base = getBaseUrl(shop, context)
+  const page = context.req.query('page')
+  if (page !== undefined) {
+    if (!/^[1-9]\d{0,5}$/.test(page)) throw new SoukError('not-found', 'the sitemap has no such page')
+    return sitemapPage(shop, base, Number(page))
+  }
+  const pages = Math.ceil(activeCount(shop) / urlsPerPage)
+  if (pages <= 1) return sitemapPage(shop, base, 1)
+  const urls = Array.from({ length: pages }, (_, index) => `${base}/sitemap.xml?page=${index + 1}`)
+  return renderSitemapXml('sitemapindex', urls)
+}
+
+/** Registers /robots.txt and /sitemap.xml, which becomes a sitemap index for a large catalog. */
+export function searchEngineRoutes(shop: AppContext): void {
+  const text = (path: string, type: string, make: (context: Context) => string): void =>
+    serve(shop, 'get', path, (context) => {
+      const headers = {
+        'Content-Type': type,
+        'Cache-Control': 'public, max-age=3600',
+        Vary: 'Accept-Encoding',
+      }
+      const made = make(context)
+      return markCompressible(shop.responses.raw(made, 200, headers), made)
+    })
+  text('/sitemap.xml', 'application/xml; charset=utf-8', (context) => sitemap(shop, context))
+  text('/robots.txt', 'text/plain; charset=utf-8', (context) =>
+    [
+      'User-agent: *',
+      ...disallowedPaths.map((path) => `Disallow: ${path}`),
+      '',
+      `Sitemap: ${getBaseUrl(shop, context)}/sitemap.xml`,
+      '',
+    ].join('\n'),
+  )
+}

@@ -1,0 +1,267 @@
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import type { Address, SavedAddress } from '../../../node/shop/accounts/account.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import type { SoukError, ErrorCode } from '../../../node/util/errors.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { isGuest } from '../../../node/util/ids.ts'
+import type { Contact } from '../../../node/shop/orders/order.ts'
+import { noteLengthMax } from '../../../node/shop/orders/order.ts'
+import { addressFields, addressLines, validateAddress, addressToFormValues } from '../accounts/address.ts'
+import { prefillContact, savedAddresses } from '../accounts/prefill.ts'
+import { itemCountCookie } from '../cart/item-count.ts'
+import type { Shopper } from '../../security/auth.ts'
+import { check } from '../../common/input.ts'
+import { emailField, keyField, orderBody } from '../../common/request-schemas.ts'
+import { field, hasErrors } from '../../ui/fields.ts'
+import type { Errors, FormState, FormValues } from '../../ui/fields.ts'
+import { productImage } from '../../ui/image.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page, Visit } from '../../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../../ui/pages.ts'
+import { withProblemStatus } from '../../ui/problem-view.ts'
+import { alert, hidden } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { placeOrder } from '../../api/store/orders.ts'
+
+/** The value of the `to` field for a newly entered address. No saved address id can contain a plus sign. */
+const newAddress = '+'
+const keyForm = z.object({ key: keyField, hash: z.string() })
+
+type Form = {
+  readonly typed: FormValues
+  readonly errors?: Errors
+  readonly message?: Html | string
+  /**
+   * Set after an attempt that has no final outcome. Resubmitting the same key and cart hash cannot place a second order.
+   */
+  readonly attempt?: { readonly key: string; readonly hash: string }
+  readonly saved: readonly SavedAddress[]
+  readonly isGuest: boolean
+}
+
+/** Renders a choice between the saved addresses and the input fields, which the CSS hides unless they are selected. */
+function addressChoice(words: Words, { saved, typed }: Form, fields: Html): Html {
+  const chosen = typed['to'] ?? saved[0]?.id ?? newAddress
+  const choice = (value: string, text: Html | string): Html =>
+    html`<label class="choice">
+      <input type="radio" name="to" value="${value}" ${raw(value === chosen ? 'checked' : '')} />
+      <span>${text}</span>
+    </label>`
+  if (saved.length === 0) return html`${hidden({ to: newAddress })} ${fields}`
+  return html`${saved.map(({ id, ...address }) => choice(id, addressLines(words, address).join(', ')))}
+    ${choice(newAddress, words.say('checkout.elsewhere'))}
+    <div class="elsewhere">${fields}</div>`
+}
+
+function contactFields(words: Words, form: Form): Html {
+  const { typed, errors = {}, isGuest: isForGuest } = form
+  const filled: FormState = { typed, errors, optional: words.say('address.optional') }
+  const save = html`<label>
+    <input type="checkbox" name="save" value="true" ${raw(typed['save'] === 'true' ? 'checked' : '')} />
+    ${words.say('checkout.save')}
+  </label>`
+  const loginLink = html`<a href="/log-on?next=/checkout">${words.say('checkout.logOnLink')}</a>`
+  return html`<fieldset>
+      <legend>${words.say('checkout.contact')}</legend>
+      ${isForGuest ? html`<p><small>${words.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
+      ${field(filled, {
+        name: 'email',
+        label: words.say('checkout.email'),
+        type: 'email',
+        autocomplete: 'email',
+        lengthMax: 254,
+        hint: words.say('checkout.emailHint'),
+      })}
+    </fieldset>
+    <fieldset>
+      <legend>${words.say('checkout.address')}</legend>
+      ${addressChoice(words, form, html`${addressFields(words, filled)} ${isForGuest ? '' : save}`)}
+    </fieldset>
+    ${field(filled, {
+      name: 'note',
+      label: words.say('checkout.note'),
+      lengthMax: noteLengthMax,
+      rows: 2,
+      isOptional: true,
+    })}`
+}
+
+function summary(words: Words, { items, total, currency }: CartView): Html {
+  return html`<h2>${words.say('checkout.summary')}</h2>
+    <ul>
+      ${items.map(({ title, image, quantity, unitPrice, lineTotal, previousPrice, forSale }) => {
+        const was = previousPrice !== undefined && words.money(previousPrice, currency)
+        const remark = forSale ? was && words.say('cart.priceWas', { price: was }) : words.say('cart.gone')
+        return html`<li>
+          ${productImage(image, title, '', 'thumbnail')}
+          <span class="what">
+            ${title}<br />
+            <small>${quantity} × ${words.money(unitPrice, currency)}</small>
+            ${remark === false ? '' : html`<small class="remark">${remark}</small>`}
+          </span>
+          <span class="sum">${words.money(lineTotal, currency)}</span>
+        </li>`
+      })}
+    </ul>
+    <p class="total">
+      ${words.say('cart.total')} <strong id="total">${words.money(total, currency)}</strong>
+    </p>
+    <p><a href="/cart">${words.say('checkout.changeCart')}</a></p>`
+}
+
+function checkoutView({ words, payments }: AppContext, cart: CartView, form: Form): View {
+  const title = words.say('checkout.title')
+  const { message = null, errors = {}, attempt } = form
+  const count = Object.keys(errors).length
+  const wrong = count > 0 ? words.say('checkout.wrong', { count }) : message
+  const order = html`<form class="checkout" method="post" action="/checkout" novalidate data-keep="checkout">
+    ${hidden(attempt ?? { key: randomUUID(), hash: cart.hash })}
+    <div class="checkout-fields">${contactFields(words, form)}</div>
+    <aside class="summary" aria-label="${words.say('checkout.summary')}">
+      ${summary(words, cart)}
+      <button id="order">${words.say('checkout.order')}</button>
+      ${payments.requiresPrepayment ? html`<p class="pay-next">${words.say('checkout.payNext')}</p>` : ''}
+    </aside>
+  </form>`
+  const nothing = html`<p><a role="button" href="/">${words.say('cart.look')}</a></p>`
+  const body = html`<h1>${title}</h1>
+    ${alert(wrong === null ? null : html`<p>${wrong}</p>`)}
+    ${cart.items.length === 0 && attempt === undefined ? nothing : order}`
+  // Browsers restore form input on Back only for pages that they may store, so guests get `no-cache`. Accounts keep
+  // `no-store`, because their address book must not reappear after logout.
+  return { title, body, headers: form.isGuest ? { 'Cache-Control': 'private, no-cache' } : {} }
+}
+
+/** Errors that are final for an idempotency key, so the next attempt needs a new key. */
+const finalErrorCodes: ReadonlySet<ErrorCode> = new Set([
+  'price-changed',
+  'not-for-sale',
+  'cart-changed',
+  'already-sold',
+  'empty-cart',
+  'conflict',
+  'key-reused',
+])
+
+function checkoutErrorMessage(words: Words, { code, data }: SoukError): Html | string {
+  const order = data['order']
+  const link = html`<a href="/orders${typeof order === 'string' ? `/${order}` : ''}"
+    >${words.say('checkout.orderedLink')}</a
+  >`
+  switch (code) {
+    case 'price-changed':
+      return words.say('checkout.priceChanged')
+    case 'cart-changed':
+      return words.say('checkout.cartChanged')
+    case 'not-for-sale':
+      return words.say('checkout.notForSale')
+    case 'already-sold':
+    case 'key-reused':
+      return words.write('checkout.ordered', { link })
+    case 'empty-cart':
+    case 'conflict':
+      return words.say('checkout.nothing')
+    case 'too-many-requests':
+      return words.say('problem.oftenText')
+    case 'outcome-unknown':
+      return words.say('checkout.unknown')
+    default:
+      return words.say('checkout.later')
+  }
+}
+
+function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Address; errors: Errors } {
+  return { address, errors: {} }
+}
+
+type ValidatedContact = { readonly contact: Contact; readonly errors: Errors }
+
+function validateContact(words: Words, typed: FormValues, saved: readonly SavedAddress[]): ValidatedContact {
+  const email = emailField.safeParse(typed['email'] ?? '')
+  const emailError = (typed['email'] ?? '').trim() === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
+  const chosen = saved.find(({ id }) => id === typed['to'])
+  const { address, errors } = chosen === undefined ? validateAddress(words, typed) : fromSavedAddress(chosen)
+  const note = typed['note'] ?? ''
+  return {
+    contact: { ...address, ...(email.success ? { email: email.data } : {}) },
+    errors: {
+      ...(email.success ? {} : { email: words.say(emailError) }),
+      ...errors,
+      ...(note.length > noteLengthMax
+        ? { note: words.say('address.tooLong', { length: noteLengthMax }) }
+        : {}),
+    },
+  }
+}
+
+/** Best effort: the order is already placed, so a failure is only logged. */
+async function saveAddress(
+  shop: AppContext,
+  { claims }: Shopper,
+  id: string,
+  contact: Contact,
+): Promise<void> {
+  const { email: _email, ...address } = contact
+  try {
+    await shop.node.addresses.save(claims.user, { ...address, id })
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    shop.logger.info({ code: error.code }, 'an address could not be saved')
+  }
+}
+
+async function submitOrder({ shop, context }: Visit, shopper: Shopper): Promise<View | Response> {
+  const { words, node } = shop
+  const { user } = shopper.claims
+  const typed = await readForm(context)
+  const { key, hash } = check(keyForm, typed, 'form')
+  const form = { typed, saved: await savedAddresses(shop, shopper), isGuest: isGuest(user) }
+  const { contact, errors } = validateContact(words, typed, form.saved)
+  if (hasErrors(errors))
+    return { ...checkoutView(shop, await node.carts.view(user), { ...form, errors }), status: 422 }
+  const note = typed['note']?.trim() === '' ? undefined : typed['note']
+  try {
+    const body = check(orderBody, omitUndefined({ hash, contact, note }), 'form')
+    const placed = await placeOrder(shop, context, user, key, body)
+    if (typed['save'] === 'true' && typed['to'] === newAddress && !form.isGuest)
+      await saveAddress(shop, shopper, key, contact)
+    const isToPay = shop.payments.urlFor(placed) !== null
+    const next = `/orders/${placed.id}${isToPay ? '/pay' : '?new=true'}`
+    return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }))
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'invalid-request') throw error
+    const cart = await node.carts.view(user)
+    const attempt = finalErrorCodes.has(error.code) ? {} : { attempt: { key, hash } }
+    const view = checkoutView(shop, cart, {
+      ...form,
+      ...attempt,
+      message: checkoutErrorMessage(words, error),
+    })
+    return withProblemStatus(view, error)
+  }
+}
+
+/** The checkout form, and the route that places its order. */
+export const checkoutPages: readonly Page[] = [
+  visitors.get('/checkout', async ({ shop, shopper }) => {
+    if (shopper === null) return seeOther(shop, '/cart')
+    const [cart, contact, saved] = await Promise.all([
+      shop.node.carts.view(shopper.claims.user),
+      prefillContact(shop, shopper),
+      savedAddresses(shop, shopper),
+    ])
+    if (cart.items.length === 0) return seeOther(shop, '/cart')
+    const { email } = contact
+    // With saved addresses, the fields are for a new address and start empty.
+    const typed = saved.length === 0 ? addressToFormValues(contact) : email === undefined ? {} : { email }
+    const form = { typed, saved, isGuest: isGuest(shopper.claims.user) }
+    return checkoutView(shop, cart, form)
+  }),
+  visitors.post('/checkout', async (visit) =>
+    visit.shopper === null ? seeOther(visit.shop, '/cart') : await submitOrder(visit, visit.shopper),
+  ),
+]

@@ -1,0 +1,61 @@
+/** Storefront components that display an order. */
+import { html } from 'hono/html'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { addressHtml } from '../accounts/address.ts'
+import type { Html } from '../../ui/layout.ts'
+import type { Words } from '../../i18n/messages.ts'
+
+/** Renders an order's status as a badge. */
+export function statusBadge(words: Words, { status }: Pick<OrderRecord, 'status'>): Html {
+  return html`<span class="badge ${status}">${words.say(`order.${status}`)}</span>`
+}
+
+/** Renders a warning if the order was read without a quorum and may be stale. */
+export function staleNotice(words: Words, { stale }: { readonly stale: boolean }): Html | '' {
+  return stale ? html`<p class="notice" role="status">${words.say('order.stale')}</p>` : ''
+}
+
+/** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
+export function orderLines(words: Words, { lines, total, currency }: OrderRecord): Html | '' {
+  if (lines.length === 0) return ''
+  return html`<ul class="lines">
+      ${lines.map(
+        ({ title, quantity, unitPrice }) =>
+          html`<li>
+            <span>${title}<br /><small>${quantity} × ${words.money(unitPrice, currency)}</small></span>
+            <span class="sum">${words.money(unitPrice * quantity, currency)}</span>
+          </li>`,
+      )}
+    </ul>
+    <p class="total">${words.say('cart.total')} <strong>${words.money(total, currency)}</strong></p>`
+}
+
+/** Renders an order's status history. */
+export function orderHistory(words: Words, { history }: OrderRecord): Html {
+  // Further `shipped` entries only correct the tracking number, so show just the first.
+  const shipped = history.findIndex(({ status }) => status === 'shipped')
+  const shown = history.filter(({ status }, index) => status !== 'shipped' || index === shipped)
+  return html`<h2>${words.say('order.history')}</h2>
+    <ol class="history">
+      ${shown.map(
+        ({ status, at }) =>
+          html`<li>
+            ${words.say(`order.${status}`)} <small><time datetime="${at}">${words.time(at)}</time></small>
+          </li>`,
+      )}
+    </ol>`
+}
+
+/** Renders the recipient and the shopper's note. */
+export function orderContact(words: Words, { contact, note }: OrderRecord): Html {
+  const { email, phone, ...address } = contact ?? {}
+  const reached = [email, phone].filter((text) => text !== undefined)
+  return html`${
+    contact === undefined
+      ? ''
+      : html`<h2>${words.say('order.for')}</h2>
+          ${addressHtml(words, address)}
+          <p>${reached.join(' · ')}</p>`
+  }
+  ${note === undefined ? '' : html`<p class="note">${words.say('order.note', { note })}</p>`}`
+}

@@ -1,0 +1,102 @@
+/** Guest order lookup by order number and email, without a session. */
+import { html } from 'hono/html'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { normalizeEmail } from '../../../node/util/ids.ts'
+import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
+import { getIncoming } from '../../security/client-ip.ts'
+import { field } from '../../ui/fields.ts'
+import type { FormValues } from '../../ui/fields.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page, Visit } from '../../ui/pages.ts'
+import { readForm, visitors } from '../../ui/pages.ts'
+import { withProblemStatus } from '../../ui/problem-view.ts'
+import { alert } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { paymentNotice } from './pay.ts'
+import { shipmentHtml } from './shipment.ts'
+import { orderHistory, orderLines, staleNotice, statusBadge } from './components.ts'
+
+const numberLengthMax = 40
+
+/** Renders the order lookup form. The default heading suits embedding it in another page. */
+export function lookupForm(
+  words: Words,
+  typed: FormValues = {},
+  title = html`<h2>${words.say('find.title')}</h2>`,
+): Html {
+  const filled = { typed, optional: '' }
+  return html`<form class="narrow find-order" method="post" action="/find-order">
+    ${title}
+    <p>${words.say('find.text')}</p>
+    ${field(filled, { name: 'number', label: words.say('find.number'), lengthMax: numberLengthMax })}
+    ${field(filled, {
+      name: 'email',
+      label: words.say('find.email'),
+      type: 'email',
+      autocomplete: 'email',
+      lengthMax: 254,
+    })}
+    <button>${words.say('find.do')}</button>
+  </form>`
+}
+
+function formView(words: Words, typed: FormValues, message: string | null): View {
+  const title = words.say('find.title')
+  return { title, body: html`${alert(message)} ${lookupForm(words, typed, html`<h1>${title}</h1>`)}` }
+}
+
+/**
+ * Order numbers are sequential and guessable, so the email must match too.
+ * @throws `not-found` for a wrong number and a wrong email alike
+ */
+async function findOrder({ node }: AppContext, typed: FormValues): Promise<OrderReadResult> {
+  const number = (typed['number'] ?? '').replaceAll(/\s/g, '').toUpperCase().slice(0, numberLengthMax)
+  const email = normalizeEmail((typed['email'] ?? '').slice(0, 254))
+  const { items, stale } = await node.orders.list({ number, limit: 1 })
+  const [order] = items
+  if (email === '' || order?.contact?.email === undefined || normalizeEmail(order.contact.email) !== email)
+    throw new SoukError('not-found', 'there is no such order')
+  return { order, stale }
+}
+
+/**
+ * Number and email are weak credentials (both may be on the parcel), so this view is read-only and omits the contact
+ * details.
+ */
+function foundView(shop: AppContext, found: OrderReadResult): View {
+  const { words } = shop
+  const { order } = found
+  const { number } = order
+  const body = html`<section class="order" data-status="${order.status}">
+    ${staleNotice(words, found)}
+    <h1>${words.say('order.titleNumber', { number: number ?? '' })} ${statusBadge(words, order)}</h1>
+    ${paymentNotice(shop, order)} ${shipmentHtml(words, order)} ${orderLines(words, order)}
+    ${orderHistory(words, order)}
+    <p><small>${words.say('find.less')}</small></p>
+  </section>`
+  return { title: number ?? '', body }
+}
+
+function lookupErrorMessage(words: Words, { code }: SoukError): string | null {
+  if (code === 'not-found') return words.say('find.none')
+  return code === 'too-many-requests' ? words.say('find.often') : null
+}
+
+async function find({ shop, context }: Visit): Promise<View> {
+  const typed = await readForm(context)
+  const address = shop.clientIps.resolve(getIncoming(context))
+  try {
+    return foundView(shop, await shop.attempts.withOrderNumber(address, () => findOrder(shop, typed)))
+  } catch (error) {
+    const text = isSoukError(error) ? lookupErrorMessage(shop.words, error) : null
+    if (!isSoukError(error) || text === null) throw error
+    return withProblemStatus(formView(shop.words, typed, text), error)
+  }
+}
+
+/** The `/find-order` page. */
+export const lookupPages: readonly Page[] = [
+  visitors.get('/find-order', ({ shop }) => formView(shop.words, {}, null)),
+  visitors.post('/find-order', find),
+]

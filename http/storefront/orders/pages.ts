@@ -1,0 +1,278 @@
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import { quantityMax } from '../../../node/shop/carts/cart.ts'
+import type { SoukError } from '../../../node/util/errors.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { isGuest } from '../../../node/util/ids.ts'
+import type { OrderReadResult, OrderRecord } from '../../../node/shop/orders/order.ts'
+import { addressLines } from '../accounts/address.ts'
+import { savedAddresses } from '../accounts/prefill.ts'
+import { itemCountCookie } from '../cart/item-count.ts'
+import { changeCart, deriveIdempotencyKey } from '../../api/store/cart.ts'
+import type { Shopper } from '../../security/auth.ts'
+import { getIncoming } from '../../security/client-ip.ts'
+import { check, pathOrder, readQuery } from '../../common/input.ts'
+import { keyField, ordersQuery } from '../../common/request-schemas.ts'
+import { staleHeaders } from '../../common/serializers.ts'
+import { toQueryString } from '../../ui/format.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page, Visit } from '../../ui/pages.ts'
+import { readForm, seeOther, visitors } from '../../ui/pages.ts'
+import { alert, hidden, nextPageLink, table } from '../../ui/components.ts'
+import type { AppContext } from '../../context.ts'
+import type { Words } from '../../i18n/messages.ts'
+import { checkoutPages } from './checkout.ts'
+import { lookupForm, lookupPages } from './lookup.ts'
+import { orderContact, orderHistory, orderLines, staleNotice, statusBadge } from './components.ts'
+import { payLink, payPages, paymentNotice } from './pay.ts'
+import { requireOrder } from '../../api/store/orders.ts'
+import { shipmentHtml } from './shipment.ts'
+
+type OrderViewOptions = {
+  /** Show the confirmation of a just-placed order. */
+  readonly isNew: boolean
+  readonly isGuest: boolean
+  /** The order's address is not in the address book. */
+  readonly isAddressNew: boolean
+  /** The number of page loads since returning from the payment page, or 0 if the shopper did not come from there. */
+  readonly paying: number
+  readonly message?: string
+}
+
+/** Five minutes at one poll per 2 s. A slower payment, such as a bank transfer, may take days. */
+const paymentPollsMax = 150
+
+function confirmation(
+  shop: AppContext,
+  order: OrderRecord,
+  { isGuest: isForGuest, paying }: OrderViewOptions,
+): Html {
+  const { words, payments } = shop
+  const { id, status, number, contact } = order
+  const name = contact?.name
+  const isToPay = payments.urlFor(order) !== null
+  const isPending = status === 'pending'
+  const register = html`<a href="/register?next=/orders/${id}">${words.say('order.registerLink')}</a>`
+  return html`<h1>
+      ${name === undefined ? words.say('order.thanksAll') : words.say('order.thanks', { name })}
+    </h1>
+    <p role="status">
+      ${isPending ? words.say('order.arriving') : words.write('order.arrived', { number: html`<strong>${number}</strong>` })}
+    </p>
+    ${paymentNotice(shop, order, paying > 0)}
+    <h2>${words.say('order.next')}</h2>
+    <ol>
+      <li>${words.say(isToPay ? 'order.nextPay' : 'order.nextPack')}</li>
+      <li>${words.say('order.nextShip')}</li>
+      <li>${words.say(isForGuest ? 'order.nextFind' : 'order.nextList')}</li>
+    </ol>
+    ${isForGuest ? html`<p class="notice no-print">${words.write('order.register', { link: register })}</p>` : ''}`
+}
+
+/** The cancel button is inside a `<details>` element, which serves as the confirmation step. */
+function cancelForm(words: Words, { id, payment }: OrderRecord): Html {
+  return html`<details class="ask">
+    <summary role="button" class="secondary outline">${words.say('order.cancel')}</summary>
+    <form method="post" action="/orders/${id}/cancel">
+      <p>${words.say('order.cancelAsk')} ${payment === undefined ? '' : words.say('order.cancelPaid')}</p>
+      <button class="secondary">${words.say('order.cancelDo')}</button>
+    </form>
+  </details>`
+}
+
+function headline(words: Words, order: OrderRecord): Html {
+  const { number, reason } = order
+  const title = number === null ? words.say('order.title') : words.say('order.titleNumber', { number })
+  return html`<h1>${title} ${statusBadge(words, order)}</h1>
+    ${reason === undefined ? '' : html`<p class="notice">${words.say(`order.because.${reason}`)}</p>`}`
+}
+
+/**
+ * Polls while the order is pending or its payment is awaited. Otherwise omits `hx-get`, which would default to firing on
+ * every click.
+ */
+function pollingAttributes(
+  { payments }: AppContext,
+  order: OrderRecord,
+  isNew: boolean,
+  paying: number,
+): Html | '' {
+  const isAwaited = paying > 0 && paying < paymentPollsMax && payments.urlFor(order) !== null
+  if (order.status !== 'pending' && !isAwaited) return ''
+  const query = toQueryString({
+    ...(isNew ? { new: 'true' } : {}),
+    ...(paying > 0 ? { paying: String(paying + 1) } : {}),
+  })
+  return html`hx-get="/orders/${order.id}${query}" hx-trigger="every 2s"`
+}
+
+function orderView(shop: AppContext, found: OrderReadResult, shown: OrderViewOptions): View {
+  const { words } = shop
+  const { order } = found
+  const { id, number, status } = order
+  const isOpen = status === 'pending' || status === 'placed' || status === 'paid'
+  const isNew = shown.isNew && isOpen
+  const isRepeatable = number !== null && !isNew
+  const body = html`<section
+    id="order"
+    class="order"
+    data-status="${status}"
+    ${raw(isNew ? 'data-new="true"' : '')}
+    ${pollingAttributes(shop, order, isNew, shown.paying)}
+    hx-select="#order"
+    hx-swap="outerMorph"
+  >
+    ${staleNotice(words, found)} ${alert(shown.message ?? null)}
+    ${isNew ? confirmation(shop, order, shown) : html`${headline(words, order)} ${paymentNotice(shop, order, shown.paying > 0)}`}
+    ${shipmentHtml(words, order)} ${orderLines(words, order)} ${orderContact(words, order)}
+    ${
+      shown.isAddressNew
+        ? html`<p><a href="/account/addresses/new?order=${id}">${words.say('order.saveAddress')}</a></p>`
+        : ''
+    }
+    ${isNew ? '' : orderHistory(words, order)}
+    <div class="toolbar">
+      ${
+        isRepeatable
+          ? html`<form method="post" action="/orders/${id}/again">
+              ${hidden({ key: randomUUID() })}
+              <button class="secondary">${words.say('order.again')}</button>
+            </form>`
+          : ''
+      }
+      ${isOpen ? cancelForm(words, order) : ''}
+    </div>
+    <p class="toolbar no-print">
+      ${isNew ? html`<a href="/">${words.say('cart.look')}</a>` : ''}
+      <a href="/orders">${words.say('order.all')}</a>
+    </p>
+  </section>`
+  return { title: number ?? words.say('order.title'), body, headers: staleHeaders(found) }
+}
+
+async function isAddressNew(shop: AppContext, shopper: Shopper, { contact }: OrderRecord): Promise<boolean> {
+  if (isGuest(shopper.claims.user) || contact?.city === undefined) return false
+  const lines = addressLines(shop.words, contact).join('\n')
+  const saved = await savedAddresses(shop, shopper)
+  return saved.every((address) => addressLines(shop.words, address).join('\n') !== lines)
+}
+
+async function orderPage({ shop, context }: Visit, shopper: Shopper, message?: string): Promise<View> {
+  const found = await requireOrder(shop, shopper.claims.user, pathOrder(context))
+  return orderView(shop, found, {
+    isNew: context.req.query('new') === 'true',
+    paying: Number(/^\d{1,4}$/.exec(context.req.query('paying') ?? '')?.[0] ?? 0),
+    isGuest: isGuest(shopper.claims.user),
+    isAddressNew: await isAddressNew(shop, shopper, found.order),
+    ...(message === undefined ? {} : { message }),
+  })
+}
+
+/** A guest may also have orders under another device's session. */
+function otherOrders(words: Words, hasOrders: boolean): Html {
+  return hasOrders ? html`<p><a href="/find-order">${words.say('find.other')}</a></p>` : lookupForm(words)
+}
+
+async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {
+  const { words } = shop
+  const query = { user: claims.user, ...omitUndefined(readQuery(context, ordersQuery)) }
+  const found = await shop.node.orders.list(query)
+  const rows = found.items.map((order) => [
+    html`<a href="/orders/${order.id}">${order.number ?? words.say('order.title')}</a>`,
+    words.day(order.createdAt),
+    html`${statusBadge(words, order)} ${payLink(shop, order, false)}`,
+    order.lines.length === 0 ? '' : words.money(order.total, order.currency),
+  ])
+  const heads = (['number', 'day', 'status', 'total'] as const).map((name) => words.say(`orders.${name}`))
+  const body = html`<h1>${words.say('orders.title')}</h1>
+    ${staleNotice(words, found)}
+    ${rows.length === 0 ? html`<p>${words.say('orders.none')}</p>` : table('amounts', heads, rows)}
+    ${nextPageLink('/orders', {}, found.next, words.say('catalog.next'))}
+    ${isGuest(claims.user) ? otherOrders(words, rows.length > 0) : ''}`
+  return { title: words.say('orders.title'), body, headers: staleHeaders(found) }
+}
+
+/** Without a session, offers login and the guest order lookup. */
+function anonymousView({ shop: { words }, context }: Visit): View {
+  const link = html`<a href="/log-on${toQueryString({ next: context.req.path })}"
+    >${words.say('orders.logOnLink')}</a
+  >`
+  const body = html`<h1>${words.say('orders.title')}</h1>
+    <p>${words.write('orders.logOn', { link })}</p>
+    ${lookupForm(words)}`
+  return { title: words.say('orders.title'), body }
+}
+
+const reorderForm = z.object({ key: keyField })
+const changeConcurrency = 20
+
+/** Adds an order's items to the cart, skipping items that are no longer for sale. */
+async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Response> {
+  const { user } = shopper.claims
+  const { order } = await requireOrder(shop, user, pathOrder(context))
+  const { key } = check(reorderForm, await readForm(context), 'form')
+  const client = { address: shop.clientIps.resolve(getIncoming(context)), user }
+  shop.limiter.require('cartChanges', client)
+  shop.limiter.charge('cartChanges', client, order.lines.length)
+  const add = async ({ sku, quantity }: OrderRecord['lines'][number]): Promise<boolean> => {
+    const change = { kind: 'add', sku, quantity: Math.min(quantity, quantityMax) } as const
+    try {
+      await changeCart(shop, user, change, deriveIdempotencyKey(key, sku))
+      return true
+    } catch (error) {
+      if (!isGone(error)) throw error
+      return false
+    }
+  }
+  const added: boolean[] = []
+  for (let at = 0; at < order.lines.length; at += changeConcurrency)
+    added.push(...(await Promise.all(order.lines.slice(at, at + changeConcurrency).map(add))))
+  const isMissing = added.includes(false)
+  const cart = await shop.node.carts.view(user)
+  return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, itemCountCookie(shop, context, cart))
+}
+
+function isGone(error: unknown): error is SoukError {
+  return isSoukError(error) && (error.code === 'not-for-sale' || error.code === 'not-found')
+}
+
+/** Shows the order. If the session belongs to the other loopback host name, a return from payment is redirected there. */
+async function showOrder(visit: Visit): Promise<View | Response> {
+  const { shop, context, shopper } = visit
+  const otherUrl = shop.payments.findOtherReturnUrl(context.req.url)
+  if (shopper === null) return otherUrl === null ? anonymousView(visit) : seeOther(shop, otherUrl)
+  try {
+    return await orderPage(visit, shopper)
+  } catch (error) {
+    if (otherUrl === null || !isSoukError(error) || error.code !== 'not-found') throw error
+    return seeOther(shop, otherUrl)
+  }
+}
+
+/** The storefront pages for checkout, payment, order lookup and the shopper's orders. */
+export const orderPages: readonly Page[] = [
+  ...checkoutPages,
+  ...lookupPages,
+  ...payPages,
+  visitors.get('/orders', async (visit) =>
+    visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),
+  ),
+  visitors.get('/orders/:id', showOrder),
+  visitors.post('/orders/:id/cancel', async (visit) => {
+    const { shop, context } = visit
+    const shopper = shop.auth.requireShopper(context)
+    const id = pathOrder(context)
+    try {
+      await shop.node.orders.cancel(shopper.claims.user, id)
+      return seeOther(shop, `/orders/${id}`)
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'conflict') throw error
+      return { ...(await orderPage(visit, shopper, shop.words.say('order.cancelLate'))), status: 409 }
+    }
+  }),
+  visitors.post('/orders/:id/again', (visit) =>
+    reorder(visit, visit.shop.auth.requireShopper(visit.context)),
+  ),
+]

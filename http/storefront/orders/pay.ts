@@ -1,0 +1,61 @@
+/** Links and redirects to the external payment page, and notices about the payment status. */
+import { html } from 'hono/html'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { pathOrder } from '../../common/input.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import type { Page } from '../../ui/pages.ts'
+import { seeOther, visitors } from '../../ui/pages.ts'
+import type { AppContext } from '../../context.ts'
+import { requireOrder } from '../../api/store/orders.ts'
+
+/**
+ * Renders "Pay now" if the order is payable. It is a link because the CSP's `form-action` blocks forms that lead to another
+ * site.
+ */
+export function payLink({ words, payments }: AppContext, order: OrderRecord, isButton = true): Html | '' {
+  const url = payments.urlFor(order)
+  if (url === null) return ''
+  return isButton
+    ? html`<a role="button" class="pay" href="${url}">${words.say('pay.now')}</a>`
+    : html`<a href="${url}">${words.say('pay.now')}</a>`
+}
+
+/**
+ * Renders the payment status. `isAwaited` means that the shopper just returned from paying, so confirmation may still be on
+ * its way.
+ */
+export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
+  const { words, payments } = shop
+  const { payment } = order
+  if (payment === 'refund-due') return html`<p class="notice">${words.say('pay.back')}</p>`
+  if (payment === 'paid' && isAwaited)
+    return html`<p class="notice" role="status">${words.say('pay.arrived')}</p>`
+  if (payments.urlFor(order) === null) return ''
+  if (!isAwaited)
+    return html`<p class="notice to-pay no-print">${words.say('pay.open')} ${payLink(shop, order)}</p>`
+  return html`<p class="notice no-print" role="status">
+    ${words.say('pay.awaited')}
+    <small>${words.write('pay.failed', { link: payLink(shop, order, false) })}</small>
+  </p>`
+}
+
+/** Redirects to the payment page with a Refresh header, with a link as the fallback. */
+function paymentRedirectView(shop: AppContext, order: OrderRecord, url: string): View {
+  const { words } = shop
+  const body = html`<h1>${words.say('pay.title')}</h1>
+    <p>${words.write('order.arrived', { number: html`<strong>${order.number}</strong>` })}</p>
+    <p>${words.say('pay.onward')}</p>
+    <p>${payLink(shop, order)}</p>`
+  return { title: words.say('pay.title'), body, headers: { Refresh: `0; url=${url}` } }
+}
+
+/** The page that forwards the shopper from checkout to payment. */
+export const payPages: readonly Page[] = [
+  visitors.get('/orders/:id/pay', async ({ shop, context, shopper }) => {
+    const id = pathOrder(context)
+    if (shopper === null) return seeOther(shop, `/orders/${id}`)
+    const { order } = await requireOrder(shop, shopper.claims.user, id)
+    const url = shop.payments.urlFor(order)
+    return url === null ? seeOther(shop, `/orders/${id}?new=true`) : paymentRedirectView(shop, order, url)
+  }),
+]

@@ -1,0 +1,39 @@
+/** Read-your-writes in the admin UI behind a load balancer, where each page may come from a different node. */
+import { expect, test } from 'vitest'
+import { adminToken, fetchFrom, startShop } from '../../../fixtures/shop.ts'
+import type { TestResponse, TestNode } from '../../../fixtures/shop.ts'
+
+const type = 'application/x-www-form-urlencoded'
+
+/** A client with a cookie jar. */
+class Visitor {
+  readonly #cookies = new Map<string, string>()
+
+  async ask(app: TestNode, path: string, body?: string): Promise<TestResponse> {
+    const cookie = [...this.#cookies].map(([name, value]) => `${name}=${value}`).join('; ')
+    const headers = { cookie, accept: 'text/html' }
+    const answer = await fetchFrom(app, path, { headers, ...(body === undefined ? {} : { type, body }) })
+    for (const set of answer.headers.getSetCookie()) {
+      const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(set) ?? []
+      this.#cookies.set(name, value)
+    }
+    return answer
+  }
+}
+
+test('a lagging node waits for the version last seen, and serves its own version after a timeout', async () => {
+  const { cluster, apps, app } = await startShop({ nodes: 3 })
+  const { primary } = app.node.cluster.view()
+  const other = apps.slice(1).find(({ host }) => host.name !== primary?.node) as TestNode
+  const visitor = new Visitor()
+  await visitor.ask(app, '/admin/log-on', `token=${adminToken}`)
+  await visitor.ask(other, '/admin')
+  cluster.network.partition([cluster.hosts.filter((host) => host !== other.host).map(({ id }) => id)])
+  const made = await visitor.ask(app, '/admin/new', 'handle=cup&title=Cup&sku.0=CUP&price.0=5&status=draft')
+  expect(made.status).toBe(303)
+  const asked = visitor.ask(other, made.headers.get('location') ?? '')
+  cluster.network.heal()
+  expect((await asked).status).toBe(200)
+  const { app: anew } = await startShop()
+  expect((await visitor.ask(anew, '/admin')).status).toBe(200)
+})

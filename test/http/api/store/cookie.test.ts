@@ -1,0 +1,55 @@
+/** The session cookie is HttpOnly, so no response may expose its token to scripts. */
+import { expect, test } from 'vitest'
+import { fetchFrom, guest, startShop, stockedShop } from '../../../fixtures/shop.ts'
+import type { TestResponse, TestNode } from '../../../fixtures/shop.ts'
+
+type Operations = { [path: string]: { [method: string]: unknown } }
+
+/** Returns all GET paths without parameters, except event streams, which never end. */
+async function readablePaths(app: TestNode): Promise<string[]> {
+  const paths = (await fetchFrom(app, '/openapi.json')).json['paths'] as unknown as Operations
+  const api = Object.keys(paths).filter((path) => 'get' in (paths[path] ?? {}) && !/\{|events$/.test(path))
+  return [...api, '/', '/cart', '/orders', '/account', '/cluster', '/docs']
+}
+
+function shown({ text, headers }: TestResponse): string {
+  return `${text}\n${[...headers].filter(([name]) => name !== 'set-cookie').join('\n')}`
+}
+
+test('no response to a cookie-authenticated GET contains the session token', async () => {
+  const { app } = await stockedShop()
+  const { token, user } = await guest(app)
+  const headers = { cookie: `souk_session=${token}` }
+  const paths = await readablePaths(app)
+  expect(paths).toContain('/api/session')
+  const telling: string[] = []
+  for (const path of paths)
+    if (shown(await fetchFrom(app, path, { headers })).includes(token)) telling.push(path)
+  expect(telling).toEqual([])
+  const { json } = await fetchFrom(app, '/api/session', { headers })
+  expect([json['user']?.['id'], 'token' in json]).toEqual([user, false])
+  expect((await fetchFrom(app, '/api/session', { token })).json['token']).toBe(token)
+})
+
+test('a password change sets a new cookie and returns the token only to bearer clients', async () => {
+  const { app } = await startShop()
+  const account = { email: 'ada@example.org', password: 'correct horse' }
+  const made = String((await fetchFrom(app, '/api/accounts', { json: account })).json['token'])
+  const change = async (current: string, password: string, credentials: object): Promise<TestResponse> =>
+    await fetchFrom(app, '/api/account/password', {
+      method: 'PUT',
+      json: { current, password },
+      ...credentials,
+    })
+  const byToken = await change('correct horse', 'battery staple', { token: made })
+  const token = String(byToken.json['token'])
+  const cookieOf = ({ headers }: TestResponse): string => headers.get('set-cookie')?.split(';', 1)[0] ?? ''
+  expect(cookieOf(byToken)).toBe(`souk_session=${token}`)
+  const byCookie = await change('battery staple', 'correct horse', { headers: { cookie: cookieOf(byToken) } })
+  expect([byCookie.status, 'token' in byCookie.json]).toEqual([200, false])
+  const fresh = { headers: { cookie: cookieOf(byCookie) } }
+  expect([
+    (await fetchFrom(app, '/api/session', fresh)).status,
+    (await fetchFrom(app, '/api/session', { token })).status,
+  ]).toEqual([200, 401])
+})

@@ -1,0 +1,37 @@
+/** The list index is built in the background, and list requests wait for it. */
+import { expect, test, vi } from 'vitest'
+import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
+import { product, variant } from '../../../fixtures/stores.ts'
+
+test('a list request during indexing waits instead of indexing the rest synchronously', async () => {
+  const { app } = await startShop()
+  const server = await app.app.listen('127.0.0.1', 0)
+  const { shop, clock } = app.host.parts
+  const count = 2_600
+  // Block the second background step until all requests have arrived.
+  const prepare = shop.lists.prepare.bind(shop.lists)
+  const defer = clock.defer.bind(clock)
+  const held = Promise.withResolvers<() => void>()
+  shop.lists.prepare = () => {
+    const hasMore = prepare()
+    if (hasMore) vi.spyOn(clock, 'defer').mockImplementationOnce((step) => held.resolve(step))
+    return hasMore
+  }
+  await app.node.catalog.preparingLists()
+  shop.transaction(({ products }) => {
+    for (let number = 0; number < count; number += 1)
+      products.put(product(`p${number}`, 1, { variants: [variant(`s${number}`, 1)] }))
+  })
+  const step = await held.promise
+  const asked = vi.spyOn(app.node.catalog, 'preparingLists')
+  const listed = vi.spyOn(shop.lists, 'page')
+  const responses = Promise.all([
+    fetch(`http://127.0.0.1:${server.port}/api/products`).then((response) => response.json()),
+    fetchFrom(app, '/api/admin/products', { headers: asAdmin }).then(({ json }) => json),
+  ])
+  // The socket request checks twice: in the response cache and in its route.
+  await expect.poll(() => asked.mock.calls.length, { timeout: 10_000 }).toBe(3)
+  expect(listed).not.toHaveBeenCalled()
+  defer(step)
+  expect(await responses).toMatchObject([{ total: count }, { total: count }])
+})

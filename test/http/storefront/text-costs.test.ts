@@ -1,0 +1,133 @@
+/** Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time. */
+import { html } from 'hono/html'
+import { describe, expect, test } from 'vitest'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { parseStaffName } from '../../../http/security/roles.ts'
+import { formatCsvHeader, formatCsvProduct } from '../../../http/import-export/csv/export.ts'
+import { parsePrice } from '../../../http/common/price.ts'
+import type { RowSpool } from '../../../http/import-export/csv/products.ts'
+import { readCsvProducts } from '../../../http/import-export/csv/products.ts'
+import { readCsv } from '../../../http/import-export/csv/records.ts'
+import { check, checkQuery, parseJson } from '../../../http/common/input.ts'
+import { safeDescription } from '../../../http/ui/format.ts'
+import { imageUrl } from '../../../http/ui/image.ts'
+import {
+  accountBody,
+  adminOrdersQuery,
+  orderBody,
+  productLine,
+  productPatchBody,
+  productsQuery,
+} from '../../../http/common/request-schemas.ts'
+import { readLines } from '../../../http/import-export/spool.ts'
+import { expectLinear } from '../../fixtures/linear.ts'
+import { product } from '../../fixtures/stores.ts'
+
+/** Runs `work` and ignores a rejection; only the time matters here. */
+function ignoreRejection(work: () => unknown): void {
+  try {
+    work()
+  } catch {
+    // Rejecting the input is fine.
+  }
+}
+
+function rowsInMemory(): RowSpool {
+  const lines: string[] = []
+  return {
+    appendLine: (text) => Promise.resolve(void lines.push(text)),
+    // eslint-disable-next-line @typescript-eslint/require-await
+    async *lines() {
+      yield* lines
+    },
+  }
+}
+
+async function* toChunks(text: string, size = 4_096): AsyncGenerator<Buffer> {
+  const bytes = Buffer.from(text)
+  for (let at = 0; at < bytes.length; at += size) yield await Promise.resolve(bytes.subarray(at, at + size))
+}
+
+async function readProducts(csv: string): Promise<void> {
+  const shop = { currency: 'USD', digits: 2, current: () => null }
+  const file = await readCsv(toChunks(csv))
+  for await (const _ of readCsvProducts(file, rowsInMemory(), shop, () => undefined));
+}
+
+describe('linear time', () => {
+  test('for a description on a page', async () => {
+    await expectLinear(safeDescription)
+    await expectLinear((text) => imageUrl(null, text))
+  })
+
+  test('for deeply nested markup, which is shown as plain text', async () => {
+    const page = async (description: string): Promise<string> =>
+      (await html`${safeDescription(description)}`).toString()
+    const deep = '<b>'.repeat(5_000)
+    expect(await page('<b>'.repeat(500))).toMatch(/^<b>/)
+    expect(await page(deep)).toBe(deep.replaceAll('<', '&lt;').replaceAll('>', '&gt;'))
+    const list = '<ul><li>one<li><b>two</b><br></ul>'.repeat(2_000)
+    expect(await page(list)).toContain('<li>one</li><li><b>two</b><br /></li></ul>')
+  })
+
+  test('for each column of an imported file', async () => {
+    const head = formatCsvHeader(1).trim()
+    const width = head.split(',').length
+    for (let column = 0; column < width; column += 1)
+      await expectLinear(
+        async (text) => {
+          const row = Array.from({ length: width }, (_, index) => (index === column ? text : 'x'))
+          const quoted = row.map((field) => `"${field.replaceAll('"', '""')}"`).join(',')
+          await readProducts(`${head}\n${quoted}\n`)
+        },
+        [' ', ',', ', ', '<a', 'a', '""', '\r', '\u0316\u0301'],
+      )
+  })
+
+  test('for a file that is not CSV, and for one very long line', async () => {
+    await expectLinear(
+      async (text) => {
+        await readProducts(`Handle,Title\n${text}`).catch(() => undefined)
+      },
+      ['<a', ' ', ',', '"', '""', 'a', 'a,b\n'],
+    )
+    await expectLinear(
+      async (text) => {
+        for await (const _ of readLines(toChunks(text, 1_024), 'the file', 1e9));
+      },
+      ['a', '\n'],
+    )
+  })
+
+  test('for a product as JSON, and written as CSV', async () => {
+    await expectLinear((text) => {
+      const body = JSON.stringify({
+        handle: text,
+        title: text,
+        description: text,
+        tags: [text],
+        vendor: text,
+      })
+      ignoreRejection(() => check(productLine, parseJson(body, 'the line'), 'line'))
+      ignoreRejection(() => check(productPatchBody, parseJson(body, 'the line'), 'line'))
+    })
+    await expectLinear((text) => formatCsvProduct(product('lamp', 1, { description: text } as Product), 1, 2))
+  })
+
+  test('for shopper and staff input', async () => {
+    await expectLinear((text) => {
+      const contact = { name: text, email: text, address: text }
+      ignoreRejection(() => check(orderBody, { hash: text }, 'body'))
+      ignoreRejection(() => check(orderBody, { hash: '*', note: text }, 'body'))
+      ignoreRejection(() => check(orderBody, { hash: '*', contact }, 'body'))
+      ignoreRejection(() =>
+        check(accountBody, { email: `a@${text}.org`, password: text, name: text }, 'body'),
+      )
+      ignoreRejection(() => check(accountBody, { email: `${text}@b.org`, password: text }, 'body'))
+      ignoreRejection(() => checkQuery({ q: text, category: text, cursor: text }, productsQuery))
+      ignoreRejection(() => checkQuery({ from: text, to: text, number: text }, adminOrdersQuery))
+      ignoreRejection(() => parsePrice(text, 2))
+      ignoreRejection(() => parseStaffName(text))
+    })
+  })
+})

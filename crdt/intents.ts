@@ -65,7 +65,7 @@ function parseLine(value: unknown): IntentLine {
   }
 }
 
-/** In canonical order. Release 0.2 accepts only the first three. */
+/** In canonical order. */
 const contactFields = [
   'name',
   'email',

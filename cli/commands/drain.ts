@@ -7,7 +7,7 @@ import { Progress } from '../terminal.ts'
 import { defineCommand } from '../command.ts'
 import { poll, slowPollIntervalMs } from '../wait.ts'
 
-/** Returns why the node can't be stopped yet, or null if it can. Older releases omit `fetching`. */
+/** Returns why the node can't be stopped yet, or null if it can. */
 function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {
   const { users = 0, underReplicatedCarts = 0 } = members?.find((member) => member.node === node) ?? {}
   if (users > 0) return `${node} still has ${users} shoppers`

@@ -3,9 +3,7 @@ import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
 import type { Admission } from './joining/admission.ts'
 import type { PrimaryTracker } from './primary-tracker.ts'
 import type { LogClient } from '../log/client.ts'
-import { clusterCommands } from './commands.ts'
 import type { Members } from './members.ts'
-import { commonFeatureLevel } from '../log/commands.ts'
 import type { CommandBody } from '../log/commands.ts'
 import type { PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
 import type { RpcRouter } from '../network/rpc.ts'
@@ -150,7 +148,7 @@ export class ClusterControlService {
       await this.#waitUntilDead(id, node)
       await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     }
-    if (patch.eligible === false) await this.#retire(id, confirmed)
+    if (patch.eligible === false) await this.#propose({ kind: 'member.retire', id: id, confirmed: confirmed })
     await this.#propose({ kind: 'member.update', id, ...patch }, { waitLocal: true })
     await this.#refreshMembers(version)
     const view = reads.member(id)
@@ -160,20 +158,16 @@ export class ClusterControlService {
 
   /**
    * Sets the log level of a member.
-   * @throws `not-found`, `outcome-unknown`, or `conflict` if the member is unreachable or runs an older release.
+   * @throws `not-found`, `outcome-unknown`, or `conflict` if the member is unreachable.
    */
   async setLogLevel(node: NodeName, level: LogLevel): Promise<void> {
     const id = this.#memberId(node)
     try {
       await this.#options.rpc.request(id, { kind: 'log-level', level }, { timeoutMs: logLevelTimeoutMs })
     } catch (error) {
-      if (!isSoukError(error)) throw error
-      if (error.data['notSent'] === true) throw new SoukError('conflict', `${node} can't be reached`)
-      if (error.code !== 'invalid-request') throw error
-      throw new SoukError(
-        'conflict',
-        `${node} runs an earlier release; PUT /api/admin/log-level there does it`,
-      )
+      if (isSoukError(error) && error.data['notSent'] === true)
+        throw new SoukError('conflict', `${node} can't be reached`)
+      throw error
     }
   }
 
@@ -193,7 +187,7 @@ export class ClusterControlService {
     const id = this.#memberId(node)
     const { members } = this.#options
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
-    await this.#retire(id, confirmed)
+    await this.#propose({ kind: 'member.retire', id: id, confirmed: confirmed })
     await this.#waitUntilReplaced(id)
     // Check again: the member kept accepting uploads while its vote moved.
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
@@ -217,18 +211,6 @@ export class ClusterControlService {
         throw error
       throw new SoukError('no-primary', `${sentence} ${remedy}`)
     }
-  }
-
-  /**
-   * Makes a member ineligible. Falls back to `member.update`, which needs no confirmation, below the feature level of
-   * `member.retire`.
-   */
-  async #retire(id: MemberId, confirmed: boolean): Promise<void> {
-    const { members } = this.#options
-    const isSupported = commonFeatureLevel(members.list()) >= clusterCommands['member.retire'].level
-    await this.#propose(
-      isSupported ? { kind: 'member.retire', id, confirmed } : { kind: 'member.update', id, eligible: false },
-    )
   }
 
   /**

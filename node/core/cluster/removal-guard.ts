@@ -21,9 +21,7 @@ export type RemovalGuardContext = Environment & {
   readonly failureDetector: Pick<FailureDetector, 'alive'>
 }
 
-/**
- * Fetches fresh backlogs, because heartbeats may be a second old. Returns nothing for a dead member or an older release.
- */
+/** Fetches fresh backlogs, because heartbeats may be a second old. Returns nothing for a dead member. */
 async function requestReport(
   { rpc, failureDetector }: RemovalGuardContext,
   { id, node }: MemberRecord,
@@ -34,7 +32,7 @@ async function requestReport(
     return [{ node, ...(await rpc.request(id, { kind: 'backlogs', comparedWith }, options)) }]
   } catch (error) {
     if (!isSoukError(error)) throw error
-    return error.code === 'invalid-request' || !failureDetector.alive(id) ? [] : [{ node, backlogs: null }]
+    return failureDetector.alive(id) ? [{ node, backlogs: null }] : []
   }
 }
 

@@ -12,11 +12,7 @@ import type { ClusterId, MemberId } from '../../util/ids.ts'
  * The supported range of peer protocol versions. Two nodes need one version in common, so each release also supports the
  * previous release's newest.
  */
-export const peerProtocol = { oldest: 3, newest: 5 } as const
-/** The first protocol version that accepts `gossip` frames on a lane. */
-export const laneGossipProtocol = 4
-/** The first protocol version that supports `ping` and `relay` frames. */
-export const relayProtocol = 5
+export const peerProtocol = { oldest: 5, newest: 5 } as const
 /** Maximum number of recovery records in a hello. Members of clusters older than these are not fenced. */
 export const recoveryRecordsMax = 4
 
@@ -51,7 +47,7 @@ export type Proof = z.infer<typeof proofSchema>
 export const helloSchema = z.object({
   /** Null if the node has not joined a cluster yet. Such a node may only send join and bootstrap requests. */
   clusterId: clusterIdSchema.nullable(),
-  /** The id of the shop's first cluster, before any restore or recovery. Release 0.5 omits this field and `url`. */
+  /** The id of the first cluster, before any restore or recovery. Absent until the node has joined. */
   origin: clusterIdSchema.optional(),
   node: text().max(63),
   url: text().max(300).optional(),

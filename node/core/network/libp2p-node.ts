@@ -22,7 +22,7 @@ const connectionsMax = 500
 const inboundConnectionsPerSecondMax = 1_000
 /** Above the limit of `PendingConnections`, so that libp2p accepts new connections while evicted ones close. */
 const pendingConnectionsMax = 10 * unauthenticatedConnectionsMax
-/** Covers the lanes, gossip and an older release's ping, each with a replacement stream while it closes. */
+/** Covers the lanes and gossip, each with a replacement stream while it closes. */
 const inboundStreamsMax = 16
 /** Keeps a stalled Noise or yamux negotiation from holding a pending-connection slot. */
 const upgradeTimeoutMs = 4_000

@@ -97,9 +97,9 @@ export class Link {
     return this.#peerHello
   }
 
-  /** The peer's newest supported protocol version, or 0 before its proof arrives. */
-  get protocol(): number {
-    return this.#proof?.protocol ?? 0
+  /** Whether the peer's proof has arrived. */
+  get hasProof(): boolean {
+    return this.#proof !== null
   }
 
   /** Sends this node's proof: as the first frame, and again after key rotation. */

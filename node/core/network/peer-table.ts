@@ -6,7 +6,7 @@ import type { z } from 'zod'
 import type { RaftMessage } from '../raft/types.ts'
 import { formatIssues } from './frames.ts'
 import type { RawRequest, RelayFrame } from './frames.ts'
-import { checkCluster, checkProof, makeProof, relayProtocol } from './handshake.ts'
+import { checkCluster, checkProof, makeProof } from './handshake.ts'
 import type { Hello, Proof, ProofSigner } from './handshake.ts'
 import { validateGossip } from './gossip/topics.ts'
 import type { GossipContext } from './gossip/topics.ts'
@@ -343,7 +343,7 @@ export class PeerTable implements LinkHost {
     const link = this.directConnections(to)
       .findLast(({ open }) => open)
       ?.links.get(lane)
-    return link !== undefined && link.protocol >= relayProtocol ? link : null
+    return link ?? null
   }
 
   send(to: MemberId, message: RaftMessage): void {

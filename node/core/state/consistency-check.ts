@@ -3,9 +3,7 @@ import { every } from '../../util/timing.ts'
 import type { LogClient } from '../log/client.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import type { ShopTables } from './shop-tables.ts'
-import { stateCommands } from './state-digest.ts'
 import type { StateDigest } from './messages.ts'
-import { commonFeatureLevel } from '../log/commands.ts'
 import { agreedByMajority } from '../raft/quorum.ts'
 import type { Digest, MemberId } from '../../util/ids.ts'
 import { clusterTimePersistIntervalMs } from '../log/cluster-clock.ts'
@@ -59,10 +57,9 @@ export class ConsistencyChecker {
     })
   }
 
-  /** Returns false if the latest digest is current and already verified, or if the feature level has no checks. */
+  /** Returns false if the latest digest is current and already verified. */
   #isDue(raftDriver: RaftDriver): boolean {
     const { shop } = this.#options
-    if (commonFeatureLevel(shop.members.all()) < stateCommands['state.check'].level) return false
     if (this.#options.clusterTime.nowMs() - shop.logTimeMs() >= clusterTimePersistIntervalMs) return true
     const [last, newest] = shop.stateDigests().slice(-2)
     if (last === undefined || newest === undefined) return true

@@ -5,9 +5,7 @@ import { z } from 'zod'
 import { RevocationPuller } from './revocation-puller.ts'
 import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
 import type { AccountRecord, AccountSummary, AuthenticatedUser, UserInfo } from './account.ts'
-import { commonFeatureLevel } from '../../core/log/commands.ts'
 import type { CommandBodyOf } from '../../core/log/commands.ts'
-import { addressesLevel, erasureLevel } from './commands.ts'
 import type { AccountContext } from './context.ts'
 import { isExpiredGuest } from '../carts/guest-expiry.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
@@ -290,9 +288,7 @@ export class UserService {
    */
   async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
     const previousHash = await this.#verifyPassword(user, password)
-    const kind =
-      commonFeatureLevel(this.#context.members.list()) < erasureLevel ? 'account.delete' : 'account.erase'
-    await this.#endSessions({ kind, user, previousHash })
+    await this.#endSessions({ kind: 'account.erase', user, previousHash })
   }
 
   /** Revokes all sessions of the account. @throws `no-primary`, `outcome-unknown` */
@@ -348,8 +344,7 @@ export class UserService {
 
   /** Links the guest to the account, which then owns the guest's orders. */
   async #linkGuest(guest: UserId, account: UserId): Promise<void> {
-    const { log, members } = this.#context
-    if (commonFeatureLevel(members.list()) < addressesLevel) return
+    const { log } = this.#context
     await log.propose(log.freshCommandId(), { kind: 'guest.adopt', guest, account })
   }
 

@@ -3,10 +3,8 @@ import { SoukError } from '../../util/errors.ts'
 import { userIdSchema } from '../../util/id-schemas.ts'
 import type { UserId } from '../../util/ids.ts'
 import { isGuest } from '../../util/ids.ts'
-import { commonFeatureLevel } from '../../core/log/commands.ts'
 import { addressesMax, savedAddressSchema } from './account.ts'
 import type { SavedAddress } from './account.ts'
-import { addressesLevel } from './commands.ts'
 import type { AccountContext } from './context.ts'
 
 declare module '../../core/log/reads.ts' {
@@ -29,9 +27,8 @@ export class AddressBook {
 
   /** Returns the user's addresses; none for a guest. */
   async list(user: UserId): Promise<SavedAddress[]> {
-    const { log, members } = this.#context
-    // Older releases don't support this query.
-    if (isGuest(user) || commonFeatureLevel(members.list()) < addressesLevel) return []
+    const { log } = this.#context
+    if (isGuest(user)) return []
     const found = await log.query({ kind: 'addresses', user })
     return z.array(savedAddressSchema).max(addressesMax).parse(found)
   }

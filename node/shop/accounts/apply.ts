@@ -106,7 +106,7 @@ export function applyPasswordResetRequest(tables: AccountRows, user: UserId): Ap
 }
 
 /**
- * Legacy deletion, used while a member runs 0.5: erases the account and the contact data of all its orders, even open ones.
+ * Applies log entries of release 0.5: erases the account and the contact data of all its orders, even open ones.
  * Result: `{user, sessionsSince}`.
  */
 export function applyAccountDelete(

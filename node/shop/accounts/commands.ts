@@ -15,11 +15,6 @@ import {
   applyTokensRevoke,
 } from './apply.ts'
 
-/** The feature level that introduced saved addresses and linked guests. */
-export const addressesLevel = 7
-/** The feature level that introduced the erasure commands. */
-export const erasureLevel = 9
-
 const bodies = {
   'account.create': z.object({ account: accountRecordSchema }),
   /** `previousHash` is the hash that the current password was verified against (compare-and-set). */
@@ -73,17 +68,17 @@ export const accountCommands: CommandRules<keyof typeof bodies, AccountRows> = {
     apply: (rows, { user }, { index }) => applyAccountLogout(rows, user, index),
   },
   'address.save': {
-    level: addressesLevel,
+    level: 7,
     body: bodies['address.save'],
     apply: (rows, { user, address }) => applyAddressSave(rows, user, address),
   },
   'address.delete': {
-    level: addressesLevel,
+    level: 7,
     body: bodies['address.delete'],
     apply: (rows, { user, id }) => applyAddressDelete(rows, user, id),
   },
   'guest.adopt': {
-    level: addressesLevel,
+    level: 7,
     body: bodies['guest.adopt'],
     apply: (rows, { guest, account }) => applyGuestLink(rows, guest, account),
   },

@@ -25,7 +25,7 @@ export type Sale = z.infer<typeof salesSchema>[number]
 
 /**
  * Returns the orders that bought any of the tags, by a linearizable read. Returns none if no quorum responds within
- * `leftMs` (at most 500 ms) or the voter runs release 0.5; the outcome puller then updates the cart later.
+ * `leftMs` (at most 500 ms); the outcome puller then updates the cart later.
  */
 export async function findSales(
   { clock, log, logger }: CartContext,

@@ -80,7 +80,7 @@ export class ImportFinder {
     return ids.filter((id) => id !== selfId && failureDetector.alive(id))
   }
 
-  /** Returns null if the member does not respond, or its release does not support the request. */
+  /** Returns null if the member does not respond. */
   async #tryRequest<K extends 'imports' | 'import-kept'>(
     member: MemberId,
     request: PeerRequestOf<K>,

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { erasureLevel } from '../accounts/commands.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { BodiesOf, CommandRules } from '../../core/log/commands.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
@@ -22,17 +21,17 @@ declare module '../../core/log/commands.ts' {
 /** The log commands that erase personal data. */
 export const erasureCommands: CommandRules<keyof typeof bodies, OrderRows> = {
   'account.erase': {
-    level: erasureLevel,
+    level: 9,
     body: bodies['account.erase'],
     apply: (rows, body, { index }) => applyAccountErase(rows, body, index),
   },
   'erasure.continue': {
-    level: erasureLevel,
+    level: 9,
     body: bodies['erasure.continue'],
     apply: (rows, _body, { index }) => applyErasureContinue(rows, index),
   },
   'orders.erase': {
-    level: erasureLevel,
+    level: 9,
     body: bodies['orders.erase'],
     apply: (rows, { orders }, { index }) => applyOrdersErase(rows, orders, index),
   },

@@ -1,12 +1,10 @@
 import { z } from 'zod'
 import { accountRecordSchema } from '../accounts/account.ts'
-import { erasureLevel } from '../accounts/commands.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { isSoukError } from '../../util/errors.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { normalizeEmail } from '../../util/ids.ts'
 import type { UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
-import { commonFeatureLevel } from '../../core/log/commands.ts'
 import type { OrderContext } from '../orders/context.ts'
 import { isClosed } from '../orders/order.ts'
 import { foundOrderSchema, openOrdersListedMax, ordersPerCommandMax } from './erasure.ts'
@@ -49,7 +47,7 @@ export class ErasureService {
   /**
    * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked guests, and every
    * order with this contact e-mail. Case and surrounding whitespace are ignored.
-   * @throws SoukError `no-primary`, or `conflict` while a member runs an older release.
+   * @throws SoukError `no-primary`.
    */
   async preview(email: string): Promise<ErasureReport> {
     return await this.#visit(email, async () => undefined)
@@ -80,9 +78,7 @@ export class ErasureService {
   }
 
   async #visit(email: string, visit: (orders: Page['orders']) => Promise<void>): Promise<ErasureReport> {
-    const { log, members } = this.#context
-    if (commonFeatureLevel(members.list()) < erasureLevel)
-      throw new SoukError('conflict', 'staff can erase a person once every member runs Souk 0.6')
+    const { log } = this.#context
     const found = await log.query({ kind: 'account-by-email', email })
     const account = accountRecordSchema.nullable().parse(found ?? null)?.id ?? null
     const report: ErasureReport = { account, closedOrders: 0, openOrders: 0, pending: [] }

@@ -4,9 +4,6 @@ import { succeeded } from '../../core/log/outcome.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import type { EventTable } from './events-table.ts'
 
-/** The feature level that introduced the event feed. */
-export const feedLevel = 8
-
 /** The `shop.db` tables available to the event feed. */
 export type FeedRows = OrderRows & { readonly events: EventTable }
 
@@ -22,7 +19,7 @@ declare module '../../core/log/commands.ts' {
 /** The log commands of the event feed. */
 export const feedCommands: CommandRules<keyof typeof bodies, FeedRows> = {
   'feed.begin': {
-    level: feedLevel,
+    level: 8,
     body: bodies['feed.begin'],
     apply: ({ events }) => {
       if (!events.isStarted()) events.start()

@@ -5,9 +5,7 @@ import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, OrderId, UserId } from '../../util/ids.ts'
-import { commonFeatureLevel } from '../../core/log/commands.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import { feedLevel } from './commands.ts'
 import type { FeedRows } from './commands.ts'
 import { getOrderAtRevision } from '../orders/apply.ts'
 import { pickPersonalData } from '../orders/order.ts'
@@ -35,7 +33,7 @@ const responseSchema = z.union([
   z.object({
     problem: z.enum(['too-old', 'not-begun']),
     newest: z.int(),
-    /** Present if the cursor is from another timeline. Release 0.5 ignores it and reports `too-old`. */
+    /** Present if the cursor is from another timeline. */
     fork: z.int().nullable().optional(),
   }),
 ])
@@ -59,7 +57,7 @@ export class EventFeed {
     this.#context = context
     context.log.handleQuery('feed', querySchema, (query) => this.#readLocal(query))
     context.raftDriver.applied.on(() => {
-      this.#startIfSupported()
+      this.#startOnce()
       this.#notify()
     })
   }
@@ -67,7 +65,7 @@ export class EventFeed {
   /**
    * Returns the events after a cursor, oldest first.
    * @throws SoukError `too-old` if the cursor has expired, `other-timeline` (with `fork`) if it was lost in a restore,
-   * `conflict` while a member's release has no feed, or `no-primary`.
+   * `conflict` until the feed has started, or `no-primary`.
    */
   async read({ isCurrent = true, ...query }: FeedQuery): Promise<FeedPage> {
     const request = { ...query, types: [...query.types], isCurrent }
@@ -81,12 +79,7 @@ export class EventFeed {
     }
     if (problem === 'too-old')
       throw new SoukError('too-old', 'the feed no longer has all events since then', { newest })
-    throw new SoukError(
-      'conflict',
-      'the feed begins once every member runs Souk 0.4',
-      {},
-      { retryAfterSeconds: 1 },
-    )
+    throw new SoukError('conflict', 'the feed has not started yet', {}, { retryAfterSeconds: 1 })
   }
 
   /** Calls `listener` when there may be new events, and at least once per second. Returns the unsubscribe function. */
@@ -110,11 +103,11 @@ export class EventFeed {
     for (const listener of this.#listeners) listener()
   }
 
-  /** On the primary, proposes `feed.begin` once all members support it. Called after every applied batch, so it retries. */
-  #startIfSupported(): void {
+  /** On the primary, proposes `feed.begin` in a new cluster. Called after every applied batch, so it retries. */
+  #startOnce(): void {
     const { stores, log, members, logger } = this.#context
     if (this.#isStarting || stores.shop.events.isStarted() || !log.isPrimary()) return
-    if (members.list().length === 0 || commonFeatureLevel(members.list()) < feedLevel) return
+    if (members.list().length === 0) return
     this.#isStarting = true
     log
       .propose('feed.begin' as CommandId, { kind: 'feed.begin' })

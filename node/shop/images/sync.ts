@@ -15,7 +15,7 @@ import { findReferences } from './references.ts'
 
 /** Retry interval after a failed request or write. Other work is triggered by events. */
 const retryIntervalMs = 2_000
-/** Absent images are retried, because an operator may restore a file, and older releases don't announce theirs. */
+/** Absent images are retried, because an operator may restore a file. */
 const retryAbsentIntervalMs = 600_000
 const listTimeoutMs = 2_000
 /** How long a comparison waits for newly found images. Shorter than the timeout of the member removal that requests it. */
@@ -170,12 +170,7 @@ export class ImageSync {
     if (!this.#context.failureDetector.alive(member))
       throw new SoukError('conflict', 'the member is out of reach')
     await this.#inventory.checkFiles()
-    try {
-      await this.#list(member)
-    } catch (error) {
-      // Older releases don't support `image-list`. Their referenced images are found through the catalog.
-      if (!isSoukError(error) || error.code !== 'invalid-request') throw error
-    }
+    await this.#list(member)
     // Waits for a round: under steady uploads every listing finds new images, so an immediate report would never be clean.
     this.#rounds.schedule()
     await this.#caughtUp.reached(this.#completeRounds + 1, catchUpTimeoutMs)

@@ -3,7 +3,7 @@ import { hash as hashOnce } from 'node:crypto'
 import type { CartDocument, CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../../crdt/cart.ts'
 import { titleLengthMax } from '../../../crdt/cart.ts'
 import { fullTitle } from '../catalog/product.ts'
-import { toLegacyContact, orderIntentSchema, pickPersonalData } from './order.ts'
+import { flattenContact, orderIntentSchema, pickPersonalData } from './order.ts'
 import type { OrderRecord, OrderRequest, PersonalData } from './order.ts'
 import { findEvidence, stripIntent } from './refusals.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
@@ -26,7 +26,7 @@ export function computeOrderId(user: UserId, key: string): OrderId {
 
 /** Hashes a checkout request, to detect a reused key. The hash must stay the same across releases. */
 function requestHash({ hash, contact, note }: OrderRequest): string {
-  const { name, email, address } = toLegacyContact(contact ?? {})
+  const { name, email, address } = flattenContact(contact ?? {})
   return hashParts(['order-request', hash, [name ?? null, email ?? null, address ?? null], note ?? null])
 }
 

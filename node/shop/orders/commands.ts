@@ -1,9 +1,7 @@
 import {
   orderIntentSchema,
   orderStepSchema,
-  paymentLevel,
   referenceLengthMax,
-  refusalLevel,
   shipmentSchema,
   staffNameLengthMax,
 } from './order.ts'
@@ -81,7 +79,7 @@ export const orderCommands: CommandRules<keyof typeof bodies, OrderRows> = {
     decided: (rows, { intent }) => placedBefore(rows, intent.id),
   },
   'order.refuse': {
-    level: refusalLevel,
+    level: 9,
     body: bodies['order.refuse'],
     apply: (rows, { intent }, { atMs, index }) => applyOrderRefuse(rows, intent, atMs, index),
     decided: (rows, { intent }) => placedBefore(rows, intent.id),
@@ -99,7 +97,7 @@ export const orderCommands: CommandRules<keyof typeof bodies, OrderRows> = {
     ...resultByReference,
   },
   'order.change': {
-    level: paymentLevel,
+    level: 8,
     body: bodies['order.change'],
     apply: (rows, body, { atMs, index }) => applyOrderChange(rows, body, atMs, index),
     ...resultByReference,

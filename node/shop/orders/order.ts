@@ -18,11 +18,9 @@ import { currencySchema, priceAmountMax } from '../../util/money.ts'
 export const contactSchema = addressSchema.extend({ email: text().max(254).optional() })
 /** The recipient, shipping address and e-mail of an order. */
 export type Contact = z.infer<typeof contactSchema>
-/** The feature level that introduced contact fields besides name, e-mail and address. */
-export const contactLevel = 7
 
-/** Converts a contact to the format of release 0.2, where the whole postal address is one text. */
-export function toLegacyContact(contact: Contact): Contact {
+/** Joins a contact's postal address into one text. Stored request hashes depend on this format. */
+export function flattenContact(contact: Contact): Contact {
   const { name, email, address, postalCode, city, region, country, phone } = contact
   const place = [postalCode, city].filter((text) => text !== undefined).join(' ')
   const lines = [address, place, region, country, phone].filter((text) => text !== undefined && text !== '')
@@ -69,7 +67,7 @@ export const orderIntentSchema: z.ZodType<OrderIntent> = z.object({
   createdAtMs: z.number().min(0),
 })
 
-/** Schema of an order's status. Release 0.3 does not know `paid` and `refunded`. */
+/** Schema of an order's status. */
 export const orderStatusSchema = z.enum([
   'pending',
   'placed',
@@ -89,10 +87,6 @@ export type OrderStep = z.infer<typeof orderStepSchema>
 export const orderPaymentSchema = z.enum(['paid', 'refund-due', 'refunded'])
 /** The payment state of an order. */
 export type OrderPayment = z.infer<typeof orderPaymentSchema>
-/** The feature level that introduced payments and `order.change`. */
-export const paymentLevel = 8
-/** The feature level of `order.refuse`. */
-export const refusalLevel = 9
 /** Longest payment or refund reference from a provider or bank. */
 export const referenceLengthMax = 200
 /** Longest name of a staff member or API key. */

@@ -2,7 +2,7 @@ import type { CartService, LockedCart } from '../carts/carts.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import { OrderOutcomePuller } from './outcome-puller.ts'
 import type { CartDocument, OrderIntent } from '../../../crdt/cart.ts'
-import { orderRecordSchema, paymentLevel } from './order.ts'
+import { orderRecordSchema } from './order.ts'
 import type {
   OrderRecord,
   PlaceOrderResult,
@@ -36,9 +36,7 @@ import type { Proposal } from './checkout.ts'
 import { trimRefusedIntent } from './refusals.ts'
 import { OrderSubscriptions } from './subscriptions.ts'
 import { OrderReads } from './reads.ts'
-import { commonFeatureLevel } from '../../core/log/commands.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
-import { toLegacyCommand } from './legacy.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 
 /** Orders whose last notified revision is remembered, to deduplicate events. */
@@ -303,11 +301,6 @@ export class OrderService {
     return { ...result, kind: result.isRefusal || isRetry ? 'refusal' : 'agreed' }
   }
 
-  /** Returns whether all members support `order.change`. */
-  #supportsOrderChange(): boolean {
-    return commonFeatureLevel(this.#context.stores.shop.members.all()) >= paymentLevel
-  }
-
   /** Returns sales since an hour such as `2026-12-24T08`, for at most two months. @throws `no-primary` */
   async summary(from: string): Promise<OrderSummary> {
     return await this.#reads.summary(from)
@@ -344,9 +337,7 @@ export class OrderService {
     if (before.user !== user) throw new SoukError('not-found', 'there is no such order')
     // A fixed command id, so that the log deduplicates retries.
     const command = `order-cancel:${id}:${user}` as CommandId
-    const body = this.#supportsOrderChange()
-      ? ({ kind: 'order.change', order: id, to: 'cancelled', user } as const)
-      : ({ kind: 'order.status', order: id, status: 'cancelled', by: 'user', user } as const)
+    const body = { kind: 'order.change', order: id, to: 'cancelled', user } as const
     const after = orderRecordSchema.parse(await this.#context.log.propose(command, body)) as OrderRecord
     this.#outbox.retryNow(id)
     return { ...withContact(after, before), user }
@@ -358,9 +349,7 @@ export class OrderService {
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
     const { log } = this.#context
-    const body = this.#supportsOrderChange()
-      ? ({ kind: 'order.change', order: id, ...change } as const)
-      : toLegacyCommand(change, (await this.get(id)).order)
+    const body = { kind: 'order.change', order: id, ...change } as const
     const after = orderRecordSchema.parse(
       await log.propose(command ?? log.freshCommandId(), body),
     ) as OrderRecord

@@ -3,9 +3,8 @@ import type { OrderIntent } from '../../../crdt/cart.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { compiled, tagSchema } from '../../util/id-schemas.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
-import { commonFeatureLevel } from '../../core/log/commands.ts'
 import type { OrderContext } from './context.ts'
-import { orderRecordSchema, refusalLevel } from './order.ts'
+import { orderRecordSchema } from './order.ts'
 import type { OrderRecord } from './order.ts'
 
 /** The result of `order.place`. */
@@ -29,7 +28,7 @@ export async function proposeOrder(
   const own = shop.replicationMode() === 'log' ? shop.orders.get(intent.id) : null
   if (own !== null) return { order: own, tags: shop.orders.getSoldTags(own.id) }
   const deadlineMs = clock.monotonicMs() + timeoutMs
-  if (evidence !== null && commonFeatureLevel(shop.members.all()) >= refusalLevel) {
+  if (evidence !== null) {
     const body = { kind: 'order.refuse', intent: evidence } as const
     const refusal = await log.propose(`order-refuse:${intent.id}` as CommandId, body, { timeoutMs })
     if (refusal !== null) return parseResult(refusal)

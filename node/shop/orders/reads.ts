@@ -1,7 +1,6 @@
 import type { Homes } from '../../core/homes/homes.ts'
 import {
   openOrdersSchema,
-  paymentLevel,
   orderPaymentSchema,
   orderStatusSchema,
   orderRecordSchema,
@@ -10,12 +9,10 @@ import {
 import { orderIdSchema, userIdSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import { z } from 'zod'
 import type { OrderRecord, OrderReadResult, OrderPage, OrderPageQuery, OrderSummary } from './order.ts'
-import { commonFeatureLevel } from '../../core/log/commands.ts'
 import type { VoterQuery } from '../../core/log/reads.ts'
 import type { OrderContext } from './context.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
-import { toLegacyQuery } from './legacy.ts'
 import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
 import { pendingOrder } from './checkout.ts'
@@ -106,10 +103,7 @@ export class OrderReads {
     return null
   }
 
-  async list(original: OrderPageQuery): Promise<OrderPage> {
-    const knowPayments = commonFeatureLevel(this.#context.stores.shop.members.all()) >= paymentLevel
-    const query = knowPayments ? original : toLegacyQuery(original)
-    if (query === null) return { items: [], next: null, stale: false }
+  async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open: which, limit, cursor, number, q, from, to } = query
     const isPlain = [payment, which, cursor, number, q, from, to].every((given) => given === undefined)
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')

@@ -1,9 +1,7 @@
 import type { Environment } from '../../../util/environment.ts'
 import type { LogClient } from '../../log/client.ts'
-import { clusterCommands } from '../commands.ts'
 import type { Members } from '../members.ts'
 import type { FailureDetector } from '../failure-detector.ts'
-import { commonFeatureLevel } from '../../log/commands.ts'
 import { OverloadDetector } from './overload.ts'
 import type { WeightChange } from './overload.ts'
 import { isSoukError } from '../../../util/errors.ts'
@@ -39,7 +37,6 @@ export class WeightController {
     const nowMs = clock.monotonicMs()
     if (this.#isChanging || nowMs - this.#sampledAtMs < sampleIntervalMs) return
     this.#sampledAtMs = nowMs
-    if (commonFeatureLevel(members.list()) < clusterCommands['member.weigh'].level) return
     const watched = members.list().map(({ id, capacityShare = 1 }) => ({
       id,
       alive: failureDetector.alive(id),

@@ -4,12 +4,10 @@ import { SoukError } from '../../../util/errors.ts'
 import { every } from '../../../util/timing.ts'
 import type { CommandId, MemberId } from '../../../util/ids.ts'
 import type { LogClient } from '../../log/client.ts'
-import { commonFeatureLevel } from '../../log/commands.ts'
 import type { CommandBody } from '../../log/commands.ts'
 import type { ClusterClock } from '../../log/cluster-clock.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
 import type { Transport } from '../../network/port.ts'
-import { clusterCommands } from '../commands.ts'
 import { findNameConflict } from '../apply.ts'
 import { describeSelf } from '../member.ts'
 import type { MemberJoin, MemberRecord } from '../member.ts'
@@ -109,13 +107,7 @@ export class Admission {
         replaceable: false,
       }
     }
-    return zone === self.zone || !this.#supportsZones()
-      ? null
-      : { kind: 'member.declare', member: { ...self, node } }
-  }
-
-  #supportsZones(): boolean {
-    return commonFeatureLevel(this.#options.members.list()) >= clusterCommands['member.declare'].level
+    return zone === self.zone ? null : { kind: 'member.declare', member: { ...self, node } }
   }
 
   #list(): MemberList {
@@ -156,8 +148,7 @@ export class Admission {
       if (nameOwner !== null && nameOwner.id !== from) this.#assertReplaceable(nameOwner)
       const id = `join:${from}:${Buffer.from(random.bytes(8)).toString('hex')}` as CommandId
       await this.#checkAddress(member)
-      const kind = this.#supportsZones() ? 'member.declare' : 'member.join'
-      await log.propose(id, { kind, member }, { waitLocal: true })
+      await log.propose(id, { kind: 'member.declare', member }, { waitLocal: true })
       await this.#catchUp()
     }
     if (members.get(from) === null)

@@ -23,7 +23,6 @@ const reasonWaitMs = 3_000
 /** A stall explains a change of primary that happens within this time of its report. */
 const stallRelevanceMs = 10_000
 const backfillTimeoutMs = 2_000
-/** Bounded, because members on an older release don't support the `events` RPC. */
 const backfillAttemptsMax = 10
 
 type PrimaryAt = { readonly id: MemberId; readonly term: Term }

@@ -60,7 +60,7 @@ export class SiblingDetector {
   observeHello({ id, hello: { clusterId, origin, node, url } }: PeerInfo): void {
     const { log, shop } = this.#options.stores
     if (clusterId === null || clusterId === log.identity().clusterId) return
-    // Release 0.5 does not send its origin.
+    // The shop that a backup was taken from may still run release 0.5, which does not send its origin.
     const isAncestor = shop.timelines.all().some(({ parent }) => parent === clusterId)
     if (isAncestor || origin === shop.timelines.origin())
       this.observe(id, url === undefined ? node : `${node} at ${url}`)

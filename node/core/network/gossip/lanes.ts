@@ -1,6 +1,5 @@
 import type { MemberId } from '../../../util/ids.ts'
 import { encodeFrame } from '../frames.ts'
-import { laneGossipProtocol } from '../handshake.ts'
 import type { GossipMessage, GossipTopic } from '../messages.ts'
 import type { PeerTable } from '../peer-table.ts'
 
@@ -24,7 +23,7 @@ export function publishOnLanes<T extends GossipTopic>(
   const peers = to === undefined ? [...unconnected, ...table.connected().map(({ id }) => id)] : [to]
   if (!peers.every((peer) => table.isMemberOfCluster(peer))) return false
   const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))
-  if (links.some((link) => link === null || link.protocol < laneGossipProtocol)) return false
+  if (links.includes(null)) return false
   const frame = { kind: 'gossip', topic, message } as const
   const sizeBytes = encodeFrame(frame)?.length ?? Number.POSITIVE_INFINITY
   if (sizeBytes > laneGossipSizeBytesMax) return false

@@ -6,7 +6,6 @@ import type { CancelTimer } from '../../../util/clock.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { alignedDelayMs } from '../../../util/timing.ts'
 import type { RelayFrame } from '../frames.ts'
-import { relayProtocol } from '../handshake.ts'
 import type { Link } from '../link.ts'
 import type { PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
@@ -139,8 +138,8 @@ export class Router {
 /** Counts one idle tick, pings the peer if due, and returns whether the connection still counts as alive. */
 function pollLiveness(connection: PeerConnection): boolean {
   const link = connection.links.get('main')
-  // Older protocol versions do not respond to pings.
-  if (connection.relay === null && (link?.protocol ?? 0) < relayProtocol) return true
+  // Until the proof arrives, the handshake timeout applies instead.
+  if (connection.relay === null && link?.hasProof !== true) return true
   connection.idleTicks += 1
   if (connection.open && connection.idleTicks >= pingAfterTicks) link?.send({ kind: 'ping' })
   return connection.idleTicks < failAfterTicks

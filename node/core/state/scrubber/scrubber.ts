@@ -9,7 +9,6 @@ import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every, pause } from '../../../util/timing.ts'
-import { commonFeatureLevel } from '../../log/commands.ts'
 import type { RaftDriver } from '../../log/driver.ts'
 import type { PeerRequestOf } from '../../network/messages.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
@@ -19,8 +18,6 @@ import type { RowKey } from './ranges.ts'
 import { evaluateRange } from './verdict-rules.ts'
 import type { Round, Sample, Verdict } from './verdict-rules.ts'
 
-/** The feature level that introduced the scrubber's RPCs. */
-const scrubLevel = 9
 const pollIntervalMs = 1_000
 /** Delay before the first pass and after an incomplete one. */
 const retryDelayMs = 5_000
@@ -150,9 +147,9 @@ export class Scrubber {
   }
 
   #canScrub(): boolean {
-    const { shop, raftDriver, catalogHooks } = this.#options
+    const { raftDriver, catalogHooks } = this.#options
     if (raftDriver.halted !== null || catalogHooks.hooks.problem() !== null) return false
-    return this.#hasPeers() && commonFeatureLevel(shop.members.all()) >= scrubLevel
+    return this.#hasPeers()
   }
 
   #hasPeers(): boolean {

@@ -42,17 +42,3 @@ test('carts and votes follow a node that restarts in another zone', async () => 
   await cluster.waitFor('all know it', () => zones(cluster) === 'aabb')
   expect(isSpread()).toBe(true)
 })
-
-test('zones take effect only when every member’s release supports them', async () => {
-  const cluster = await startCluster({ nodes: 3 })
-  const [one, other, older] = cluster.hosts as [Host, Host, Host]
-  await cluster.waitForVoters()
-  older.kill()
-  const { log } = one.parts
-  await cluster.run(log.propose(log.freshCommandId(), { kind: 'member.update', id: older.id, level: 5 }))
-  restartIn(other, 'b')
-  await cluster.runFor(10_000)
-  expect(zones(cluster)).toBe('---')
-  older.start()
-  await cluster.waitFor('its zone is known', () => zones(cluster) === '-b-')
-})

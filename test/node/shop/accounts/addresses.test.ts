@@ -116,30 +116,6 @@ test('erasing an account deletes its guest’s cart', async () => {
   expect(await cluster.until(() => holders().length === 0)).toBe(true)
 })
 
-test('while a member runs an older release, addresses are one text and there is no address book', async () => {
-  const customer = await newCustomer()
-  const { cluster, home } = customer
-  const older = customer.voters[1] as Host
-  older.kill()
-  const { log } = home.parts
-  await cluster.run(log.propose(log.freshCommandId(), { kind: 'member.update', id: older.id, level: 6 }))
-  const isOlder = () => home.parts.members.list().some(({ level }) => level === 6)
-  await cluster.waitFor('the home knows', isOlder)
-  await customer.add()
-  const request = { contact: { ...address, email: 'ada@example.test' } }
-  const { order } = await customer.place('key-1', request)
-  const text = 'Lane 1\n10117 Berlin\nDE'
-  expect(order.contact).toEqual({ name: 'Ada', email: 'ada@example.test', address: text })
-  const own = (
-    await cluster.run(home.api.users.register({ email: 'ada@example.test', password: 'x'.repeat(9) }))
-  ).user
-  expect(await cluster.run(home.api.addresses.list(own.id))).toEqual([])
-  older.start()
-  await cluster.waitFor('all run this release', () => !isOlder())
-  // The same request is the same order, before and after the upgrade.
-  expect((await customer.place('key-1', request)).order.id).toBe(order.id)
-})
-
 test('an account sees its guest’s pending order, which still gets placed', async () => {
   const customer = await newCustomer()
   const { cluster, home } = customer

@@ -173,7 +173,7 @@ test('a restore repeats the recorded erasures, but keeps the contact of orders t
   await expectPurged(restored)
 })
 
-test('with a member on release 0.5, owners erase as in that release and staff erasure is rejected', async () => {
+test('a command is rejected while a member is below its feature level', async () => {
   const { cluster, home, voters } = await newCustomer()
   const older = voters.find((voter) => voter !== cluster.primary) as Host
   older.kill()
@@ -183,6 +183,5 @@ test('with a member on release 0.5, owners erase as in that release and staff er
   const user = (await cluster.run(home.api.users.register({ email, password }))).user.id
   const id = await buy(cluster, user, email)
   await expect(cluster.run(home.api.erasures.erase(email))).rejects.toMatchObject({ code: 'conflict' })
-  await cluster.run(home.api.users.deleteAccount({ user, password }))
-  expect((await read(cluster, id)).contact).toBeUndefined()
+  expect((await read(cluster, id)).contact).toBeDefined()
 })

@@ -1,7 +1,6 @@
 /** Order transitions: no payment is lost, and none is applied twice. */
 import { describe, expect, test } from 'vitest'
 import { computeOrdersDigest } from './digest.ts'
-import { toLegacyCommand, toLegacyQuery } from '../../../../node/shop/orders/legacy.ts'
 import type { OrderChange, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import type { TestStateMachine } from '../../../fixtures/stores.ts'
@@ -143,30 +142,4 @@ test('the history of a looping integration is bounded, and all payments can stil
   expect(change(shop, 'paid', { reference: 'one more' }).result).toMatchObject({ code: 'conflict' })
   for (let count = 2; count < 100; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
   expect(orderIn(shop)).toMatchObject({ status: 'refunded', payment: 'refunded' })
-})
-
-test('while a server runs 0.3, shipping and cancelling work and payments are rejected', () => {
-  const order = orderIn(placed())
-  const shipment = { tracking: '1' }
-  const about = { order: order.id }
-  expect(toLegacyCommand({ to: 'cancelled', by: 'Ada' }, order)).toMatchObject({
-    kind: 'order.status',
-    ...about,
-  })
-  expect(toLegacyCommand({ to: 'shipped', revision: 2 }, order)).toMatchObject({
-    status: 'shipped',
-    by: 'admin',
-  })
-  expect(toLegacyCommand({ to: 'shipped', shipment }, order)).toMatchObject({ seen: 'placed', shipment })
-  const shipped = { ...order, status: 'shipped' } as const
-  expect(toLegacyCommand({ to: 'shipped', shipment, revision: 2 }, shipped)).toMatchObject({
-    seen: 'shipped',
-  })
-  expect(() => toLegacyCommand({ to: 'shipped', revision: 1 }, order)).toThrow('changed since')
-  expect(() => toLegacyCommand({ to: 'paid', reference: 'pi_1' }, order)).toThrow('0.4.0')
-  expect(toLegacyQuery({ limit: 9, open: 'any' })).toEqual({ limit: 9, status: 'placed' })
-  expect([toLegacyQuery({ limit: 9, open: 'paid' }), toLegacyQuery({ limit: 9, payment: 'paid' })]).toEqual([
-    null,
-    null,
-  ])
 })

@@ -11,8 +11,10 @@ import { imageRequests } from './shop/images/messages.ts'
 import { settingRequests } from './shop/settings/messages.ts'
 import { stateRequests } from './core/state/messages.ts'
 import { webhookRequests } from './shop/webhooks/messages.ts'
+import { withFields } from './core/cluster/fields.ts'
+import { application } from './shop/modules.ts'
 
-export const requests = {
+const baseRequests = {
   ...logRequests,
   ...clusterRequests,
   ...homeRequests,
@@ -26,4 +28,18 @@ export const requests = {
   ...stateRequests,
   ...backupRequests,
 }
-export const topics = { ...clusterTopics, ...catalogTopics, ...accountTopics }
+const baseTopics = { ...clusterTopics, ...catalogTopics, ...accountTopics }
+
+export const requests = Object.fromEntries(
+  Object.entries(baseRequests).map(([kind, each]) => [
+    kind,
+    {
+      ...each,
+      request: withFields(each.request, application.fields),
+      response: withFields(each.response, application.fields),
+    },
+  ]),
+) as typeof baseRequests
+export const topics = Object.fromEntries(
+  Object.entries(baseTopics).map(([name, schema]) => [name, withFields(schema, application.fields)]),
+) as typeof baseTopics

@@ -1,11 +1,14 @@
 import { assert } from '../util/errors.ts'
 import type { Module, Services } from './module.ts'
 import type { Core } from './wiring.ts'
+import type { Fields } from './cluster/fields.ts'
 
 /** The modules that a node runs, and everything that the core derives from them. */
 export type Application<Modules extends readonly Module[] = readonly Module[]> = {
   /** In dependency order, which is also the order in which they are created and started. */
   readonly modules: Modules
+  /** The fields that the modules add to messages of the core. */
+  readonly fields: readonly Fields[]
 }
 
 /**
@@ -23,7 +26,8 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
         modules.slice(0, index).includes(needed),
         `module ${name} needs ${needed.name} before it in the list`,
       )
-  return { modules }
+  const fields = modules.flatMap((module) => module.fields ?? [])
+  return { modules, fields }
 }
 
 /**

@@ -2,6 +2,7 @@
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
 import type { Core } from './wiring.ts'
+import type { Fields } from './cluster/fields.ts'
 
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
   all: infer All,
@@ -32,6 +33,8 @@ type ModuleDefinition<Needs extends readonly Module[], Rows, LocalRows, OwnServi
   readonly name: string
   /** The modules whose rows and services this module uses. They must precede it in the application's list. */
   readonly needs?: Needs
+  /** The fields that the module adds to messages of the core. It supplies their values with `core.fields.provide`. */
+  readonly fields?: readonly Fields[]
 
   /** Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in `apply`. */
   rows?(database: Database, rows: Combined<Needs, 'rows'>): Rows

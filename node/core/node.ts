@@ -27,6 +27,7 @@ import type { Application } from './application.ts'
 import type { Combined, Module } from './module.ts'
 import type { Core } from './wiring.ts'
 import { wireCore } from './wiring.ts'
+import { MessageFields } from './cluster/fields.ts'
 
 /** The timeout of the primary transfer at shutdown. It is longer than an election, so the transfer rarely misses it. */
 const transferTimeoutMs = 2_500
@@ -68,6 +69,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
       ...options,
       incarnations: this.#incarnations,
       rpc: this.#rpc,
+      fields: new MessageFields(application.fields),
       fatal: (error) => this.#fatal(error),
     })
     const services = createServices(application, core, outer)

@@ -41,12 +41,14 @@ import { Purger } from './state/purge.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotStore } from './state/snapshots/store.ts'
 import { SnapshotTransfer } from './state/snapshots/transfer.ts'
+import type { MessageFields } from './cluster/fields.ts'
 
 type Options = CoreOptions &
   Environment & {
     readonly limits: Limits
     readonly incarnations: IncarnationTracker
     readonly rpc: RpcRouter
+    readonly fields: MessageFields
     readonly fatal: (error: unknown) => void
   }
 

@@ -10,6 +10,8 @@ import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import type { GossipMessage, GossipVerdict } from '../network/messages.ts'
 import type { Transport } from '../network/port.ts'
 import type { ClusterClock } from '../log/cluster-clock.ts'
+import { announcementSchema } from './messages.ts'
+import type { MessageFields } from './fields.ts'
 
 /** Announcements are repeated for members that missed one. */
 const announceIntervalMs = 1_000
@@ -32,6 +34,7 @@ type LeaseHint = {
 export type AnnouncerOptions = Environment & {
   transport: Pick<Transport, 'publish'>
   shop: ClusterRows
+  fields: MessageFields
   members: Pick<Members, 'changed' | 'selfIsMember' | 'version'>
   clusterTime: Pick<ClusterClock, 'advance'>
   raftDriver: Pick<RaftDriver, 'changed' | 'isPrimary' | 'raft'>
@@ -95,7 +98,7 @@ export class Announcer {
   }
 
   #announce(): void {
-    const { shop, selfId, transport, raftDriver, members, clusterTime } = this.#options
+    const { shop, selfId, transport, raftDriver, members, clusterTime, fields } = this.#options
     if (!members.selfIsMember()) return
     const { version, digest } = shop.versions.current()
     const { index, term, config } = shop.applied()
@@ -105,9 +108,7 @@ export class Announcer {
       catalogVersion: version,
       catalogDigest: digest,
       membersVersion: members.version(),
-      ordersIndex: shop.orders.newestIndex(),
-      accountsIndex: shop.accounts.newestIndex(),
-      preferencesIndex: shop.settings.newestIndex(),
+      ...fields.collect(announcementSchema),
       voters: [...config.voters],
       learners: [...config.learners],
       configIndex: index,

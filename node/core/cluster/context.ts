@@ -12,6 +12,7 @@ import type { FailureDetector } from './failure-detector.ts'
 import type { Readiness } from './readiness.ts'
 import type { Replication } from './replication.ts'
 import type { UserEventBus } from './user-events.ts'
+import type { MessageFields } from './fields.ts'
 
 /** The cluster services that higher layers depend on. `Stores` is the part of the databases that a module may access. */
 export type Context<Stores> = Environment & {
@@ -51,6 +52,7 @@ export type Context<Stores> = Environment & {
   readonly rpc: Pick<RpcRouter, 'handle' | 'request' | 'subscribe'>
   readonly raftDriver: Pick<RaftDriver, 'applied'>
   readonly announcer: Pick<Announcer, 'announced' | 'heard' | 'soon'>
+  readonly fields: MessageFields
   readonly readiness: Pick<Readiness, 'add'>
   readonly replication: Pick<Replication, 'register'>
   readonly events: UserEventBus

@@ -6,14 +6,14 @@ import type { ClusterStores } from './members-table.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { alignedDelayMs } from '../../util/timing.ts'
 import type { Members } from './members.ts'
-import type { CatalogVersion, Digest, LogIndex, MemberId } from '../../util/ids.ts'
+import type { MemberId } from '../../util/ids.ts'
 import type { GossipMessage, GossipVerdict } from '../network/messages.ts'
 import type { PeerInfo, Transport } from '../network/port.ts'
-import type { Backlog } from './backlog.ts'
 import type { IncarnationTracker } from './incarnations/incarnations.ts'
 import type { Absence } from './monitoring/health.ts'
 import type { SelfReport } from './monitoring/event.ts'
-import type { MemberStats } from './monitoring/stats.ts'
+import { heartbeatSchema } from './messages.ts'
+import type { MessageFields } from './fields.ts'
 
 const heartbeatIntervalMs = 1_000
 /** Above this size the interval grows with the cluster. Otherwise the heartbeats of 25 members keep two cores busy. */
@@ -25,38 +25,17 @@ const warmUpMs = 5_000
 /** Delay before probing a port again that did not refuse the connection. */
 const probeRetryDelayMs = 500
 
-/** The member list versions up to which a member's cart hand-off has progressed. */
-export type PlacementVersions = {
-  readonly placedVersion: LogIndex
-  readonly settledVersion: LogIndex
-}
+/** The member list versions up to which a member's hand-off has progressed. */
+export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'settledVersion'>
 
-/** The contents of a member's last heartbeat. */
-export type Heartbeat = PlacementVersions & {
-  readonly member: MemberId
-  readonly draining: boolean
-  readonly users: number
-  readonly carts: number
-  readonly undeliveredCarts: number
-  readonly underReplicatedCarts: number
-  readonly oldestUndeliveredMs: number
-  readonly oldestUnderReplicatedMs: number
-  readonly loadPercent: number
-  readonly catalogVersion: CatalogVersion
-  readonly catalogDigest: Digest
-  readonly backups?: NonNullable<GossipMessage<'presence'>['backups']>
-  /** Absent for older releases. */
-  readonly backlogs?: Backlog[]
-  readonly imageCursor?: string
-  readonly siblings?: string[]
-  /** Members to which the sender's direct link has failed. */
-  readonly unreachable?: MemberId[]
-  readonly report: SelfReport
-  /** Null if the member sent no stats. */
-  readonly vitals: MemberStats | null
-  /** Monotonic time at which the heartbeat arrived. */
-  readonly heardAtMs: number
-}
+/** The part of a heartbeat that services report. At run time it also has the modules' `fields`. */
+type OwnHeartbeat = Omit<
+  GossipMessage<'presence'>,
+  'member' | 'starts' | 'life' | 'age' | 'isCopy' | 'sequence' | 'stopping' | 'membersVersion'
+>
+
+/** A member's last heartbeat, and the monotonic time of its arrival. */
+export type Heartbeat = OwnHeartbeat & { readonly report: SelfReport; readonly heardAtMs: number }
 
 type PeerState = {
   info: Heartbeat | null
@@ -70,8 +49,6 @@ type PeerState = {
   isGone: boolean
 }
 
-/** This node's own heartbeat, to which each module adds fields. */
-type OwnHeartbeat = Omit<Heartbeat, 'member' | 'heardAtMs'>
 const emptyReport: SelfReport = {
   trouble: null,
   standstills: 0,
@@ -80,14 +57,9 @@ const emptyReport: SelfReport = {
   failedBackups: 0,
   handedOverTerm: 0,
 }
-const defaultHeartbeat: OwnHeartbeat = {
+const defaultHeartbeat: Omit<Heartbeat, 'heardAtMs'> = {
   draining: false,
   users: 0,
-  carts: 0,
-  undeliveredCarts: 0,
-  underReplicatedCarts: 0,
-  oldestUndeliveredMs: 0,
-  oldestUnderReplicatedMs: 0,
   placedVersion: 0,
   settledVersion: 0,
   loadPercent: 0,
@@ -100,6 +72,7 @@ const defaultHeartbeat: OwnHeartbeat = {
 /** The dependencies of `FailureDetector`. */
 export type FailureDetectorOptions = Environment & {
   stores: ClusterStores
+  fields: MessageFields
   incarnations: IncarnationTracker
   transport: Transport
   members: Pick<Members, 'get' | 'isRemoved' | 'list' | 'selfIsMember' | 'version'>
@@ -118,7 +91,7 @@ export class FailureDetector {
   readonly changed = new Emitter<[member: MemberId, alive: boolean]>()
   readonly #startedAtMs: number
   #sequence = 0
-  #lastOwn: OwnHeartbeat | null = null
+  #lastOwn: Heartbeat | null = null
   #heartbeatDueMs = Number.POSITIVE_INFINITY
 
   constructor(options: FailureDetectorOptions) {
@@ -129,13 +102,15 @@ export class FailureDetector {
     options.rpc.subscribe('presence', (message, from) => this.#receive(message, from))
   }
 
-  /** Registers a function that adds fields to this node's heartbeat. */
+  /** Registers the source of some of the core's heartbeat fields. Modules use `fields` instead. */
   report(reporter: () => Partial<OwnHeartbeat>): void {
     this.#reporters.push(reporter)
   }
 
-  #collect(): OwnHeartbeat {
-    return Object.assign({}, defaultHeartbeat, ...this.#reporters.map((part) => part()))
+  #collect(): Heartbeat {
+    const { clock, fields } = this.#options
+    const parts = [...this.#reporters.map((reporter) => reporter()), fields.collect(heartbeatSchema)]
+    return Object.assign({ heardAtMs: clock.monotonicMs() }, defaultHeartbeat, ...parts)
   }
 
   start(): void {
@@ -163,12 +138,12 @@ export class FailureDetector {
 
   /** Returns a member's last heartbeat, or null. For this node, computes a fresh one. */
   get(id: MemberId): Heartbeat | null {
-    if (id === this.#options.selfId) return this.#ownInfo()
+    if (id === this.#options.selfId) return this.#collect()
     return this.#peers.get(id)?.info ?? null
   }
 
   /** Like `get`, but returns the last heartbeat sent for this node too, which is cheaper. */
-  lastSaid(id: MemberId): OwnHeartbeat | null {
+  lastSaid(id: MemberId): Heartbeat | null {
     return id === this.#options.selfId ? this.#lastOwn : (this.#peers.get(id)?.info ?? null)
   }
 
@@ -206,7 +181,7 @@ export class FailureDetector {
     const { starts, id: life, age } = stores.log.incarnation()
     this.#sequence += 1
     this.#lastOwn = this.#collect()
-    const { report, ...own } = this.#lastOwn
+    const { report, heardAtMs: _, ...own } = this.#lastOwn
     const isEmptyReport = Object.values(report).every((value) => value === null || value === 0)
     const message = {
       member: selfId,
@@ -259,7 +234,14 @@ export class FailureDetector {
     seen.sequence = message.sequence
     seen.stopping = message.stopping
     seen.heardAtMs = this.#options.clock.monotonicMs()
-    seen.info = toHeartbeat(message, seen.heardAtMs, seen.info)
+    seen.info = {
+      ...message,
+      // Hand-off progress survives a restart, but the new incarnation reports 0 until it has checked.
+      placedVersion: Math.max(message.placedVersion, seen.info?.placedVersion ?? 0),
+      settledVersion: Math.max(message.settledVersion, seen.info?.settledVersion ?? 0),
+      report: message.report ?? emptyReport,
+      heardAtMs: seen.heardAtMs,
+    }
     this.#setAlive(from, seen, !message.stopping)
     this.#options.incarnations.onHeartbeat(from, message)
     this.heard.emit(message, from)
@@ -342,41 +324,5 @@ export class FailureDetector {
 
   #intervalMs(): number {
     return heartbeatIntervalMs * Math.max(1, this.#options.members.list().length / membersAtFullRate)
-  }
-
-  #ownInfo(): Heartbeat {
-    const own = this.#collect()
-    return { ...own, member: this.#options.selfId, heardAtMs: this.#options.clock.monotonicMs() }
-  }
-}
-
-function toHeartbeat(
-  message: GossipMessage<'presence'>,
-  heardAtMs: number,
-  before: Heartbeat | null,
-): Heartbeat {
-  return {
-    member: message.member,
-    draining: message.draining,
-    users: message.users,
-    carts: message.carts,
-    undeliveredCarts: message.undeliveredCarts,
-    underReplicatedCarts: message.underReplicatedCarts,
-    oldestUndeliveredMs: message.oldestUndeliveredMs ?? 0,
-    oldestUnderReplicatedMs: message.oldestUnderReplicatedMs ?? 0,
-    // Hand-off progress survives a restart, but the new incarnation reports 0 until it has checked.
-    placedVersion: Math.max(message.placedVersion, before?.placedVersion ?? 0),
-    settledVersion: Math.max(message.settledVersion, before?.settledVersion ?? 0),
-    loadPercent: message.loadPercent,
-    catalogVersion: message.catalogVersion,
-    catalogDigest: message.catalogDigest as Digest,
-    ...(message.backups === undefined ? {} : { backups: message.backups }),
-    ...(message.backlogs === undefined ? {} : { backlogs: message.backlogs }),
-    ...(message.imageCursor === undefined ? {} : { imageCursor: message.imageCursor }),
-    ...(message.siblings === undefined ? {} : { siblings: message.siblings }),
-    ...(message.unreachable === undefined ? {} : { unreachable: message.unreachable }),
-    report: message.report ?? emptyReport,
-    vitals: message.vitals ?? null,
-    heardAtMs,
   }
 }

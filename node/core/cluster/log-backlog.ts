@@ -17,8 +17,8 @@ export function createLogBacklog(options: LogBacklogOptions): BacklogSource {
   const lag = new LagTracker(clock)
   // The local commit index never exceeds the local log, so only the primary's announcement shows the full lag.
   let announcedIndex = 0
-  announcer.heard.on(({ ordersIndex, accountsIndex, membersVersion }) => {
-    announcedIndex = Math.max(ordersIndex, accountsIndex, membersVersion)
+  announcer.heard.on(({ configIndex }) => {
+    announcedIndex = configIndex
   })
   return {
     backlog: () => {

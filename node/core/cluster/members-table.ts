@@ -17,7 +17,6 @@ export type ClusterRows = LogRows & {
   readonly versions: { current(): { readonly version: CatalogVersion; readonly digest: Digest } }
   readonly accounts: { newestIndex(): LogIndex; erasedIndex(): LogIndex }
   readonly orders: { newestIndex(): LogIndex; state(): { readonly count: number; readonly digest: Digest } }
-  readonly settings: { newestIndex(): LogIndex }
   startFromLog(): void
 }
 /** A member list as used for cart placement, and the list version since which it applies. */
@@ -33,7 +32,6 @@ export const placementsMax = 12
 export type ClusterLocal = {
   clusterId(): ClusterId | null
   setClusterId(clusterId: ClusterId): void
-  readonly revocations: { watermark(): LogIndex }
   writtenRows(): number
 }
 

@@ -24,7 +24,8 @@ const logTimeMs = z.int().min(0)
 /** Limit on the sibling nodes named in a heartbeat or in the status. */
 export const siblingNodesMax = 3
 
-const memberListSchema = z.object({
+/** The member list as exchanged between nodes. Modules extend it with `fields`. */
+export const memberListSchema = z.object({
   clusterId: clusterIdSchema,
   currency: currencySchema,
   /** Not sent by release 0.5.0, which only runs in shops without stored digits. */
@@ -35,11 +36,10 @@ const memberListSchema = z.object({
   removed: z.array(memberIdSchema).max(10_000),
   term,
   primary: memberIdSchema.nullable(),
-  /** The sender's catalog version and revocation watermark, which tell a starting node how far behind it is. */
+  /** The sender's catalog version, which tells a starting node how far behind it is. */
   catalogVersion: index,
-  accountsIndex: index,
   logTimeMs,
-  /** The cart placements, newest first. */
+  /** The placements, newest first. */
   placements: z
     .array(
       z.object({
@@ -94,71 +94,58 @@ export const clusterRequests = {
   'snapshot-want': { request: z.object({}), response: z.object({}) },
 } as const
 
-/** The gossip topics: `lease` is the primary's announcement, `presence` is each member's heartbeat. */
-export const clusterTopics = {
-  lease: z.object({
-    term,
-    primary: memberIdSchema,
-    catalogVersion: index,
-    catalogDigest: digestSchema,
-    membersVersion: index,
-    /** Log index of the newest order change. Members pull order outcomes up to it. */
-    ordersIndex: index,
-    /** Log index of the newest account change. */
-    accountsIndex: index,
-    /** Log index of the newest settings change. Older releases omit it. */
-    preferencesIndex: index.optional(),
-    /** The Raft configuration, from which each member learns whether it should follow the log. */
-    voters: z.array(memberIdSchema).max(9),
-    learners: z.array(memberIdSchema).max(9),
-    /** Log index at which `voters` and `learners` were read. */
-    configIndex: index,
-    /** Term of the committed entry at `configIndex`. Releases before 0.6 omit it. */
-    configTerm: index.optional(),
-    logTimeMs,
-  }),
-  presence: z.object({
-    member: memberIdSchema,
-    starts: z.int().min(1),
-    life: incarnationIdSchema,
-    /** The incarnation's age, which grows while the member writes to disk. */
-    age: index,
-    /** True if the sender has found its data directory to be stale and is stopping. */
-    isCopy: z.boolean().optional(),
-    /** Increases with each heartbeat of an incarnation, so that receivers can drop stale ones. */
-    sequence: z.int().min(0),
-    draining: z.boolean(),
-    users: index,
-    carts: index,
-    undeliveredCarts: index,
-    underReplicatedCarts: index,
-    /** Older releases omit these two ages. */
-    oldestUndeliveredMs: index.optional(),
-    oldestUnderReplicatedMs: index.optional(),
-    loadPercent: z.number().min(0),
-    catalogVersion: index,
-    catalogDigest: digestSchema,
-    membersVersion: index,
-    /** The member list version up to which the sender has handed off its carts. */
-    placedVersion: index,
-    settledVersion: index,
-    /** Present if the member takes scheduled backups. */
-    backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
-    /** Data that the member lacks or has yet to hand off. Older releases omit it. */
-    backlogs: backlogsSchema.optional(),
-    /** Changes whenever the member stores a new image. */
-    imageCursor: text().max(100).optional(),
-    /** Nodes of sibling clusters (other live clusters with the same origin). Absent if there are none. */
-    siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
-    /** Absent when there is nothing to report. */
-    report: selfReportSchema.optional(),
-    vitals: memberStatsSchema.nullable().optional(),
-    /** Members to which the sender's direct link has failed. Absent if there are none. */
-    unreachable: z.array(memberIdSchema).max(1_000).optional(),
-    /** True in the last heartbeat before a graceful shutdown. */
-    stopping: z.boolean(),
-  }),
-} as const
+/** The primary's announcement. Modules extend it with `fields`. */
+export const announcementSchema = z.object({
+  term,
+  primary: memberIdSchema,
+  catalogVersion: index,
+  catalogDigest: digestSchema,
+  membersVersion: index,
+  /** The Raft configuration, from which each member learns whether it should follow the log. */
+  voters: z.array(memberIdSchema).max(9),
+  learners: z.array(memberIdSchema).max(9),
+  /** The primary's applied index, at which `voters` and `learners` were read. */
+  configIndex: index,
+  /** Term of the committed entry at `configIndex`. Releases before 0.6 omit it. */
+  configTerm: index.optional(),
+  logTimeMs,
+})
+
+/** A member's heartbeat. Modules extend it with `fields`. */
+export const heartbeatSchema = z.object({
+  member: memberIdSchema,
+  starts: z.int().min(1),
+  life: incarnationIdSchema,
+  /** The incarnation's age, which grows while the member writes to disk. */
+  age: index,
+  /** True if the sender has found its data directory to be stale and is stopping. */
+  isCopy: z.boolean().optional(),
+  /** Increases with each heartbeat of an incarnation, so that receivers can drop stale ones. */
+  sequence: z.int().min(0),
+  draining: z.boolean(),
+  users: index,
+  loadPercent: z.number().min(0),
+  catalogVersion: index,
+  catalogDigest: digestSchema,
+  membersVersion: index,
+  /** The member list version up to which the sender has handed off its users' data. */
+  placedVersion: index,
+  settledVersion: index,
+  /** Data that the member lacks or has yet to hand off. Older releases omit it. */
+  backlogs: backlogsSchema.optional(),
+  /** Nodes of sibling clusters (other live clusters with the same origin). Absent if there are none. */
+  siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
+  /** Absent when there is nothing to report. */
+  report: selfReportSchema.optional(),
+  vitals: memberStatsSchema.nullable().optional(),
+  /** Members to which the sender's direct link has failed. Absent if there are none. */
+  unreachable: z.array(memberIdSchema).max(1_000).optional(),
+  /** True in the last heartbeat before a graceful shutdown. */
+  stopping: z.boolean(),
+})
+
+/** The gossip topics of the cluster. */
+export const clusterTopics = { lease: announcementSchema, presence: heartbeatSchema } as const
 
 declare module '../network/messages.ts' {
   interface PeerRequests extends RequestTypes<typeof clusterRequests> {}

@@ -15,6 +15,7 @@ import type { Replication } from './replication.ts'
 import { findPulling } from './monitoring/replication-rules.ts'
 import { collectReports, computeHealth, findMemberIssues } from './monitoring/health.ts'
 import type { Health, MemberState, HealthIssue, Voter } from './monitoring/health.ts'
+import { cartsHeartbeat } from '../../shop/carts/messages.ts'
 
 /** The `lastSeenMs` of a member that has sent nothing since this node started. */
 export const neverSeenMs = 2_147_483_647
@@ -134,6 +135,7 @@ export class StatusReporter {
     const member = members.get(id)
     if (member === null) return null
     const info: Heartbeat | null = failureDetector.get(id)
+    const carts = info && cartsHeartbeat.read(info)
     const lastSeenMs = failureDetector.lastSeenMs(id)
     const view = {
       node: member.node,
@@ -151,11 +153,11 @@ export class StatusReporter {
       catalogVersion: info?.catalogVersion ?? 0,
       catalogDigest: info?.catalogDigest ?? '',
       users: info?.users ?? 0,
-      carts: info?.carts ?? 0,
-      undeliveredCarts: info?.undeliveredCarts ?? 0,
-      underReplicatedCarts: info?.underReplicatedCarts ?? 0,
-      oldestUndeliveredMs: info?.oldestUndeliveredMs ?? 0,
-      oldestUnderReplicatedMs: info?.oldestUnderReplicatedMs ?? 0,
+      carts: carts?.carts ?? 0,
+      undeliveredCarts: carts?.undeliveredCarts ?? 0,
+      underReplicatedCarts: carts?.underReplicatedCarts ?? 0,
+      oldestUndeliveredMs: carts?.oldestUndeliveredMs ?? 0,
+      oldestUnderReplicatedMs: carts?.oldestUnderReplicatedMs ?? 0,
       backlogs: info?.backlogs ?? [],
       loadPercent: Math.round(info?.loadPercent ?? 0),
       lastSeenMs: lastSeenMs === null || !Number.isFinite(lastSeenMs) ? neverSeenMs : Math.round(lastSeenMs),
@@ -189,12 +191,13 @@ export class StatusReporter {
   #toMemberState(member: MemberRecord): MemberState {
     const { failureDetector } = this.#options
     const heartbeat = failureDetector.lastSaid(member.id)
+    const carts = heartbeat && cartsHeartbeat.read(heartbeat)
     return {
       node: member.node,
       absence: failureDetector.absence(member.id),
       trouble: heartbeat?.report.trouble ?? null,
-      thinCarts: heartbeat?.underReplicatedCarts ?? 0,
-      oldestThinMs: heartbeat?.oldestUnderReplicatedMs ?? 0,
+      thinCarts: carts?.underReplicatedCarts ?? 0,
+      oldestThinMs: carts?.oldestUnderReplicatedMs ?? 0,
       isOverloaded: effectiveCapacity(member) < member.capacity,
       backlogs: heartbeat === null || heartbeat.report.trouble === 'starting' ? null : heartbeat.backlogs,
     }

@@ -2,6 +2,8 @@ import { z } from 'zod'
 import { orderIdSchema, userIdSchema } from '../../util/id-schemas.ts'
 import type { RequestTypes, TopicTypes } from '../../core/network/messages.ts'
 import { revokedTokenSchema, revokedTokensMax } from './account.ts'
+import { fields } from '../../core/cluster/fields.ts'
+import { announcementSchema, memberListSchema } from '../../core/cluster/messages.ts'
 
 const index = z.int().min(0)
 
@@ -26,6 +28,11 @@ export const accountRequests = {
 export const accountTopics = {
   revocations: z.object({ tokens: z.array(revokedTokenSchema).max(revokedTokensMax) }),
 } as const
+
+/** The log index of the newest account change. */
+export const accountsAnnouncement = fields(announcementSchema, { accountsIndex: index })
+/** The sender's revocation watermark, which tells a starting node how far behind it is. */
+export const accountsMemberList = fields(memberListSchema, { accountsIndex: index })
 
 declare module '../../core/network/messages.ts' {
   interface PeerRequests extends RequestTypes<typeof accountRequests> {}

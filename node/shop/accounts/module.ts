@@ -6,11 +6,13 @@ import { AddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { ErasureTable } from './erasures-table.ts'
 import { RevocationTable } from './revocations-table.ts'
+import { accountsAnnouncement, accountsMemberList } from './messages.ts'
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({
   name: 'accounts',
   needs: [cartsModule],
+  fields: [accountsAnnouncement, accountsMemberList],
   rows: ({ connection, meta }) => ({
     accounts: new AccountTable(connection, meta),
     addresses: new AddressTable(connection),

@@ -3,6 +3,7 @@ import type { AccountContext } from './context.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
+import { accountsAnnouncement, accountsMemberList } from './messages.ts'
 
 /** Logged-out accounts per page, and as many erased ones: at most 3 MB with their guests. */
 const accountsPerPageMax = 500
@@ -47,8 +48,13 @@ export class RevocationPuller {
       this.#puller.pullThrough(accounts.newestIndex())
       announcer.soon()
     })
-    announcer.heard.on(({ accountsIndex }) => this.#puller.pullThrough(accountsIndex))
-    members.heard.on(({ accountsIndex }) => this.#puller.pullThrough(accountsIndex))
+    const { fields, stores } = context
+    fields.provide(accountsAnnouncement, () => ({ accountsIndex: stores.shop.accounts.newestIndex() }))
+    fields.provide(accountsMemberList, () => ({ accountsIndex: stores.local.revocations.watermark() }))
+    announcer.heard.on((message) =>
+      this.#puller.pullThrough(accountsAnnouncement.read(message).accountsIndex),
+    )
+    members.heard.on((list) => this.#puller.pullThrough(accountsMemberList.read(list).accountsIndex))
     const createdAtMs = clock.monotonicMs()
     readiness.add(() => {
       const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs

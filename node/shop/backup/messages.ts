@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import type { RequestTypes } from '../../core/network/messages.ts'
+import { fields } from '../../core/cluster/fields.ts'
+import { heartbeatSchema } from '../../core/cluster/messages.ts'
 
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)
@@ -55,6 +57,11 @@ export const backupRequests = {
     }),
   },
 } as const
+
+/** The status of a member that takes scheduled backups. `newestAtMs` is in cluster time, and 0 without a backup. */
+export const backupHeartbeat = fields(heartbeatSchema, {
+  backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
+})
 
 declare module '../../core/network/messages.ts' {
   interface PeerRequests extends RequestTypes<typeof backupRequests> {}

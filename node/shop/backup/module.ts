@@ -6,11 +6,13 @@ import { BackupService } from './backups.ts'
 import { BeaconExchange } from './beacons.ts'
 import { BackupScheduler } from './schedule.ts'
 import type { ScheduleSettings } from './schedule.ts'
+import { backupHeartbeat } from './messages.ts'
 
 /** Online backups of the whole shop, on demand and on a schedule. */
 export const backupModule = defineModule({
   name: 'backup',
   needs: [catalogModule, imagesModule, accountsModule],
+  fields: [backupHeartbeat],
   create: (core, services, { schedule = null }: { readonly schedule?: ScheduleSettings | null }) => {
     const backups = new BackupService({ ...core, ...services })
     return {

@@ -7,6 +7,7 @@ import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
 import { shouldTakeBackup, newestBackupAtMs } from './scheduler-choice.ts'
 import type { BackupCandidate, BackupStatus } from './scheduler-choice.ts'
+import { backupHeartbeat } from './messages.ts'
 
 /** Matches the heartbeat interval, since heartbeats carry the backup status. */
 const pollIntervalMs = 1_000
@@ -50,9 +51,9 @@ export class BackupScheduler {
 
   constructor(context: ScheduleContext) {
     this.#context = context
-    const { schedule, failureDetector, erased } = context
+    const { schedule, fields, erased } = context
     if (schedule === null) return
-    failureDetector.report(() => ({ backups: this.#status() }))
+    fields.provide(backupHeartbeat, () => ({ backups: this.#status() }))
     erased.on((id) => {
       const message =
         'an erasure could not be noted beside the back-ups; the data would come back with an older one'
@@ -89,7 +90,7 @@ export class BackupScheduler {
   #candidates(): BackupCandidate[] {
     const { members, failureDetector, log } = this.#context
     const candidates = members.list().flatMap(({ id }) => {
-      const status = failureDetector.get(id)?.backups
+      const status = backupHeartbeat.read(failureDetector.get(id) ?? {}).backups
       return status === undefined ? [] : [{ ...status, id, isAlive: failureDetector.alive(id) }]
     })
     const primary = log.primary()?.id

@@ -24,6 +24,7 @@ import type { StoredCart } from './stored-cart.ts'
 import { CartViewBuilder, withCompleteness } from './view.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import { Takeover, pullWaitMs } from './replication/takeover.ts'
+import { cartsHeartbeat } from './messages.ts'
 
 /** Interval between retries of takeovers that missed their read quorum. */
 const completeIntervalMs = 1_000
@@ -92,7 +93,7 @@ export class CartService {
       // Deferred, because the event fires in the middle of reading the cart.
       context.clock.defer(() => this.#antiEntropy.check(user, 'change'))
     })
-    context.failureDetector.report(() => {
+    context.fields.provide(cartsHeartbeat, () => {
       const { held, undelivered, underReplicated, ...ages } = this.counts()
       return { carts: held, undeliveredCarts: undelivered, underReplicatedCarts: underReplicated, ...ages }
     })

@@ -15,6 +15,8 @@ import { frameSizeBytesMax } from '../../core/network/frames.ts'
 import type { RequestTypes } from '../../core/network/messages.ts'
 import { quantityMax } from './cart.ts'
 import type { CartChange, CartView } from './cart.ts'
+import { fields } from '../../core/cluster/fields.ts'
+import { heartbeatSchema } from '../../core/cluster/messages.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100
@@ -162,6 +164,15 @@ export const cartRequests = {
     response: z.object({ bytes: base64.nullable() }),
   },
 } as const
+
+/** The carts that a member stores, and its backlog (`BacklogCounts`). */
+export const cartsHeartbeat = fields(heartbeatSchema, {
+  carts: z.int().min(0),
+  undeliveredCarts: z.int().min(0),
+  underReplicatedCarts: z.int().min(0),
+  oldestUndeliveredMs: z.int().min(0).optional(),
+  oldestUnderReplicatedMs: z.int().min(0).optional(),
+})
 
 declare module '../../core/network/messages.ts' {
   interface PeerRequests extends RequestTypes<typeof cartRequests> {}

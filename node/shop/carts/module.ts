@@ -4,11 +4,13 @@ import { CartTable } from './carts-table.ts'
 import { CartService } from './carts.ts'
 import { CartProxy } from './proxy.ts'
 import { CartSubscriptions } from './subscriptions.ts'
+import { cartsHeartbeat } from './messages.ts'
 
 /** Shopping carts: one CRDT per shopper, served by the home server and replicated to its server set. */
 export const cartsModule = defineModule({
   name: 'carts',
   needs: [catalogModule],
+  fields: [cartsHeartbeat],
   localRows: ({ connection, meta }) => ({ carts: new CartTable(connection, meta) }),
   create: (core) => {
     const carts = new CartService(core, core.homes)

@@ -3,6 +3,8 @@ import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import type { RequestTypes } from '../../core/network/messages.ts'
 import { imageNameSchema } from './image.ts'
+import { fields } from '../../core/cluster/fields.ts'
+import { heartbeatSchema } from '../../core/cluster/messages.ts'
 
 const file = text().max(6 * 1024 * 1024)
 
@@ -33,6 +35,9 @@ export const imageRequests = {
     response: z.object({ file: file.nullable() }),
   },
 } as const
+
+/** A cursor that changes whenever the member stores a new image. */
+export const imagesHeartbeat = fields(heartbeatSchema, { imageCursor: cursor.optional() })
 
 declare module '../../core/network/messages.ts' {
   interface PeerRequests extends RequestTypes<typeof imageRequests> {}

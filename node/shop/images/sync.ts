@@ -12,6 +12,7 @@ import { findImageNames } from './image.ts'
 import type { ImageName } from './image.ts'
 import type { ImageService } from './images.ts'
 import { findReferences } from './references.ts'
+import { imagesHeartbeat } from './messages.ts'
 
 /** Retry interval after a failed request or write. Other work is triggered by events. */
 const retryIntervalMs = 2_000
@@ -65,7 +66,7 @@ export class ImageSync {
     this.#images = images
     this.#rounds = new CoalescedTask(context.clock, () => this.#runRound())
     this.#caughtUp = new Watermark(context.clock, () => this.#completeRounds)
-    context.failureDetector.report(() => {
+    context.fields.provide(imagesHeartbeat, () => {
       this.#isReportedBehind = this.#isBehind()
       const imageCursor = inventory.cursor()
       return imageCursor === null ? {} : { imageCursor }
@@ -152,7 +153,7 @@ export class ImageSync {
   }
 
   #hasNewImages(member: MemberId): boolean {
-    const announced = this.#context.failureDetector.get(member)?.imageCursor
+    const announced = imagesHeartbeat.read(this.#context.failureDetector.get(member) ?? {}).imageCursor
     const listing = this.#listings.get(member)
     return announced !== undefined && announced !== listing?.announced && announced !== listing?.cursor
   }
@@ -205,7 +206,7 @@ export class ImageSync {
 
   async #list(member: MemberId): Promise<void> {
     const { clusterTime, rpc, failureDetector } = this.#context
-    const announced = failureDetector.get(member)?.imageCursor
+    const announced = imagesHeartbeat.read(failureDetector.get(member) ?? {}).imageCursor
     for (let isLast = false; !isLast;) {
       const before = this.#listings.get(member)
       const request = { kind: 'image-list', after: before?.cursor ?? null } as const

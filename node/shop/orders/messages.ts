@@ -6,6 +6,8 @@ import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-sche
 import type { RequestTypes } from '../../core/network/messages.ts'
 import { contactSchema, noteLengthMax, orderRecordSchema, orderStatusSchema } from './order.ts'
 import type { OrderRequest } from './order.ts'
+import { fields } from '../../core/cluster/fields.ts'
+import { announcementSchema } from '../../core/cluster/messages.ts'
 
 const index = z.int().min(0)
 
@@ -45,6 +47,9 @@ export const orderRequests = {
     }),
   },
 } as const
+
+/** The log index of the newest order change. */
+export const ordersAnnouncement = fields(announcementSchema, { ordersIndex: index })
 
 declare module '../../core/network/messages.ts' {
   interface PeerRequests extends RequestTypes<typeof orderRequests> {}

@@ -6,11 +6,13 @@ import { OrderTable } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
 import { OrderProxy } from './proxy.ts'
+import { ordersAnnouncement } from './messages.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
   name: 'orders',
   needs: [cartsModule, accountsModule],
+  fields: [ordersAnnouncement],
   rows: ({ connection, meta }) => ({ orders: new OrderTable(connection, meta, new TimelineTable(meta)) }),
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
   create: (core, { carts }) => {

@@ -38,6 +38,7 @@ import { OrderSubscriptions } from './subscriptions.ts'
 import { OrderReads } from './reads.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { initialCurrency } from '../../util/currencies.ts'
+import { ordersAnnouncement } from './messages.ts'
 
 /** Orders whose last notified revision is remembered, to deduplicate events. */
 const notifiedOrdersMax = 10_000
@@ -98,7 +99,12 @@ export class OrderService {
       this.#subscriptions.handleOutcomes(notices),
     )
     context.raftDriver.applied.on((batch) => this.#onApplied(batch))
-    context.announcer.heard.on(({ ordersIndex }) => this.#outcomePuller.catchUpTo(ordersIndex))
+    context.fields.provide(ordersAnnouncement, () => ({
+      ordersIndex: context.stores.shop.orders.newestIndex(),
+    }))
+    context.announcer.heard.on((message) =>
+      this.#outcomePuller.catchUpTo(ordersAnnouncement.read(message).ordersIndex),
+    )
     carts.undecided.on((intent) => this.#onPendingIntent(intent))
   }
 

@@ -2,6 +2,8 @@ import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import type { RequestTypes } from '../../core/network/messages.ts'
 import { settingLengthMax } from './setting.ts'
+import { fields } from '../../core/cluster/fields.ts'
+import { announcementSchema } from '../../core/cluster/messages.ts'
 
 const index = z.int().min(0)
 /** Maximum settings per response, so that it fits in one network frame. */
@@ -26,6 +28,9 @@ export const settingRequests = {
     }),
   },
 } as const
+
+/** The log index of the newest settings change. */
+export const settingsAnnouncement = fields(announcementSchema, { preferencesIndex: index.optional() })
 
 declare module '../../core/network/messages.ts' {
   interface PeerRequests extends RequestTypes<typeof settingRequests> {}

@@ -5,7 +5,7 @@ import type { LogIndex } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
 import type { PeerResponseOf } from '../../core/network/messages.ts'
-import { settingsPerPageMax } from './messages.ts'
+import { settingsPerPageMax, settingsAnnouncement } from './messages.ts'
 import { settingLengthMax } from './setting.ts'
 import type { Setting, SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
@@ -56,8 +56,12 @@ export class SettingsService {
       this.#refresh()
       this.#puller.pullThrough(0)
     })
+    context.fields.provide(settingsAnnouncement, () => ({
+      preferencesIndex: stores.shop.settings.newestIndex(),
+    }))
     for (const signal of [announcer.heard, announcer.announced])
-      signal.on(({ preferencesIndex = 0 }) => {
+      signal.on((message) => {
+        const { preferencesIndex = 0 } = settingsAnnouncement.read(message)
         this.#announced = { index: preferencesIndex, atMs: context.clock.monotonicMs() }
         this.#confirm()
         this.#puller.pullThrough(preferencesIndex)

@@ -99,7 +99,7 @@ export class Intruder {
     return members.slice(0, recoveryRecordsMax).map((by) => ({ ...over, by, signature: 'made up' }))
   }
 
-  #list(): MemberList {
+  #list(): MemberList & ShopFields {
     return {
       clusterId: this.#clusterId,
       currency: 'USD',
@@ -115,7 +115,7 @@ export class Intruder {
     }
   }
 
-  #lease(): GossipMessage<'lease'> {
+  #lease(): GossipMessage<'lease'> & ShopFields {
     return {
       term: maxInteger,
       primary: this.id,
@@ -132,7 +132,7 @@ export class Intruder {
     }
   }
 
-  #failureDetector(): GossipMessage<'presence'> {
+  #failureDetector(): GossipMessage<'presence'> & ShopFields {
     return {
       member: this.id,
       starts: 1,
@@ -154,6 +154,9 @@ export class Intruder {
     }
   }
 }
+
+/** The fields that the shop's modules add to the core's messages. */
+type ShopFields = Record<string, unknown>
 
 function messages(term: Term): RaftMessage[] {
   const entries = [{ index: 1, term, kind: 'noop', data: '' }] as const

@@ -15,6 +15,8 @@ import type { ClusterStores } from '../members-table.ts'
 import type { Members } from '../members.ts'
 import type { MemberList } from '../messages.ts'
 import type { FailureDetector } from '../failure-detector.ts'
+import { memberListSchema } from '../messages.ts'
+import type { MessageFields } from '../fields.ts'
 
 const memberListTimeoutMs = 1_500
 /** How often a node compares its member record with its flags. */
@@ -25,6 +27,7 @@ const removedSentMax = 1_000
 type AdmissionOptions = Environment & {
   readonly clusterTime: Pick<ClusterClock, 'nowMs'>
   readonly stores: ClusterStores
+  readonly fields: MessageFields
   readonly rpc: Pick<RpcRouter, 'handle' | 'request'>
   readonly members: Members
   readonly failureDetector: Pick<FailureDetector, 'alive'>
@@ -126,7 +129,7 @@ export class Admission {
       term: primary?.term ?? 0,
       primary: primary?.id ?? null,
       catalogVersion: stores.shop.versions.current().version,
-      accountsIndex: stores.local.revocations.watermark(),
+      ...this.#options.fields.collect(memberListSchema),
       logTimeMs: clusterTime.nowMs(),
       placements: members.placements().map((list) => ({ ...list, members: [...list.members] })),
     }

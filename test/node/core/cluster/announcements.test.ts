@@ -5,6 +5,7 @@ import type { AnnouncerOptions } from '../../../../node/core/cluster/announcemen
 import { PrimaryTracker } from '../../../../node/core/cluster/primary-tracker.ts'
 import type { PrimaryTrackerOptions } from '../../../../node/core/cluster/primary-tracker.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { MessageFields } from '../../../../node/core/cluster/fields.ts'
 
 type Validator = (message: unknown, from: string) => string
 
@@ -16,7 +17,7 @@ function listener(scheduler: Scheduler) {
     clock: new SimClock(scheduler),
     members: { changed: new Emitter() },
     raftDriver: { changed: new Emitter(), raft: { term: 0 } },
-    rpc: { hear: (_topic: string, handler: Validator) => (judge = handler) },
+    rpc: { subscribe: (_topic: string, handler: Validator) => (judge = handler) },
   } as unknown as AnnouncerOptions)
   const receive = (term: number, configIndex: number, voters: string[]): string =>
     judge({ term, primary: 'a', voters, learners: [], configIndex }, 'a')
@@ -34,14 +35,12 @@ test('a primary whose lease starts just after its election is announced at once'
     shop: {
       versions: { current: () => ({ version: 1, digest: '' }) },
       applied: () => ({ index: 1, config: { voters: [], learners: [] } }),
-      orders: { newestIndex: () => 0 },
-      settings: { newestIndex: () => 0 },
-      accounts: { newestIndex: () => 0 },
     },
+    fields: new MessageFields([]),
     members: { selfIsMember: () => true, version: () => 1, changed: new Emitter() },
     clusterTime: { advance: () => 1 },
     raftDriver: { changed: new Emitter(), isPrimary: () => isPrimary, raft: { term: 2 } },
-    rpc: { hear: () => undefined },
+    rpc: { subscribe: () => undefined },
   } as unknown as AnnouncerOptions)
   announcer.soon()
   await scheduler.runFor(5)
@@ -56,7 +55,7 @@ test('the announced primary expires, but the announced voters stay until replace
   expect(receive(3, 7, ['a', 'b', 'c'])).toBe('accept')
   const primaryTracker = new PrimaryTracker({
     selfId: 'me',
-    stores: { shop: { feed: () => 'broadcast', replaced: new Emitter() } },
+    stores: { shop: { replicationMode: () => 'broadcast', replaced: new Emitter() } },
     raftDriver: { raft: { primary: null, term: 0 }, stateWanted: new Emitter(), changed: new Emitter() },
     announcer,
     clock: new SimClock(scheduler),

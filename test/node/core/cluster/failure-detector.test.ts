@@ -9,16 +9,12 @@ import {
   type FailureDetectorOptions,
 } from '../../../../node/core/cluster/failure-detector.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { MessageFields } from '../../../../node/core/cluster/fields.ts'
 
 const other = 'other' as MemberId
 const quiet = {
   draining: false,
   users: 0,
-  carts: 0,
-  undeliveredCarts: 0,
-  underReplicatedCarts: 0,
-  oldestUndeliveredMs: 0,
-  oldestUnderReplicatedMs: 0,
   loadPercent: 0,
   catalogVersion: 1,
   catalogDigest: '00',
@@ -42,8 +38,9 @@ class View {
     const record = { id: other, p2p: '127.0.0.1:1' }
     this.failureDetector = new FailureDetector({
       selfId: 'me',
-      stores: { log: { life: () => ({ starts: 1, id: 'life', age: 0 }) } },
-      incarnations: { growOlder: () => undefined, heard: () => undefined },
+      fields: new MessageFields([]),
+      stores: { log: { incarnation: () => ({ starts: 1, id: 'life', age: 0 }) } },
+      incarnations: { advanceAge: () => undefined, onHeartbeat: () => undefined },
       clock: new SimClock(this.scheduler),
       logger: { debug: () => undefined },
       transport: { publish: () => (this.published += 1), connected: () => [], probe: async () => 'refused' },
@@ -57,7 +54,7 @@ class View {
       rpc: {
         connected: this.connected,
         disconnected: this.disconnected,
-        hear: (_topic: string, handler: typeof this.judge) => (this.judge = handler),
+        subscribe: (_topic: string, handler: typeof this.judge) => (this.judge = handler),
       },
       raftDriver: { input: ({ member }: { member: string }) => this.gone.push(member) },
     } as unknown as FailureDetectorOptions)

@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { MessageFields, fields, withFields } from '../../../../node/core/cluster/fields.ts'
+
+const ping = z.object({ from: z.string() })
+const pong = z.object({})
+const color = fields(ping, { color: z.string() })
+
+test('fields extend only their own message, and a name can be used only once', () => {
+  expect(withFields(ping, [color]).parse({ from: 'a', color: 'red' })).toEqual({ from: 'a', color: 'red' })
+  expect(withFields(ping, [color]).safeParse({ from: 'a' }).success).toBe(false)
+  expect(withFields(pong, [color])).toBe(pong)
+  expect(() => withFields(ping, [color, color])).toThrow('color is defined twice')
+  expect(() => withFields(ping, [fields(ping, { from: z.int() })])).toThrow('from is defined twice')
+})
+
+test('a module supplies and checks the fields that it lists', () => {
+  const messages = new MessageFields([color])
+  messages.provide(
+    color,
+    () => ({ color: 'red' }),
+    (received) => (received.color === 'red' ? null : 'not red'),
+  )
+  expect([messages.collect(ping), messages.collect(pong)]).toEqual([{ color: 'red' }, {}])
+  expect([messages.check(ping, { color: 'red' }), messages.check(ping, { color: 'blue' })]).toEqual([
+    null,
+    'not red',
+  ])
+  expect(() => messages.provide(fields(ping, { size: z.int() }), () => ({ size: 1 }))).toThrow(
+    'no module lists',
+  )
+})

@@ -8,7 +8,7 @@ import { Applier } from '../../node/core/state/applier.ts'
 import { productionLimits } from '../../node/core/log/limits.ts'
 import { commandVersion } from '../../node/core/log/commands.ts'
 import type { AppliedState } from '../../node/core/log/rows.ts'
-import { requests, topics } from '../../node/messages.ts'
+import { application } from '../../node/shop/modules.ts'
 import { readEntry } from '../../node/core/state/entries.ts'
 import type { ShopDatabase } from '../../node/core/state/shop.ts'
 import { Counters } from '../../node/util/counters.ts'
@@ -149,8 +149,7 @@ async function run({ inFlight, seconds }: Workload): Promise<void> {
 if (readEntry(commandText(0, fill)).kind !== 'command') throw new Error('not a command')
 process.on('message', (work: Workload) => void run(work))
 await transport.start({
-  requests,
-  topics,
+  protocol: application,
   peerConnected: ({ id }) => raftDriver.input({ kind: 'peer-connected', member: id }),
   peerDisconnected: (member) => raftDriver.input({ kind: 'peer-disconnected', member }),
   raft: (from, message) => raftDriver.receive(from, message),

@@ -1,10 +1,16 @@
 import { assert } from '../util/errors.ts'
+import { clusterRpcs, clusterTopics } from './cluster/messages.ts'
+import { homeRpcs } from './homes/messages.ts'
+import { logRpcs } from './log/messages.ts'
+import { withFields } from './cluster/fields.ts'
+import type { Protocol, Rpc, Topic } from './network/messages.ts'
+import { stateRpcs } from './state/messages.ts'
 import type { Module, Services } from './module.ts'
 import type { Core } from './wiring.ts'
 import type { Fields } from './cluster/fields.ts'
 
 /** The modules that a node runs, and everything that the core derives from them. */
-export type Application<Modules extends readonly Module[] = readonly Module[]> = {
+export type Application<Modules extends readonly Module[] = readonly Module[]> = Protocol & {
   /** In dependency order, which is also the order in which they are created and started. */
   readonly modules: Modules
   /** The fields that the modules add to messages of the core. */
@@ -14,7 +20,7 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
 /**
  * Combines modules into an application.
  *
- * @throws InvariantError if a module precedes one that it needs.
+ * @throws InvariantError if a module precedes one that it needs, or a name is used twice.
  */
 export function defineApplication<const Modules extends readonly Module[]>(definition: {
   readonly modules: Modules
@@ -27,7 +33,26 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
         `module ${name} needs ${needed.name} before it in the list`,
       )
   const fields = modules.flatMap((module) => module.fields ?? [])
-  return { modules, fields }
+  const rpcs = [logRpcs, clusterRpcs, homeRpcs, stateRpcs, ...modules.map((module) => module.rpcs ?? [])]
+    .flat()
+    .map((rpc: Rpc) => ({
+      ...rpc,
+      request: withFields(rpc.request, fields),
+      response: withFields(rpc.response, fields),
+    }))
+  const topics = [clusterTopics, ...modules.map((module) => module.topics ?? [])]
+    .flat()
+    .map((topic: Topic) => ({ ...topic, message: withFields(topic.message, fields) }))
+  return { modules, fields, rpcs: indexBy(rpcs, 'kind'), topics: indexBy(topics, 'name') }
+}
+
+function indexBy<Key extends string, Item extends Record<Key, string>>(items: readonly Item[], key: Key) {
+  const index: Record<string, Item> = {}
+  for (const item of items) {
+    assert(!Object.hasOwn(index, item[key]), `the ${key} ${item[key]} is defined twice`)
+    index[item[key]] = item
+  }
+  return index
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The interface between the core and the features that run on it. See "Modules" in ARCHITECTURE.md. */
+import type { Rpc, Topic } from './network/messages.ts'
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
 import type { Core } from './wiring.ts'
@@ -33,6 +34,10 @@ type ModuleDefinition<Needs extends readonly Module[], Rows, LocalRows, OwnServi
   readonly name: string
   /** The modules whose rows and services this module uses. They must precede it in the application's list. */
   readonly needs?: Needs
+  /** The RPCs that the module handles. A node does not start unless each has a handler. */
+  readonly rpcs?: readonly Rpc[]
+  /** The gossip topics that the module subscribes to. */
+  readonly topics?: readonly Topic[]
   /** The fields that the module adds to messages of the core. It supplies their values with `core.fields.provide`. */
   readonly fields?: readonly Fields[]
 

@@ -8,16 +8,7 @@ import { omitUndefined } from '../util/id-schemas.ts'
 import type { LogIndex, MemberId } from '../util/ids.ts'
 import { productionLimits } from './log/limits.ts'
 import type { RecoveryRecord } from './log/incarnations.ts'
-import { requests, topics } from '../messages.ts'
-import type {
-  GossipMessage,
-  GossipTopic,
-  GossipVerdict,
-  PeerRequestKind,
-  PeerRequestOf,
-  PeerResponseOf,
-  RequestSchemas,
-} from './network/messages.ts'
+import type { GossipVerdict, Protocol } from './network/messages.ts'
 import { RpcRouter } from './network/rpc.ts'
 import type { PeerInfo, TransportHandlers } from './network/port.ts'
 import type { CoreOptions } from './options.ts'
@@ -41,6 +32,7 @@ type BackgroundService = { start?(): void; stop?(): void }
  */
 export class ClusterNode<Modules extends readonly Module[]> {
   readonly #options: CoreOptions
+  readonly #protocol: Protocol
   readonly #rpc: RpcRouter
   readonly #incarnations: IncarnationTracker
   readonly #fencing: RecoveryFence
@@ -73,6 +65,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
       fatal: (error) => this.#fatal(error),
     })
     const services = createServices(application, core, outer)
+    this.#protocol = application
+    this.#rpc.checkComplete(application)
     this.#background = background
     this.#services = Object.values(services)
     this.parts = { ...core, ...services } as this['parts']
@@ -201,8 +195,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
   #transportHandlers(): TransportHandlers {
     const { failureDetector, primaryTracker, raftDriver } = this.parts
     return {
-      requests,
-      topics,
+      protocol: this.#protocol,
       peerConnected: (peer) => {
         // A stopped node must not send its incarnation, or peers would record it.
         if (this.#clock.isStopped) return
@@ -221,7 +214,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
         failureDetector.touch(from)
         primaryTracker.receive(from, message)
       },
-      request: (from, request) => this.#handleRequest(from, request),
+      request: (from, kind, request) => this.#handleRequest(from, kind, request),
       gossip: (topic, message, from) => this.#validateGossip(topic, message, from),
       admit: (peer) => this.#admit(peer),
       knows: (peer) => this.#incarnations.knows(peer),
@@ -239,42 +232,35 @@ export class ClusterNode<Modules extends readonly Module[]> {
       throw new SoukError('no-primary', 'this node is stopping', {}, { retryAfterSeconds: 1 })
   }
 
-  async #handleRequest<K extends PeerRequestKind>(
-    from: MemberId,
-    request: PeerRequestOf<K>,
-  ): Promise<PeerResponseOf<K>> {
+  async #handleRequest(from: MemberId, kind: string, request: unknown): Promise<unknown> {
     if (this.#clock.isStopped) throw new SoukError('internal', 'this node is stopping', { notSent: true })
     const { members, failureDetector } = this.parts
     if (members.get(from) !== null) failureDetector.touch(from)
-    else if (!this.#isAllowedForNonMember(from, request.kind))
+    else if (!this.#isAllowedForNonMember(from, kind))
       throw new SoukError('forbidden', 'only members may ask this', { membersVersion: members.version() })
     try {
-      return await this.#rpc.dispatch(from, request)
+      return await this.#rpc.dispatch(from, kind, request)
     } catch (error) {
       // As after a crash, the peer gets no response, and retries elsewhere when the connection closes.
       if (this.#isFenced) return await new Promise<never>(() => undefined)
       if (!isSoukError(error))
-        this.#options.logger.error({ from, kind: request.kind, error }, 'a request from a peer failed')
+        this.#options.logger.error({ from, kind, error }, 'a request from a peer failed')
       throw error
     }
   }
 
-  /**
-   * Returns whether a non-member may make this request. A removed member may push its carts, because it may hold the only
-   * copy of acknowledged changes (guarantee P5). That grants nothing new: with the cluster secret it could rejoin and push
-   * them.
-   */
-  #isAllowedForNonMember(from: MemberId, kind: PeerRequestKind): boolean {
-    if (kind === 'cart-push') return this.parts.members.isRemoved(from)
-    return (requests as RequestSchemas)[kind]?.isForOutsiders === true || kind === 'members'
+  #isAllowedForNonMember(from: MemberId, kind: string): boolean {
+    const openTo = this.#protocol.rpcs[kind]?.openTo
+    return openTo === 'removed-members' ? this.parts.members.isRemoved(from) : openTo !== undefined
   }
 
   /** Validates gossip. Only members are trusted, although any holder of the cluster secret can publish. */
-  #validateGossip<T extends GossipTopic>(topic: T, message: GossipMessage<T>, from: MemberId): GossipVerdict {
+  #validateGossip(topic: string, message: unknown, from: MemberId): GossipVerdict {
     if (this.#clock.isStopped) return 'ignore'
     const { members } = this.parts
     if (members.isRemoved(from)) return 'reject'
-    if ('membersVersion' in message) void members.learn(message.membersVersion, from)
+    const { membersVersion } = message as { membersVersion?: number }
+    if (membersVersion !== undefined) void members.learn(membersVersion, from)
     return members.get(from) === null ? 'ignore' : this.#rpc.validate(topic, message, from)
   }
 

@@ -10,7 +10,7 @@ import { summarySchema } from '../../node/shop/backup/file.ts'
 import { envelopeSchema } from '../../node/core/log/commands.ts'
 import { commandResultSchema } from '../../node/core/log/outcome.ts'
 import { logSchema } from '../../node/core/log/store.ts'
-import { requests, topics } from '../../node/messages.ts'
+import { application } from '../../node/shop/modules.ts'
 import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frames.ts'
 import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
@@ -50,14 +50,17 @@ function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unkno
 
 describe('formats', () => {
   it('keeps the requests and responses of all RPCs', async () => {
-    const entries = Object.entries(requests).flatMap(([kind, { request, response }]) =>
+    const entries = Object.entries(application.rpcs).flatMap(([kind, { request, response }]) =>
       toEntries({ [`${kind} request`]: request, [`${kind} response`]: response }),
     )
     await expectGolden('rpcs', entries)
   })
 
   it('keeps the gossip messages', async () => {
-    await expectGolden('topics', toEntries(topics))
+    await expectGolden(
+      'topics',
+      Object.values(application.topics).map(({ name, message }) => [name, toJsonSchema(message)]),
+    )
   })
 
   it('keeps the frames', async () => {

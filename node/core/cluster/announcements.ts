@@ -7,10 +7,9 @@ import type { ClusterRows } from './members-table.ts'
 import type { Members } from './members.ts'
 import { isFarAhead } from '../raft/types.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
-import type { GossipMessage, GossipVerdict } from '../network/messages.ts'
-import type { Transport } from '../network/port.ts'
+import type { GossipVerdict, MessageOf } from '../network/messages.ts'
 import type { ClusterClock } from '../log/cluster-clock.ts'
-import { announcementSchema } from './messages.ts'
+import { announcementSchema, announcementTopic } from './messages.ts'
 import type { MessageFields } from './fields.ts'
 
 /** Announcements are repeated for members that missed one. */
@@ -32,13 +31,12 @@ type LeaseHint = {
 
 /** The dependencies of `Announcer`. */
 export type AnnouncerOptions = Environment & {
-  transport: Pick<Transport, 'publish'>
   shop: ClusterRows
   fields: MessageFields
   members: Pick<Members, 'changed' | 'selfIsMember' | 'version'>
   clusterTime: Pick<ClusterClock, 'advance'>
   raftDriver: Pick<RaftDriver, 'changed' | 'isPrimary' | 'raft'>
-  rpc: Pick<RpcRouter, 'subscribe'>
+  rpc: RpcRouter
 }
 
 /**
@@ -47,16 +45,16 @@ export type AnnouncerOptions = Environment & {
  */
 export class Announcer {
   /** Emitted when an announcement from another member is accepted. */
-  readonly heard = new Emitter<[message: GossipMessage<'lease'>]>()
+  readonly heard = new Emitter<[message: MessageOf<typeof announcementTopic>]>()
   /** Emitted when this node announces itself as primary. */
-  readonly announced = new Emitter<[message: GossipMessage<'lease'>]>()
+  readonly announced = new Emitter<[message: MessageOf<typeof announcementTopic>]>()
   readonly #options: AnnouncerOptions
   #hint: LeaseHint | null = null
   #isDue = false
 
   constructor(options: AnnouncerOptions) {
     this.#options = options
-    options.rpc.subscribe('lease', (message, from) => this.#receive(message, from))
+    options.rpc.subscribe(announcementTopic, (message, from) => this.#receive(message, from))
     options.raftDriver.changed.on(() => {
       if (options.raftDriver.raft.role === 'primary') this.soon()
     })
@@ -98,11 +96,11 @@ export class Announcer {
   }
 
   #announce(): void {
-    const { shop, selfId, transport, raftDriver, members, clusterTime, fields } = this.#options
+    const { shop, selfId, rpc, raftDriver, members, clusterTime, fields } = this.#options
     if (!members.selfIsMember()) return
     const { version, digest } = shop.versions.current()
     const { index, term, config } = shop.applied()
-    const message: Omit<GossipMessage<'lease'>, 'logTimeMs'> = {
+    const message: Omit<MessageOf<typeof announcementTopic>, 'logTimeMs'> = {
       term: raftDriver.raft.term,
       primary: selfId,
       catalogVersion: version,
@@ -118,11 +116,11 @@ export class Announcer {
     if (!raftDriver.isPrimary()) return
     const announcement = { ...message, logTimeMs: clusterTime.advance() }
     this.#accept(announcement)
-    transport.publish('lease', announcement)
+    rpc.publish(announcementTopic, announcement)
     this.announced.emit(announcement)
   }
 
-  #receive(message: GossipMessage<'lease'>, from: MemberId): GossipVerdict {
+  #receive(message: MessageOf<typeof announcementTopic>, from: MemberId): GossipVerdict {
     const knownTerm = Math.max(this.#options.raftDriver.raft.term, this.#hint?.term ?? 0)
     if (message.primary !== from || isFarAhead(message.term, knownTerm)) return 'reject'
     if (this.#isStale(message)) return 'ignore'
@@ -132,12 +130,12 @@ export class Announcer {
   }
 
   /** Gossip takes several routes, so announcements can arrive out of order. */
-  #isStale({ term, configIndex }: GossipMessage<'lease'>): boolean {
+  #isStale({ term, configIndex }: MessageOf<typeof announcementTopic>): boolean {
     const hint = this.#hint
     return hint !== null && (term < hint.term || (term === hint.term && configIndex < hint.configIndex))
   }
 
-  #accept(message: GossipMessage<'lease'>): void {
+  #accept(message: MessageOf<typeof announcementTopic>): void {
     const { primary, term, voters, learners, configIndex, configTerm } = message
     const heardAtMs = this.#options.clock.monotonicMs()
     this.#hint = { primary, term, voters, learners, configIndex, configTerm, heardAtMs }

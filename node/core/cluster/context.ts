@@ -49,7 +49,7 @@ export type Context<Stores> = Environment & {
     LogClient,
     'handleQuery' | 'changed' | 'freshCommandId' | 'isPrimary' | 'primary' | 'query' | 'propose'
   >
-  readonly rpc: Pick<RpcRouter, 'handle' | 'request' | 'subscribe'>
+  readonly rpc: RpcRouter
   readonly raftDriver: Pick<RaftDriver, 'applied'>
   readonly announcer: Pick<Announcer, 'announced' | 'heard' | 'soon'>
   readonly fields: MessageFields

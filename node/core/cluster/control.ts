@@ -5,7 +5,7 @@ import type { PrimaryTracker } from './primary-tracker.ts'
 import type { LogClient } from '../log/client.ts'
 import type { Members } from './members.ts'
 import type { CommandBody } from '../log/commands.ts'
-import type { PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
+import type { RequestOf, ResponseOf } from '../network/messages.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName, Term } from '../../util/ids.ts'
@@ -15,6 +15,7 @@ import type { StatusReporter, ClusterView, MemberStatus } from './status.ts'
 import type { FailureDetector } from './failure-detector.ts'
 import { waitUntilDispensable } from './removal-guard.ts'
 import type { RaftDriver } from '../log/driver.ts'
+import { joinRpc, logLevelRpc, membersRpc, transferPrimaryRpc } from './messages.ts'
 
 /** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
 const transferTimeoutMs = 4_000
@@ -57,16 +58,15 @@ export class ClusterControlService {
 
   constructor(options: ClusterControlOptions) {
     this.#options = options
-    options.rpc.handle({
-      'hand-over': (_from, { to }) => this.#handleTransfer(to),
-      'log-level': async (_from, { level }) => {
-        this.logLevelRequested.emit(level)
-        return {}
-      },
-      // The joining node shows the error to its operator, so include the remedy.
-      join: (from, { member, currency = null }) =>
-        this.#withRemedy(() => options.admission.admit(from, member, currency)),
+    options.rpc.handle(transferPrimaryRpc, (_from, { to }) => this.#handleTransfer(to))
+    options.rpc.handle(logLevelRpc, async (_from, { level }) => {
+      this.logLevelRequested.emit(level)
+      return {}
     })
+    // The joining node shows the error to its operator, so include the remedy.
+    options.rpc.handle(joinRpc, (from, { member, currency = null }) =>
+      this.#withRemedy(() => options.admission.admit(from, member, currency)),
+    )
   }
 
   view(): ClusterView {
@@ -84,7 +84,7 @@ export class ClusterControlService {
     if (target !== null && !primaryTracker.voters().includes(target))
       throw new SoukError('conflict', `${to} is not a voter`)
     const deadlineMs = clock.monotonicMs() + transferTimeoutMs
-    const response = await this.#requestPrimary({ kind: 'hand-over', to: target }, deadlineMs)
+    const response = await this.#requestPrimary({ to: target }, deadlineMs)
     // A non-voter learns of the new primary slightly later. Wait, so that the operator's next command finds it.
     await this.#waitForPrimary(({ term }) => term >= response.term, clock.monotonicMs() + successorKnownMs)
     const node = members.get(response.primary)?.node
@@ -94,9 +94,9 @@ export class ClusterControlService {
 
   /** Sends the request to the primary. Retries at its successor if the primary has just stepped down. */
   async #requestPrimary(
-    request: PeerRequestOf<'hand-over'>,
+    request: RequestOf<typeof transferPrimaryRpc>,
     deadlineMs: number,
-  ): Promise<PeerResponseOf<'hand-over'>> {
+  ): Promise<ResponseOf<typeof transferPrimaryRpc>> {
     const { clock, rpc } = this.#options
     let refusedBy: { id: MemberId; term: Term } | null = null
     for (;;) {
@@ -107,7 +107,7 @@ export class ClusterControlService {
       if (primary === null) throw noPrimary('there is no primary to hand the lease over')
       const timeoutMs = Math.max(1, deadlineMs - clock.monotonicMs())
       try {
-        return await rpc.request(primary.id, request, { timeoutMs })
+        return await rpc.request(primary.id, transferPrimaryRpc, request, { timeoutMs })
       } catch (error) {
         if (!isSoukError(error) || error.data['notPrimary'] !== true) throw error
         refusedBy = primary
@@ -163,7 +163,7 @@ export class ClusterControlService {
   async setLogLevel(node: NodeName, level: LogLevel): Promise<void> {
     const id = this.#memberId(node)
     try {
-      await this.#options.rpc.request(id, { kind: 'log-level', level }, { timeoutMs: logLevelTimeoutMs })
+      await this.#options.rpc.request(id, logLevelRpc, { level }, { timeoutMs: logLevelTimeoutMs })
     } catch (error) {
       if (isSoukError(error) && error.data['notSent'] === true)
         throw new SoukError('conflict', `${node} can't be reached`)
@@ -250,7 +250,7 @@ export class ClusterControlService {
     const { members, log, rpc, selfId } = this.#options
     const primary = log.primary()
     if (members.version() > version || primary === null || primary.id === selfId) return
-    const list = await rpc.request(primary.id, { kind: 'members' }, { timeoutMs: transferTimeoutMs })
+    const list = await rpc.request(primary.id, membersRpc, {}, { timeoutMs: transferTimeoutMs })
     members.take(list)
   }
 

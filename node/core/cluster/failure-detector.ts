@@ -7,12 +7,12 @@ import { Emitter } from '../../util/emitter.ts'
 import { alignedDelayMs } from '../../util/timing.ts'
 import type { Members } from './members.ts'
 import type { MemberId } from '../../util/ids.ts'
-import type { GossipMessage, GossipVerdict } from '../network/messages.ts'
+import type { GossipVerdict, MessageOf } from '../network/messages.ts'
 import type { PeerInfo, Transport } from '../network/port.ts'
 import type { IncarnationTracker } from './incarnations/incarnations.ts'
 import type { Absence } from './monitoring/health.ts'
 import type { SelfReport } from './monitoring/event.ts'
-import { heartbeatSchema } from './messages.ts'
+import { heartbeatSchema, heartbeatTopic } from './messages.ts'
 import type { MessageFields } from './fields.ts'
 
 const heartbeatIntervalMs = 1_000
@@ -30,7 +30,7 @@ export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'settledVersio
 
 /** The part of a heartbeat that services report. At run time it also has the modules' `fields`. */
 type OwnHeartbeat = Omit<
-  GossipMessage<'presence'>,
+  MessageOf<typeof heartbeatTopic>,
   'member' | 'starts' | 'life' | 'age' | 'isCopy' | 'sequence' | 'stopping' | 'membersVersion'
 >
 
@@ -76,7 +76,7 @@ export type FailureDetectorOptions = Environment & {
   incarnations: IncarnationTracker
   transport: Transport
   members: Pick<Members, 'get' | 'isRemoved' | 'list' | 'selfIsMember' | 'version'>
-  rpc: Pick<RpcRouter, 'connected' | 'disconnected' | 'subscribe'>
+  rpc: RpcRouter
   raftDriver: Pick<RaftDriver, 'input'>
 }
 
@@ -84,7 +84,7 @@ export type FailureDetectorOptions = Environment & {
 export class FailureDetector {
   readonly #options: FailureDetectorOptions
   /** Emitted when a member's new heartbeat arrives. */
-  readonly heard = new Emitter<[message: GossipMessage<'presence'>, from: MemberId]>()
+  readonly heard = new Emitter<[message: MessageOf<typeof heartbeatTopic>, from: MemberId]>()
   readonly #reporters: (() => Partial<OwnHeartbeat>)[] = []
   readonly #peers = new Map<MemberId, PeerState>()
   /** Emitted when a member is marked alive or dead. */
@@ -99,7 +99,7 @@ export class FailureDetector {
     this.#startedAtMs = options.clock.monotonicMs()
     options.rpc.connected.on((peer) => this.#peerConnected(peer))
     options.rpc.disconnected.on((peer) => this.#probe(peer))
-    options.rpc.subscribe('presence', (message, from) => this.#receive(message, from))
+    options.rpc.subscribe(heartbeatTopic, (message, from) => this.#receive(message, from))
   }
 
   /** Registers the source of some of the core's heartbeat fields. Modules use `fields` instead. */
@@ -177,7 +177,7 @@ export class FailureDetector {
     to?: MemberId
   }): void {
     if (!this.#options.members.selfIsMember()) return
-    const { selfId, stores, transport } = this.#options
+    const { selfId, stores, rpc } = this.#options
     const { starts, id: life, age } = stores.log.incarnation()
     this.#sequence += 1
     this.#lastOwn = this.#collect()
@@ -195,7 +195,7 @@ export class FailureDetector {
       ...own,
       ...(isEmptyReport ? {} : { report }),
     }
-    transport.publish('presence', message, to)
+    rpc.publish(heartbeatTopic, message, to)
   }
 
   #peerConnected(peer: PeerInfo): void {
@@ -222,7 +222,7 @@ export class FailureDetector {
     this.#setAlive(from, seen, true)
   }
 
-  #receive(message: GossipMessage<'presence'>, from: MemberId): GossipVerdict {
+  #receive(message: MessageOf<typeof heartbeatTopic>, from: MemberId): GossipVerdict {
     if (message.member !== from) return 'reject'
     if (this.#options.members.isRemoved(from)) return 'reject'
     if (this.#options.members.get(from) === null) return 'ignore'

@@ -14,6 +14,7 @@ import type { LogIndex, MemberId, NodeName } from '../../util/ids.ts'
 import type { ClusterClock } from '../log/cluster-clock.ts'
 import { legacyCurrency } from '../../util/currencies.ts'
 import type { Currency } from '../../util/currencies.ts'
+import { membersRpc } from './messages.ts'
 
 const memberListTimeoutMs = 1_500
 /** Short, because a node serves carts as incomplete until it has received a list. */
@@ -218,7 +219,7 @@ export class Members {
   async #fetch(source: MemberId): Promise<void> {
     const { rpc, logger, clock } = this.#options
     try {
-      this.take(await rpc.request(source, { kind: 'members' }, { timeoutMs: memberListTimeoutMs }))
+      this.take(await rpc.request(source, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
     } catch (error) {
       // A StoreFailure shuts the node down on its own.
       if (!clock.isStopped && !isSoukError(error) && !(error instanceof StorageError)) throw error
@@ -242,7 +243,7 @@ export class Members {
 
   #requestList(peer: MemberId): void {
     this.#options.rpc
-      .request(peer, { kind: 'members', knownVersion: this.#version }, { timeoutMs: memberListTimeoutMs })
+      .request(peer, membersRpc, { knownVersion: this.#version }, { timeoutMs: memberListTimeoutMs })
       .then((list) => {
         if (this.#options.clock.isStopped) return
         this.#hasReceivedList = true

@@ -9,12 +9,12 @@ import {
 } from '../../util/id-schemas.ts'
 import { logLevels } from '../../util/log-level.ts'
 import { currencyDigitsSchema, currencySchema } from '../../util/money.ts'
-import type { RequestTypes, TopicTypes } from '../network/messages.ts'
 import { backlogsSchema } from './backlog.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
 import { clusterEventSchema, eventsMax, selfReportSchema } from './monitoring/event.ts'
 import { historySchema, memberStatsSchema } from './monitoring/stats.ts'
+import { rpc, topic } from '../network/messages.ts'
 
 const index = z.int().min(0)
 const term = z.int().min(0)
@@ -54,45 +54,69 @@ export const memberListSchema = z.object({
 /** The member list as exchanged between nodes. */
 export type MemberList = z.infer<typeof memberListSchema>
 
-/** The RPCs of the cluster module. */
-export const clusterRequests = {
-  /** Returns the member's backlogs, after comparing its data with `comparedWith`. Null while the member is starting. */
-  backlogs: {
-    request: z.object({ comparedWith: memberIdSchema.nullable() }),
-    response: z.object({ backlogs: backlogsSchema.nullable() }),
-  },
-  /** Returns the member's recent events and stats history, for a node that has just started. */
-  events: {
-    request: z.object({}),
-    response: z.object({
-      events: z.array(clusterEventSchema).max(eventsMax),
-      history: historySchema.optional(),
-    }),
-  },
-  /** Requests membership. Any member forwards it to the primary. `currency` is the node's `--currency`. */
-  join: {
-    request: z.object({ member: memberJoinSchema, currency: currencySchema.optional() }),
-    response: memberListSchema,
-    isForOutsiders: true,
-  },
-  /** Returns the member list. Members and placements are omitted unless the list is newer than `knownVersion`. */
-  members: { request: z.object({ knownVersion: index.optional() }), response: memberListSchema },
-  /** Bootstrap: an empty node that has met `nodes` asks for consent to create a cluster. */
-  'may-begin': {
-    request: z.object({ nodes: z.array(memberIdSchema).max(1_000), currency: currencySchema }),
-    /** The reason for refusing, or null for consent. */
-    response: z.object({ refusal: text().max(500).nullable() }),
-    isForOutsiders: true,
-  },
-  'hand-over': {
-    request: z.object({ to: memberIdSchema.nullable() }),
-    response: z.object({ primary: memberIdSchema, term }),
-  },
-  /** Sets the member's log level. */
-  'log-level': { request: z.object({ level: z.enum(logLevels) }), response: z.object({}) },
-  /** Requests a full snapshot, for a former non-voter or a member that lost shop.db. */
-  'snapshot-want': { request: z.object({}), response: z.object({}) },
-} as const
+/** Returns the member's backlogs, after comparing its data with `comparedWith`. Null while the member is starting. */
+export const backlogsRpc = rpc('backlogs', {
+  request: z.object({ comparedWith: memberIdSchema.nullable() }),
+  response: z.object({ backlogs: backlogsSchema.nullable() }),
+})
+
+/** Returns the member's recent events and stats history, for a node that has just started. */
+export const clusterEventsRpc = rpc('events', {
+  request: z.object({}),
+  response: z.object({
+    events: z.array(clusterEventSchema).max(eventsMax),
+    history: historySchema.optional(),
+  }),
+})
+
+/** Requests membership. Any member forwards it to the primary. `currency` is the node's `--currency`. */
+export const joinRpc = rpc('join', {
+  request: z.object({ member: memberJoinSchema, currency: currencySchema.optional() }),
+  response: memberListSchema,
+  openTo: 'outsiders',
+})
+
+/** Returns the member list. Members and placements are omitted unless the list is newer than `knownVersion`. */
+export const membersRpc = rpc('members', {
+  request: z.object({ knownVersion: index.optional() }),
+  response: memberListSchema,
+  openTo: 'non-members',
+})
+
+/** Bootstrap: an empty node that has met `nodes` asks for consent to create a cluster. */
+export const bootstrapRpc = rpc('may-begin', {
+  request: z.object({ nodes: z.array(memberIdSchema).max(1_000), currency: currencySchema }),
+  /** The reason for refusing, or null for consent. */
+  response: z.object({ refusal: text().max(500).nullable() }),
+  openTo: 'outsiders',
+})
+
+/** Asks the primary to transfer its role to `to`, or to the best voter if `to` is null. */
+export const transferPrimaryRpc = rpc('hand-over', {
+  request: z.object({ to: memberIdSchema.nullable() }),
+  response: z.object({ primary: memberIdSchema, term }),
+})
+
+/** Sets the member's log level. */
+export const logLevelRpc = rpc('log-level', {
+  request: z.object({ level: z.enum(logLevels) }),
+  response: z.object({}),
+})
+
+/** Requests a full snapshot, for a former non-voter or a member that lost shop.db. */
+export const snapshotRequestRpc = rpc('snapshot-want', { request: z.object({}), response: z.object({}) })
+
+/** The RPCs of this module. */
+export const clusterRpcs = [
+  backlogsRpc,
+  clusterEventsRpc,
+  joinRpc,
+  membersRpc,
+  bootstrapRpc,
+  transferPrimaryRpc,
+  logLevelRpc,
+  snapshotRequestRpc,
+]
 
 /** The primary's announcement. Modules extend it with `fields`. */
 export const announcementSchema = z.object({
@@ -144,10 +168,11 @@ export const heartbeatSchema = z.object({
   stopping: z.boolean(),
 })
 
-/** The gossip topics of the cluster. */
-export const clusterTopics = { lease: announcementSchema, presence: heartbeatSchema } as const
+/** The primary's periodic announcement. */
+export const announcementTopic = topic('lease', { message: announcementSchema })
 
-declare module '../network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof clusterRequests> {}
-  interface GossipTopics extends TopicTypes<typeof clusterTopics> {}
-}
+/** Each member's periodic heartbeat. */
+export const heartbeatTopic = topic('presence', { message: heartbeatSchema })
+
+/** The gossip topics of this module. */
+export const clusterTopics = [announcementTopic, heartbeatTopic]

@@ -10,6 +10,7 @@ import type { RpcRouter } from '../network/rpc.ts'
 import type { Announcer } from './announcements.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import { ignoreDiskFull } from '../sqlite/disk-full.ts'
+import { snapshotRequestRpc } from './messages.ts'
 
 /** Polling is needed because an announcement expires without an event. */
 const pollIntervalMs = 500
@@ -164,7 +165,7 @@ export class PrimaryTracker {
       return
     this.#lastSnapshotRequestMs = nowMs
     this.#options.rpc
-      .request(primary, { kind: 'snapshot-want' }, { timeoutMs: snapshotRequestTimeoutMs })
+      .request(primary, snapshotRequestRpc, {}, { timeoutMs: snapshotRequestTimeoutMs })
       .catch((error: unknown) => {
         this.#options.logger.debug(
           { primary, reason: String(error) },

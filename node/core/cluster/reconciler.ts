@@ -14,6 +14,7 @@ import type { DrainTracker } from './draining.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import { every, noPrimary } from '../../util/timing.ts'
 import { initialCurrency } from '../../util/currencies.ts'
+import { snapshotRequestRpc } from './messages.ts'
 
 /** The reconciler also runs after each applied batch, so a membership change in progress does not wait for a tick. */
 const reconcileIntervalMs = 200
@@ -60,7 +61,7 @@ export class Reconciler {
     this.#weights = new WeightController(options)
     this.#lastTickAtMs = options.clock.monotonicMs()
     this.#membersChangedAtMs = this.#lastTickAtMs
-    options.rpc.handle({ 'snapshot-want': (from) => this.#handleSnapshotRequest(from) })
+    options.rpc.handle(snapshotRequestRpc, (from) => this.#handleSnapshotRequest(from))
     // Record it now, because this node may die before the member returns.
     options.rpc.disconnected.on((member) => this.#recordAck(member))
     options.raftDriver.snapshotWanted.on((member) => this.#sendSnapshot(member))

@@ -8,6 +8,7 @@ import type { Members } from './members.ts'
 import { findPulling, formatReports, formatUnavailable } from './monitoring/replication-rules.ts'
 import type { BacklogReport } from './monitoring/replication-rules.ts'
 import type { FailureDetector } from './failure-detector.ts'
+import { backlogsRpc } from './messages.ts'
 
 /** Longer than failure detection takes. After this the caller gets the progress and must retry. */
 const waitMs = 5_000
@@ -29,7 +30,7 @@ async function requestReport(
 ): Promise<BacklogReport[]> {
   try {
     const options = { timeoutMs: requestTimeoutMs }
-    return [{ node, ...(await rpc.request(id, { kind: 'backlogs', comparedWith }, options)) }]
+    return [{ node, ...(await rpc.request(id, backlogsRpc, { comparedWith }, options)) }]
   } catch (error) {
     if (!isSoukError(error)) throw error
     return failureDetector.alive(id) ? [{ node, backlogs: null }] : []

@@ -6,6 +6,7 @@ import type { Backlog, DataKind } from './backlog.ts'
 import type { DrainTracker } from './draining.ts'
 import type { Members } from './members.ts'
 import type { FailureDetector } from './failure-detector.ts'
+import { backlogsRpc } from './messages.ts'
 
 /** A module's report on one kind of data. */
 export type BacklogSource = {
@@ -41,12 +42,10 @@ export class Replication {
   constructor(options: ReplicationOptions) {
     this.#options = options
     options.failureDetector.report(() => ({ backlogs: this.#report() }))
-    options.rpc.handle({
-      backlogs: async (_from, { comparedWith }) => {
-        if (comparedWith !== null)
-          for (const source of this.#sources.values()) await source.compareWith?.(comparedWith)
-        return { backlogs: options.draining.ownTrouble() === 'starting' ? null : this.#report() }
-      },
+    options.rpc.handle(backlogsRpc, async (_from, { comparedWith }) => {
+      if (comparedWith !== null)
+        for (const source of this.#sources.values()) await source.compareWith?.(comparedWith)
+      return { backlogs: options.draining.ownTrouble() === 'starting' ? null : this.#report() }
     })
   }
 

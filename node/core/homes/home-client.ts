@@ -2,7 +2,7 @@ import { pause } from '../../util/timing.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
 import type { Trace } from '../../util/trace.ts'
-import type { PeerRequestKind, PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
+import type { Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
 import type { Homes } from './homes.ts'
 import { classifyFailure } from './retry-policy.ts'
@@ -18,15 +18,13 @@ const attemptsMax = 20
 
 /** The fields of every request to a home server. */
 type HomeRequest = { user: UserId; catalogVersion: CatalogVersion; trace?: Trace | undefined }
-type HomeRequestKind = {
-  [K in PeerRequestKind]: PeerRequestOf<K> extends HomeRequest ? K : never
-}[PeerRequestKind]
 
 /** `keyed` and `unkeyed` are writes with and without an idempotency key. */
 type RequestOptions = { readonly kind: 'read' | 'keyed' | 'unkeyed'; readonly workMs?: number }
 
 /** The state of one request across its attempts. */
 type RetryState = {
+  readonly rpc: Rpc
   readonly request: HomeRequest & { key?: string | undefined }
   change: RequestOptions['kind']
   readonly deadlineMs: number
@@ -63,13 +61,15 @@ export class HomeClient {
    * deadline.
    * @throws the home server's error, `no-home`, or `outcome-unknown` if a write may have taken effect.
    */
-  async request<K extends HomeRequestKind>(
-    request: Omit<PeerRequestOf<K>, 'catalogVersion'>,
+  async request<Request extends HomeRequest, Response>(
+    rpc: Rpc<Request, Response>,
+    request: Omit<NoInfer<Request>, 'catalogVersion'>,
     { kind, workMs = 0 }: RequestOptions,
-  ): Promise<PeerResponseOf<K>> {
+  ): Promise<Response> {
     const catalogVersion = this.#context.stores.shop.versions.current().version
     const trace = this.#context.currentTrace()
     const state: RetryState = {
+      rpc,
       request: { ...(request as unknown as HomeRequest), catalogVersion, ...(trace && { trace }) },
       change: kind,
       deadlineMs: this.#context.clock.monotonicMs() + requestTimeoutMs + workMs,
@@ -85,7 +85,7 @@ export class HomeClient {
       if (state.isSent) this.#context.counters.add('requests_repeated_total')
       state.isSent = true
       try {
-        return (await this.#send(home, state)) as PeerResponseOf<K>
+        return (await this.#send(home, state)) as Response
       } catch (error) {
         if (!isSoukError(error)) throw error
         await this.#handleFailure(home, state, error)
@@ -128,15 +128,16 @@ export class HomeClient {
 
   async #send(home: MemberId, state: RetryState): Promise<unknown> {
     const { selfId, rpc, counters, random } = this.#context
-    const request = state.request as PeerRequestOf<HomeRequestKind> & { key?: string }
-    if (home === selfId) return await rpc.request(home, request, { timeoutMs: this.#remainingMs(state) })
+    const { request } = state
+    if (home === selfId)
+      return await rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
     counters.add('requests_passed_on_total')
     // A forwarded write may have to be retried elsewhere, so it needs an idempotency key.
     if (state.change === 'unkeyed') {
       request.key = Buffer.from(random.bytes(16)).toString('base64url')
       state.change = 'keyed'
     }
-    const response = rpc.request(home, request, { timeoutMs: this.#remainingMs(state) })
+    const response = rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
     return await this.#probe.whileResponsive(home, response)
   }
 

@@ -3,6 +3,7 @@ import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
 import { getTraceId } from '../../util/trace.ts'
 import type { Trace } from '../../util/trace.ts'
 import type { HomeContext } from './context.ts'
+import type { Rpc } from '../network/messages.ts'
 import type { Homes } from './homes.ts'
 
 /** Backpressure: about half a second of work for a busy node. */
@@ -10,7 +11,6 @@ const forwardedMax = 500
 
 type Context = Pick<HomeContext, 'selfId' | 'clock' | 'logger'>
 type HomeRequest = {
-  readonly kind: string
   readonly user: UserId
   readonly catalogVersion: CatalogVersion
   readonly trace?: Trace | undefined
@@ -40,7 +40,13 @@ export class HomeService {
    * count.
    * @throws `no-home`, `overloaded`, or `behind` if the local catalog is older than the caller's.
    */
-  async serve<T>(from: MemberId, request: HomeRequest, isVisit: boolean, work: () => Promise<T>): Promise<T> {
+  async serve<T>(
+    { kind }: Rpc,
+    from: MemberId,
+    request: HomeRequest,
+    isVisit: boolean,
+    work: () => Promise<T>,
+  ): Promise<T> {
     const { selfId, clock, logger } = this.#context
     if (from === selfId) return await this.#runAsHome(request, isVisit, work)
     if (this.#forwarded >= forwardedMax)
@@ -53,7 +59,7 @@ export class HomeService {
       return await this.#runAsHome(request, isVisit, work)
     } finally {
       this.#forwarded -= 1
-      const { kind, trace } = request
+      const { trace } = request
       const durationMs = Math.round(clock.monotonicMs() - beganMs)
       logger.debug({ kind, from, durationMs, trace: trace && getTraceId(trace) }, 'did a request as home')
     }

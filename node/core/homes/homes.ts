@@ -8,8 +8,8 @@ import { SoukError, assert } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import type { Placement } from '../cluster/members-table.ts'
 import type { HomeAssignment } from './messages.ts'
-import type { PeerRequestOf, PeerResponseOf } from '../network/messages.ts'
-import { homeAssignmentSchema } from './messages.ts'
+import type { RequestOf, ResponseOf } from '../network/messages.ts'
+import { homeAssignmentSchema, homeAssumeRpc, homeLookupRpc, pingRpc } from './messages.ts'
 import type { NodeAddress } from '../cluster/member.ts'
 import type { HomeContext } from './context.ts'
 import { HomeLookup } from './lookup.ts'
@@ -86,11 +86,9 @@ export class Homes {
     this.assignments = new AssignmentStore(context.clusterTime, context.stores.local, this.commit)
     this.lookup = new HomeLookup(context, this)
     context.failureDetector.report(() => ({ users: context.stores.local.records.count(context.selfId) }))
-    context.rpc.handle({
-      ping: async () => ({}),
-      'home-ask': (_from, { user }) => this.#handleLookup(user),
-      'home-assume': (_from, request) => this.#handleAssume(request),
-    })
+    context.rpc.handle(pingRpc, async () => ({}))
+    context.rpc.handle(homeLookupRpc, (_from, { user }) => this.#handleLookup(user))
+    context.rpc.handle(homeAssumeRpc, (_from, request) => this.#handleAssume(request))
   }
 
   /** Late binding: the cart service depends on this object, so it can't be passed to the constructor. */
@@ -349,7 +347,7 @@ export class Homes {
     return response.record
   }
 
-  async #handleLookup(user: UserId): Promise<PeerResponseOf<'home-ask'>> {
+  async #handleLookup(user: UserId): Promise<ResponseOf<typeof homeLookupRpc>> {
     const { loadPercent } = this.getLoad(this.#context.selfId)
     return {
       record: this.record(user),
@@ -363,7 +361,7 @@ export class Homes {
     user,
     record,
     isNew = false,
-  }: PeerRequestOf<'home-assume'>): Promise<PeerResponseOf<'home-assume'>> {
+  }: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
     const { selfId, members, counters } = this.#context
     if (record.home !== selfId) throw new SoukError('invalid-request', 'the record names another home')
     if (!this.isInSet(user)) {

@@ -2,6 +2,7 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
 import type { CancelTimer } from '../../util/clock.ts'
+import { pingRpc } from './messages.ts'
 
 /** While a response is outstanding, the member is pinged at this interval. */
 const pingIntervalMs = 100
@@ -76,7 +77,7 @@ export class LivenessProbe {
     const { clock, rpc } = this.#context
     const sentAtMs = clock.monotonicMs()
     try {
-      await rpc.request(member, { kind: 'ping' }, { timeoutMs: pingTimeoutMs })
+      await rpc.request(member, pingRpc, {}, { timeoutMs: pingTimeoutMs })
       return true
     } catch (error) {
       if (!isSoukError(error)) throw error

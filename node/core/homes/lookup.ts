@@ -4,8 +4,9 @@ import type { SoukError } from '../../util/errors.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import type { HomeAssignment } from './messages.ts'
-import type { PeerResponseOf } from '../network/messages.ts'
+import type { ResponseOf } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
+import { homeAssumeRpc, homeLookupRpc } from './messages.ts'
 
 /** What an unresponsive member costs a lookup. A closed port fails at once. */
 const lookupTimeoutMs = 500
@@ -81,8 +82,8 @@ export class HomeLookup {
 
   async #queryOne(user: UserId, member: MemberId): Promise<LookupResponse | null> {
     try {
-      const request = { kind: 'home-ask', user } as const
-      return await this.#context.rpc.request(member, request, { timeoutMs: lookupTimeoutMs })
+      const request = { user }
+      return await this.#context.rpc.request(member, homeLookupRpc, request, { timeoutMs: lookupTimeoutMs })
     } catch (error) {
       if (!isSoukError(error)) throw error
       this.recordFailure('home-ask', member, error)
@@ -95,10 +96,12 @@ export class HomeLookup {
     user: UserId,
     record: HomeAssignment,
     isNew = false,
-  ): Promise<PeerResponseOf<'home-assume'> | null> {
-    const request = { kind: 'home-assume', user, record, ...(isNew ? { isNew } : {}) } as const
+  ): Promise<ResponseOf<typeof homeAssumeRpc> | null> {
+    const request = { user, record, ...(isNew ? { isNew } : {}) }
     try {
-      return await this.#context.rpc.request(record.home, request, { timeoutMs: assumeTimeoutMs })
+      return await this.#context.rpc.request(record.home, homeAssumeRpc, request, {
+        timeoutMs: assumeTimeoutMs,
+      })
     } catch (error) {
       if (!isSoukError(error)) throw error
       this.recordFailure('home-assume', record.home, error)

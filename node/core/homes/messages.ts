@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { memberIdSchema, userIdSchema } from '../../util/id-schemas.ts'
 import { traceSchema } from '../../util/trace.ts'
-import type { RequestTypes } from '../network/messages.ts'
+import { rpc } from '../network/messages.ts'
 
 /** A user's home server and the epoch of that choice. Every message about a cart carries one. */
 export const homeAssignmentSchema = z.object({ epoch: z.int().min(1), home: memberIdSchema })
@@ -17,27 +17,27 @@ export const homeRequestFields = {
   trace: traceSchema.optional(),
 } as const
 
-/** The RPCs of the homes module. */
-export const homeRequests = {
-  /** The liveness probe. Its handler does no work. */
-  ping: { request: z.object({}), response: z.object({}) },
-  'home-ask': {
-    request: z.object({ user: userIdSchema }),
-    response: z.object({
-      record: homeAssignmentSchema.nullable(),
-      /** True if the responder is the home server under `record`. */
-      serving: z.boolean(),
-      draining: z.boolean(),
-      loadPercent: z.number(),
-    }),
-  },
-  'home-assume': {
-    /** `isNew`: the user is new, so there is no cart to fetch. Older releases omit it. */
-    request: z.object({ user: userIdSchema, record: homeAssignmentSchema, isNew: z.boolean().optional() }),
-    response: z.object({ record: homeAssignmentSchema, serving: z.boolean() }),
-  },
-} as const
+/** The liveness probe. Its handler does no work. */
+export const pingRpc = rpc('ping', { request: z.object({}), response: z.object({}) })
 
-declare module '../network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof homeRequests> {}
-}
+/** Returns the home assignment that a member of the user's server set knows. */
+export const homeLookupRpc = rpc('home-ask', {
+  request: z.object({ user: userIdSchema }),
+  response: z.object({
+    record: homeAssignmentSchema.nullable(),
+    /** True if the responder is the home server under `record`. */
+    serving: z.boolean(),
+    draining: z.boolean(),
+    loadPercent: z.number(),
+  }),
+})
+
+/** Asks a member to become the user's home server under `record`. */
+export const homeAssumeRpc = rpc('home-assume', {
+  /** `isNew`: the user is new, so there is no cart to fetch. Older releases omit it. */
+  request: z.object({ user: userIdSchema, record: homeAssignmentSchema, isNew: z.boolean().optional() }),
+  response: z.object({ record: homeAssignmentSchema, serving: z.boolean() }),
+})
+
+/** The RPCs of this module. */
+export const homeRpcs = [pingRpc, homeLookupRpc, homeAssumeRpc]

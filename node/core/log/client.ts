@@ -13,6 +13,7 @@ import { Emitter } from '../../util/emitter.ts'
 import { noPrimary, outcomeUnknown, withTimeout } from '../../util/timing.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
+import { proposeRpc } from './messages.ts'
 
 /** The default timeout of a proposal: longer than an election, shorter than a browser's timeout. */
 const proposeTimeoutMs = 5_000
@@ -56,10 +57,10 @@ export class LogClient {
     options.shop.replaced.on((by) => {
       if (by === 'full') this.#rejectThrough(options.raftDriver.appliedIndex)
     })
-    options.rpc.handle({
-      propose: async (_from, { id, body, timeoutMs }) =>
-        await this.proposeLocally(id, body as CommandBody, timeoutMs),
-    })
+    options.rpc.handle(
+      proposeRpc,
+      async (_from, { id, body, timeoutMs }) => await this.proposeLocally(id, body as CommandBody, timeoutMs),
+    )
   }
 
   /** The client and handlers for reads that only voters can serve. */
@@ -180,8 +181,8 @@ export class LogClient {
     if (primary === this.#options.selfId) return this.proposeLocally(id, body, timeoutMs)
     this.#options.counters.add('commands_forwarded_total')
     const attemptMs = Math.max(1, Math.ceil(timeoutMs))
-    const request = { kind: 'propose', id, body, timeoutMs: attemptMs } as const
-    const response = this.#options.rpc.request(primary, request, { timeoutMs: attemptMs })
+    const request = { id, body, timeoutMs: attemptMs }
+    const response = this.#options.rpc.request(primary, proposeRpc, request, { timeoutMs: attemptMs })
     return this.#whilePrimary(primary, response)
   }
 

@@ -1,30 +1,29 @@
 import { z } from 'zod'
 import { commandIdSchema, text } from '../../util/id-schemas.ts'
-import type { RequestTypes } from '../network/messages.ts'
 import { commandResultSchema } from './outcome.ts'
+import { rpc } from '../network/messages.ts'
 
 const index = z.int().min(0)
 
-/** The RPCs for proposing commands and reading from voters. */
-export const logRequests = {
-  /** Commits a command. A node that is not the primary responds with `no-primary` and `data.primary`. */
-  propose: {
-    // The rest of the body is validated by the rule for its kind.
-    request: z.object({
-      id: commandIdSchema,
-      body: z.looseObject({ kind: text() }),
-      timeoutMs: z.int().min(1).max(60_000),
-    }),
-    response: z.object({ result: commandResultSchema, index }),
-  },
-  /** Returns the index that a voter must apply before it serves a linearizable read (ReadIndex). */
-  'read-index': { request: z.object({}), response: z.object({ index }) },
-  'voter-query': {
-    request: z.object({ query: z.looseObject({ kind: text() }), current: z.boolean() }),
-    response: z.object({ value: z.unknown() }),
-  },
-} as const
+/** Commits a command. A node that is not the primary responds with `no-primary` and `data.primary`. */
+export const proposeRpc = rpc('propose', {
+  // The rest of the body is validated by the rule for its kind.
+  request: z.object({
+    id: commandIdSchema,
+    body: z.looseObject({ kind: text() }),
+    timeoutMs: z.int().min(1).max(60_000),
+  }),
+  response: z.object({ result: commandResultSchema, index }),
+})
 
-declare module '../network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof logRequests> {}
-}
+/** Returns the index that a voter must apply before it serves a linearizable read (ReadIndex). */
+export const readIndexRpc = rpc('read-index', { request: z.object({}), response: z.object({ index }) })
+
+/** Runs a query on a voter. `current` makes it a linearizable read. */
+export const voterQueryRpc = rpc('voter-query', {
+  request: z.object({ query: z.looseObject({ kind: text() }), current: z.boolean() }),
+  response: z.object({ value: z.unknown() }),
+})
+
+/** The RPCs of this module. */
+export const logRpcs = [proposeRpc, readIndexRpc, voterQueryRpc]

@@ -8,6 +8,7 @@ import type { RaftDriver } from './driver.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import type { LogRows } from './rows.ts'
 import { Watermark, noPrimary, withTimeout } from '../../util/timing.ts'
+import { readIndexRpc, voterQueryRpc } from './messages.ts'
 
 /** The timeout of one attempt at one voter. */
 const queryAttemptTimeoutMs = 700
@@ -60,12 +61,10 @@ export class VoterReads {
     this.#applied = new Watermark(options.clock, () => options.raftDriver.appliedIndex)
     options.raftDriver.applied.on(() => this.#applied.notify())
     options.shop.replaced.on(() => this.#applied.notify())
-    options.rpc.handle({
-      'read-index': async () => ({ index: await options.raftDriver.readIndex() }),
-      'voter-query': async (_from, { query, current }) => ({
-        value: await this.queryHere(query as VoterQuery, current, queryAttemptTimeoutMs),
-      }),
-    })
+    options.rpc.handle(readIndexRpc, async () => ({ index: await options.raftDriver.readIndex() }))
+    options.rpc.handle(voterQueryRpc, async (_from, { query, current }) => ({
+      value: await this.queryHere(query as VoterQuery, current, queryAttemptTimeoutMs),
+    }))
   }
 
   /** Registers the handler for one kind of query. */
@@ -121,8 +120,8 @@ export class VoterReads {
 
   async #queryAt(voter: MemberId, query: VoterQuery, current: boolean, timeoutMs: number): Promise<unknown> {
     if (voter === this.#options.selfId) return this.queryHere(query, current, timeoutMs)
-    const request = { kind: 'voter-query', query, current } as const
-    const response = this.#options.rpc.request(voter, request, { timeoutMs })
+    const request = { query, current }
+    const response = this.#options.rpc.request(voter, voterQueryRpc, request, { timeoutMs })
     const isPrimary = this.#options.primaryTracker.primary()?.id === voter
     const { value } = await (isPrimary ? this.#primary.whilePrimary(voter, response) : response)
     return value
@@ -147,7 +146,7 @@ export class VoterReads {
     if (this.#options.raftDriver.raft.role === 'primary') return this.#options.raftDriver.readIndex()
     const primary = this.#options.primaryTracker.primary()
     if (primary === null || primary.id === this.#options.selfId) throw noPrimary('there is no primary now')
-    const response = this.#options.rpc.request(primary.id, { kind: 'read-index' }, { timeoutMs })
+    const response = this.#options.rpc.request(primary.id, readIndexRpc, {}, { timeoutMs })
     const { index } = await this.#primary.whilePrimary(primary.id, response)
     return index
   }

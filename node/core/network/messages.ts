@@ -1,57 +1,62 @@
-/** Types of RPCs and gossip topics. Each module declares its own, with schemas. */
+/** Definitions of RPCs and gossip topics. A module lists its own in `defineModule`. */
 import type { z } from 'zod'
-import type { MemberId } from '../../util/ids.ts'
 
-/** Maps each RPC kind to its `request` and `response` types. Modules extend it by declaration merging. */
-export interface PeerRequests {}
-/** Maps each gossip topic to its message type. Modules extend it by declaration merging. */
-export interface GossipTopics {}
-
-/** The request and response schemas of RPCs, by kind. */
-export type RequestSchemas = {
-  readonly [kind: string]: {
-    readonly request: z.ZodType<object>
-    readonly response: z.ZodType
-    /** Allows the RPC between nodes that are not yet in the same cluster. */
-    readonly isForOutsiders?: true
-  }
-}
-/** The message schemas of gossip topics, by topic. */
-export type TopicSchemas = { readonly [topic: string]: z.ZodType }
-
-/** An empty object schema infers as `Record<string, never>`, which would forbid the `kind` property. */
-type BodyOf<T> = T extends Record<string, never> ? object : T
-/** Infers the `PeerRequests` entries from RPC schemas. */
-export type RequestTypes<Schemas extends RequestSchemas> = {
-  [Kind in keyof Schemas]: {
-    request: BodyOf<z.infer<Schemas[Kind]['request']>>
-    response: z.infer<Schemas[Kind]['response']>
-  }
-}
-/** Infers the `GossipTopics` entries from topic schemas. */
-export type TopicTypes<Schemas extends TopicSchemas> = { [T in keyof Schemas]: z.infer<Schemas[T]> }
-
-export type PeerRequestKind = keyof PeerRequests
-/** The request of RPC kind `K`, including its `kind` field. */
-export type PeerRequestOf<K extends PeerRequestKind> = {
-  [Kind in K]: { kind: Kind } & PeerRequests[Kind]['request']
-}[K]
-export type PeerRequest = PeerRequestOf<PeerRequestKind>
-/** The response of RPC kind `K`. */
-export type PeerResponseOf<K extends PeerRequestKind> = PeerRequests[K]['response']
-/** One handler per RPC kind. */
-export type RequestHandlers = {
-  [K in PeerRequestKind]: (from: MemberId, request: PeerRequestOf<K>) => Promise<PeerResponseOf<K>>
+/** A request and response between two nodes. Both are validated on receipt. */
+export type Rpc<Request = unknown, Response = unknown> = {
+  /** The name on the wire. It must never change. */
+  readonly kind: string
+  readonly request: z.ZodType<Request>
+  readonly response: z.ZodType<Response>
+  /**
+   * Who may call it besides members. Each value includes the previous ones: removed members, any node with this cluster's
+   * id, and nodes that are in no cluster yet. Every caller has proved that it knows the cluster secret.
+   */
+  readonly openTo?: 'removed-members' | 'non-members' | 'outsiders'
 }
 
-export type GossipTopic = keyof GossipTopics
-export type GossipMessage<T extends GossipTopic> = GossipTopics[T]
+/** A message that a member gossips to all others. Delivery is best effort. */
+export type Topic<Message = unknown> = {
+  /** The name on the wire. It must never change. */
+  readonly name: string
+  readonly message: z.ZodType<Message>
+  /** Always uses gossipsub. By default, small messages are sent directly on the open peer streams. */
+  readonly isGossipsubOnly?: true
+}
+
+/** Defines an RPC. The request must be an object without a `kind` field. */
+export function rpc<Request extends object, Response>(
+  kind: string,
+  definition: Omit<Rpc<Request, Response>, 'kind'>,
+): Rpc<Request, Response> {
+  return { kind, ...definition }
+}
+
+/** Defines a gossip topic. */
+export function topic<Message extends object>(
+  name: string,
+  definition: Omit<Topic<Message>, 'name'>,
+): Topic<Message> {
+  return { name, ...definition }
+}
+
+/** The request type of an RPC. */
+export type RequestOf<R extends Rpc> = z.infer<R['request']>
+/** The response type of an RPC. */
+export type ResponseOf<R extends Rpc> = z.infer<R['response']>
+/** The message type of a topic. */
+export type MessageOf<T extends Topic> = z.infer<T['message']>
+
+/** All RPCs by kind, and all topics by name. */
+export type Protocol = {
+  readonly rpcs: { readonly [kind: string]: Rpc }
+  readonly topics: { readonly [name: string]: Topic }
+}
+
+/** A request as it is sent: its fields, and the kind of its RPC. */
+export type PeerRequest = { readonly kind: string; readonly [field: string]: unknown }
+
 /**
  * A gossip validation result. `reject` (malformed, or from a removed member) lowers the peer's score; `ignore` (stale or
  * irrelevant) does not.
  */
 export type GossipVerdict = 'accept' | 'ignore' | 'reject'
-/** One handler per gossip topic. `from` is the message's author, not the peer that forwarded it. */
-export type TopicHandlers = {
-  [T in GossipTopic]: (message: GossipMessage<T>, from: MemberId) => GossipVerdict
-}

@@ -2,7 +2,6 @@ import { SoukError, assert } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import type { ErrorCode } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
-import type { z } from 'zod'
 import type { RaftMessage } from '../raft/types.ts'
 import { formatIssues } from './frames.ts'
 import type { RawRequest, RelayFrame } from './frames.ts'
@@ -10,8 +9,8 @@ import { checkCluster, checkProof, makeProof } from './handshake.ts'
 import type { Hello, Proof, ProofSigner } from './handshake.ts'
 import { validateGossip } from './gossip/topics.ts'
 import type { GossipContext } from './gossip/topics.ts'
-import type { GossipTopic, PeerRequestKind, PeerRequestOf, PeerResponseOf } from './messages.ts'
-import type { Lane, PeerInfo, TransportHandlers } from './port.ts'
+import type { PeerRequest } from './messages.ts'
+import type { Lane, PeerInfo, TransportHandlers, RequestOptions } from './port.ts'
 import { LogThrottle } from './throttled-log.ts'
 import { Link } from './link.ts'
 import type { LinkHost, Pipe } from './link.ts'
@@ -292,7 +291,7 @@ export class PeerTable implements LinkHost {
   }
 
   gossip(link: Link, topic: string, message: unknown): void {
-    this.#whenOpen(link, () => validateGossip(topic as GossipTopic, message, link.peer, this.gossipContext))
+    this.#whenOpen(link, () => validateGossip(topic, message, link.peer, this.gossipContext))
   }
 
   relay(link: Link, frame: RelayFrame): void {
@@ -313,14 +312,14 @@ export class PeerTable implements LinkHost {
     const handlers = this.#handlers
     if (handlers === null) throw notSentError('internal', 'this node is stopping')
     const { kind } = request
-    const schemas = Object.hasOwn(handlers.requests, kind) ? handlers.requests[kind] : undefined
+    const schemas = Object.hasOwn(handlers.protocol.rpcs, kind) ? handlers.protocol.rpcs[kind] : undefined
     if (schemas === undefined)
       throw this.#invalidRequest(from, 'a request of a kind that this node does not know')
-    if (!isOfCluster && schemas.isForOutsiders !== true)
+    if (!isOfCluster && schemas.openTo !== 'outsiders')
       throw new SoukError('forbidden', 'a node that is in no cluster may only ask to join or to begin one')
     const body = compiled(schemas.request).safeParse(request)
     if (!body.success) throw this.#invalidRequest(from, `${kind}: ${formatIssues(body.error)}`)
-    return await handlers.request(from, { kind, ...body.data } as never)
+    return await handlers.request(from, kind, body.data)
   }
 
   #invalidRequest(peer: MemberId, reason: string): SoukError {
@@ -362,20 +361,16 @@ export class PeerTable implements LinkHost {
     this.openLink(to, 'main')?.flush()
   }
 
-  ask<K extends PeerRequestKind>(
-    to: MemberId,
-    request: PeerRequestOf<K>,
-    options: { timeoutMs: number; lane?: Lane },
-  ): Promise<PeerResponseOf<K>> {
-    const schemas = this.#handlers?.requests[request.kind]
+  call(to: MemberId, request: PeerRequest, options: RequestOptions): Promise<unknown> {
+    const schemas = this.#handlers?.protocol.rpcs[request.kind]
     let link = this.openLink(to, options.lane ?? 'main')
-    if (link === null && schemas?.isForOutsiders === true)
+    if (link === null && schemas?.openTo === 'outsiders')
       link =
         this.connections(to)
           .findLast((connection) => connection.ready)
           ?.links.get('main') ?? null
     if (link === null || schemas === undefined)
       return Promise.reject(notSentError('internal', 'the peer is not connected'))
-    return link.request(request, schemas.response as z.ZodType<PeerResponseOf<K>>, options.timeoutMs)
+    return link.request(request, schemas.response, options.timeoutMs)
   }
 }

@@ -2,24 +2,18 @@ import type { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import type { Hello } from './handshake.ts'
-import type {
-  GossipMessage,
-  GossipTopic,
-  GossipVerdict,
-  PeerRequestKind,
-  PeerRequestOf,
-  PeerResponseOf,
-  RequestSchemas,
-  TopicSchemas,
-} from './messages.ts'
+import type { GossipVerdict, PeerRequest, Protocol } from './messages.ts'
 
 /**
- * One of a connection's two streams. `main` carries Raft and short RPCs. `bulk` carries cart batches, catalog pulls and
+ * One of a connection's two streams. `main` carries Raft and short RPCs. `bulk` carries large batches, catalog pulls and
  * snapshots, so that they cause no head-of-line blocking on `main`.
  */
 export type Lane = 'main' | 'bulk'
 /** The lanes of every connection. */
 export const lanes: readonly Lane[] = ['main', 'bulk']
+
+/** The options of an RPC call. The default lane is `main`. */
+export type RequestOptions = { readonly timeoutMs: number; readonly lane?: Lane }
 
 /** A connected peer and its hello. */
 export type PeerInfo = { readonly id: MemberId; readonly hello: Hello }
@@ -29,18 +23,17 @@ export type ProbeResult = 'refused' | 'open' | 'unknown'
 
 /** The callbacks through which a `Transport` delivers to the node. */
 export interface TransportHandlers {
-  /** The schemas of all RPCs and topics. Messages that fail validation never reach a handler. */
-  readonly requests: RequestSchemas
-  readonly topics: TopicSchemas
+  /** All RPCs and topics. Messages that fail their schemas never reach a handler. */
+  readonly protocol: Protocol
   /** Called when a peer has completed the handshake, including after each reconnect. */
   peerConnected(peer: PeerInfo): void
   /** Called when the last connection to the peer closes. */
   peerDisconnected(peer: MemberId): void
   raft(from: MemberId, message: RaftMessage): void
   /** Handles an RPC. A thrown `SoukError` is sent to the peer; any other error is logged and sent as `internal`. */
-  request<K extends PeerRequestKind>(from: MemberId, request: PeerRequestOf<K>): Promise<PeerResponseOf<K>>
+  request(from: MemberId, kind: string, request: unknown): Promise<unknown>
   /** Handles a gossip message. `from` is its author, not the peer that forwarded it. */
-  gossip<T extends GossipTopic>(topic: T, message: GossipMessage<T>, from: MemberId): GossipVerdict
+  gossip(topic: string, message: unknown, from: MemberId): GossipVerdict
   /** Throws a `SoukError` to reject the peer's hello. The message is logged and sent to the peer. */
   admit(peer: PeerInfo): void
   /** Returns the peer's newest incarnation known to this node, to include in the hello. */
@@ -90,13 +83,9 @@ export interface Transport {
    * @throws The peer's error; `outcome-unknown` on a timeout or a disconnect after sending; `internal` with `data.notSent`
    * if the peer is not connected.
    */
-  request<K extends PeerRequestKind>(
-    to: MemberId,
-    request: PeerRequestOf<K>,
-    options: { timeoutMs: number; lane?: Lane },
-  ): Promise<PeerResponseOf<K>>
+  request(to: MemberId, request: PeerRequest, options: RequestOptions): Promise<unknown>
   /** Publishes gossip to all connected peers, or to `to`. Disconnected peers do not receive it later. */
-  publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>, to?: MemberId): void
+  publish(topic: string, message: unknown, to?: MemberId): void
   gossipTraffic(): GossipTraffic
   /** Checks with a plain TCP connection whether a process listens on a member's p2p port. */
   probe(p2p: string): Promise<ProbeResult>

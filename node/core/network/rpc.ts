@@ -1,77 +1,80 @@
+import { Emitter } from '../../util/emitter.ts'
 import { assert } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
-import { Emitter } from '../../util/emitter.ts'
-import type {
-  GossipMessage,
-  GossipTopic,
-  GossipVerdict,
-  PeerRequestKind,
-  PeerRequestOf,
-  PeerResponseOf,
-  RequestHandlers,
-  RequestSchemas,
-  TopicHandlers,
-  TopicSchemas,
-} from './messages.ts'
-import type { Lane, PeerInfo, Transport } from './port.ts'
+import type { GossipVerdict, Protocol, Rpc, Topic } from './messages.ts'
+import type { PeerInfo, RequestOptions, Transport } from './port.ts'
 
-/** Sends RPCs and dispatches incoming RPCs and gossip to their handlers. Requests to this node skip the network. */
+/** Sends RPCs and gossip, and dispatches incoming messages to their handlers. */
 export class RpcRouter {
   readonly #selfId: MemberId
-  readonly #transport: Pick<Transport, 'request'>
-  readonly #handlers: Partial<RequestHandlers> = {}
-  readonly #listeners: Partial<TopicHandlers> = {}
+  readonly #transport: Pick<Transport, 'publish' | 'request'>
+  readonly #handlers = new Map<string, (from: MemberId, request: never) => Promise<unknown>>()
+  readonly #subscribers = new Map<string, (message: never, from: MemberId) => GossipVerdict>()
   /** Emits when a member has completed the handshake, including after each reconnect. */
   readonly connected = new Emitter<[peer: PeerInfo]>()
   /** Emits when the last connection to a member closes. */
   readonly disconnected = new Emitter<[peer: MemberId]>()
 
-  constructor(selfId: MemberId, transport: Pick<Transport, 'request'>) {
+  constructor(selfId: MemberId, transport: Pick<Transport, 'publish' | 'request'>) {
     this.#selfId = selfId
     this.#transport = transport
   }
 
-  request<K extends PeerRequestKind>(
+  /** Calls an RPC on a member. A call to this node skips the network. Throws like `Transport.request`. */
+  request<Request, Response>(
     to: MemberId,
-    request: PeerRequestOf<K>,
-    options: { timeoutMs: number; lane?: Lane },
-  ): Promise<PeerResponseOf<K>> {
-    return to === this.#selfId ? this.dispatch(to, request) : this.#transport.request(to, request, options)
+    { kind }: Rpc<Request, Response>,
+    request: NoInfer<Request>,
+    options: RequestOptions,
+  ): Promise<Response> {
+    const response =
+      to === this.#selfId
+        ? this.dispatch(to, kind, request)
+        : this.#transport.request(to, { kind, ...request }, options)
+    return response as Promise<Response>
   }
 
-  /** Registers RPC handlers. Each kind may be registered only once. */
-  handle(handlers: Partial<RequestHandlers>): void {
-    for (const kind of Object.keys(handlers))
-      assert(!Object.hasOwn(this.#handlers, kind), `${kind} is answered once`)
-    Object.assign(this.#handlers, handlers)
+  /** Registers the only handler of an RPC. A SoukError that it throws is sent to the caller. */
+  handle<Request, Response>(
+    { kind }: Rpc<Request, Response>,
+    handler: NoInfer<(from: MemberId, request: Request) => Promise<Response>>,
+  ): void {
+    assert(!this.#handlers.has(kind), `the RPC ${kind} has two handlers`)
+    this.#handlers.set(kind, handler)
   }
 
-  /** Registers the handler of a gossip topic. */
-  subscribe<T extends GossipTopic>(topic: T, handler: TopicHandlers[T]): void {
-    this.#listeners[topic] = handler
+  /** Gossips a message to all connected peers, or to `to`. */
+  publish<Message>({ name }: Topic<Message>, message: NoInfer<Message>, to?: MemberId): void {
+    this.#transport.publish(name, message, to)
   }
 
-  /** Asserts that every RPC kind and gossip topic has a handler. */
-  checkComplete(requests: RequestSchemas, topics: TopicSchemas): void {
-    for (const kind of Object.keys(requests))
-      assert(Object.hasOwn(this.#handlers, kind), `nobody answers ${kind}`)
-    for (const topic of Object.keys(topics))
-      assert(Object.hasOwn(this.#listeners, topic), `nobody hears ${topic}`)
+  /** Registers the only handler of a topic. `from` is the message's author, not the peer that forwarded it. */
+  subscribe<Message>(
+    { name }: Topic<Message>,
+    handler: (message: Message, from: MemberId) => GossipVerdict,
+  ): void {
+    assert(!this.#subscribers.has(name), `the topic ${name} has two handlers`)
+    this.#subscribers.set(name, handler)
   }
 
-  validate<T extends GossipTopic>(topic: T, message: GossipMessage<T>, from: MemberId): GossipVerdict {
-    const handler = this.#listeners[topic] as TopicHandlers[T]
-    return handler(message, from)
+  /** Asserts that the handlers match the RPCs and topics that the modules list. */
+  checkComplete({ rpcs, topics }: Protocol): void {
+    const unmatched = [
+      ...new Set(Object.keys(rpcs)).symmetricDifference(this.#handlers),
+      ...new Set(Object.keys(topics)).symmetricDifference(this.#subscribers),
+    ]
+    assert(unmatched.length === 0, `not both listed in a module and handled: ${unmatched.join(', ')}`)
   }
 
-  async dispatch<K extends PeerRequestKind>(
-    from: MemberId,
-    request: PeerRequestOf<K>,
-  ): Promise<PeerResponseOf<K>> {
-    const handler = this.#handlers[request.kind] as unknown as (
-      from: MemberId,
-      request: PeerRequestOf<K>,
-    ) => Promise<PeerResponseOf<K>>
-    return await handler(from, request)
+  /** Passes a schema-checked gossip message to its handler, and returns the handler's verdict. */
+  validate(topic: string, message: unknown, from: MemberId): GossipVerdict {
+    return this.#subscribers.get(topic)?.(message as never, from) ?? 'ignore'
+  }
+
+  /** Passes a schema-checked request to its handler. */
+  async dispatch(from: MemberId, kind: string, request: unknown): Promise<unknown> {
+    const handler = this.#handlers.get(kind)
+    assert(handler !== undefined, 'every RPC has a handler')
+    return await handler(from, request as never)
   }
 }

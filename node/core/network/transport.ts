@@ -3,14 +3,15 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import type { Hello, ProofSigner } from './handshake.ts'
+import type { PeerRequest } from './messages.ts'
 import type {
-  GossipMessage,
-  GossipTopic,
-  PeerRequestKind,
-  PeerRequestOf,
-  PeerResponseOf,
-} from './messages.ts'
-import type { GossipTraffic, Lane, PeerInfo, ProbeResult, Transport, TransportHandlers } from './port.ts'
+  GossipTraffic,
+  RequestOptions,
+  PeerInfo,
+  ProbeResult,
+  Transport,
+  TransportHandlers,
+} from './port.ts'
 import { GossipPeerFilter } from './gossip/peers.ts'
 import { PendingConnections } from './pending-connections.ts'
 import {
@@ -157,7 +158,7 @@ class Libp2pTransport implements Transport {
       topics:
         cluster === null
           ? null
-          : Object.keys(handlers.topics).map((topic) => topicName(cluster, topic as GossipTopic)),
+          : Object.keys(handlers.protocol.topics).map((topic) => topicName(cluster, topic)),
       rejections: this.#rejections,
       traffic: this.#traffic,
       isRemoved: (peer) => this.#table.isRemoved(peer),
@@ -220,15 +221,11 @@ class Libp2pTransport implements Transport {
     this.#table.flush(to)
   }
 
-  request<K extends PeerRequestKind>(
-    to: MemberId,
-    request: PeerRequestOf<K>,
-    options: { timeoutMs: number; lane?: Lane },
-  ): Promise<PeerResponseOf<K>> {
-    return this.#table.ask(to, request, options)
+  request(to: MemberId, request: PeerRequest, options: RequestOptions): Promise<unknown> {
+    return this.#table.call(to, request, options)
   }
 
-  publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>, to?: MemberId): void {
+  publish(topic: string, message: unknown, to?: MemberId): void {
     if (this.#stopped || publishOnLanes(this.#table, this.#reconnector.disconnected, topic, message, to))
       return
     this.#gossip?.publish(topic, message)
@@ -301,7 +298,7 @@ class Libp2pTransport implements Transport {
       handlers: () => this.#handlers,
       isRemoved: (peer) => this.#table.isRemoved(peer),
     })
-    this.#gossip.join(cluster, Object.keys(handlers.topics) as GossipTopic[])
+    this.#gossip.join(cluster, Object.keys(handlers.protocol.topics))
   }
 
   /** Gates gossip streams. Members open theirs only after authenticating, so any other peer is rejected immediately. */

@@ -10,6 +10,7 @@ import { clusterTimePersistIntervalMs } from '../log/cluster-clock.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import type { ClusterTime } from '../../util/clock.ts'
 import type { AppliedEntry } from '../log/commands.ts'
+import { stateDigestRpc } from './messages.ts'
 
 /** Interval at which the primary proposes a consistency check while the state is changing. */
 export const stateCheckIntervalMs = 10_000
@@ -36,7 +37,7 @@ export class ConsistencyChecker {
   constructor(options: ConsistencyCheckerOptions) {
     this.#options = options
     options.raftDriver.applied.on((batch) => this.#onApplied(batch))
-    options.rpc.handle({ 'state-digest': async (_from, { mark }) => this.#handleDigestRequest(mark) })
+    options.rpc.handle(stateDigestRpc, async (_from, { mark }) => this.#handleDigestRequest(mark))
   }
 
   start(): void {
@@ -90,11 +91,7 @@ export class ConsistencyChecker {
     const { selfId, rpc, logger } = this.#options
     if (voter === selfId) return mark.digest
     try {
-      const response = await rpc.request(
-        voter,
-        { kind: 'state-digest', mark },
-        { timeoutMs: requestTimeoutMs },
-      )
+      const response = await rpc.request(voter, stateDigestRpc, { mark }, { timeoutMs: requestTimeoutMs })
       return response.digest
     } catch (error) {
       logger.debug({ voter, reason: String(error) }, 'a voter did not tell the digest of its state')

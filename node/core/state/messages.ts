@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { digestSchema, memberIdSchema, text } from '../../util/id-schemas.ts'
-import type { RequestTypes } from '../network/messages.ts'
+import { rpc } from '../network/messages.ts'
 
 const index = z.int().min(0)
 
@@ -8,69 +8,81 @@ const index = z.int().min(0)
 export const stateDigestSchema = z.object({ index: z.int().min(1), digest: digestSchema })
 export type StateDigest = z.infer<typeof stateDigestSchema>
 
-/** RPCs for consistency checks, scrubbing and snapshots. */
-export const stateRequests = {
-  /** Sends the requester's digest at a check's index, and returns the receiver's digest at that index. */
-  'state-digest': {
-    request: z.object({ mark: stateDigestSchema }),
-    /** Null if the receiver has not applied that check, no longer has its digest, or has halted. */
-    response: z.object({ digest: digestSchema.nullable() }),
-  },
-  /** Returns a voter's digest of the row range that starts after the primary key `after`. */
-  'scrub-range': {
-    request: z.object({
-      /** The format version of `shop.db`. Rows of different formats can't be compared. */
-      format: index,
-      /** Whether the position is a log index or a catalog version. */
-      scope: z.enum(['log', 'catalog']),
-      table: text().max(100),
-      after: z
-        .array(z.union([text().max(2_000), z.number()]))
-        .max(8)
-        .nullable(),
-    }),
-    response: z.object({ sample: z.object({ position: index, digest: digestSchema }).nullable() }),
-  },
-  /** Returns whether a scrubber pass that started within the last `withinMs` found the primary's rows intact. */
-  'scrub-verify': { request: z.object({ withinMs: index }), response: z.object({ isVerified: z.boolean() }) },
-  /** Opens a catalog snapshot at the receiver, to be downloaded with `snapshot-read`. */
-  'snapshot-open': {
-    request: z.object({}),
-    response: z.object({
-      snapshot: text(),
-      sizeBytes: index,
-      version: index,
-      digest: digestSchema,
-      membersVersion: index,
-    }),
-  },
-  'snapshot-read': {
-    request: z.object({
-      snapshot: text().max(64),
-      offset: index,
-      sizeBytesMax: z
-        .int()
-        .min(1)
-        .max(1024 * 1024),
-    }),
-    response: z.object({ bytes: text().max(6 * 1024 * 1024) }),
-  },
-  /** Raft's InstallSnapshot: tells a voter or learner to download a full snapshot. Responds after installing it. */
-  'snapshot-take': {
-    request: z.object({
-      snapshot: text().max(64),
-      index,
-      term: index,
-      config: z.object({ voters: z.array(memberIdSchema), learners: z.array(memberIdSchema) }),
-      catalogVersion: index,
-      sizeBytes: index,
-      /** How long the snapshot took to create, as an estimate for the next one. */
-      makingMs: index.optional(),
-    }),
-    response: z.object({ installed: z.boolean() }),
-  },
-} as const
+/** Sends the requester's digest at a check's index, and returns the receiver's digest at that index. */
+export const stateDigestRpc = rpc('state-digest', {
+  request: z.object({ mark: stateDigestSchema }),
+  /** Null if the receiver has not applied that check, no longer has its digest, or has halted. */
+  response: z.object({ digest: digestSchema.nullable() }),
+})
 
-declare module '../network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof stateRequests> {}
-}
+/** Returns a voter's digest of the row range that starts after the primary key `after`. */
+export const scrubRangeRpc = rpc('scrub-range', {
+  request: z.object({
+    /** The format version of `shop.db`. Rows of different formats can't be compared. */
+    format: index,
+    /** Whether the position is a log index or a catalog version. */
+    scope: z.enum(['log', 'catalog']),
+    table: text().max(100),
+    after: z
+      .array(z.union([text().max(2_000), z.number()]))
+      .max(8)
+      .nullable(),
+  }),
+  response: z.object({ sample: z.object({ position: index, digest: digestSchema }).nullable() }),
+})
+
+/** Returns whether a scrubber pass that started within the last `withinMs` found the primary's rows intact. */
+export const scrubVerifyRpc = rpc('scrub-verify', {
+  request: z.object({ withinMs: index }),
+  response: z.object({ isVerified: z.boolean() }),
+})
+
+/** Opens a catalog snapshot at the receiver, to be downloaded with `snapshot-read`. */
+export const snapshotOpenRpc = rpc('snapshot-open', {
+  request: z.object({}),
+  response: z.object({
+    snapshot: text(),
+    sizeBytes: index,
+    version: index,
+    digest: digestSchema,
+    membersVersion: index,
+  }),
+})
+
+/** Returns a byte range of an open snapshot, in base64. */
+export const snapshotReadRpc = rpc('snapshot-read', {
+  request: z.object({
+    snapshot: text().max(64),
+    offset: index,
+    sizeBytesMax: z
+      .int()
+      .min(1)
+      .max(1024 * 1024),
+  }),
+  response: z.object({ bytes: text().max(6 * 1024 * 1024) }),
+})
+
+/** Raft's InstallSnapshot: tells a voter or learner to download a full snapshot. Responds after installing it. */
+export const snapshotInstallRpc = rpc('snapshot-take', {
+  request: z.object({
+    snapshot: text().max(64),
+    index,
+    term: index,
+    config: z.object({ voters: z.array(memberIdSchema), learners: z.array(memberIdSchema) }),
+    catalogVersion: index,
+    sizeBytes: index,
+    /** How long the snapshot took to create, as an estimate for the next one. */
+    makingMs: index.optional(),
+  }),
+  response: z.object({ installed: z.boolean() }),
+})
+
+/** The RPCs of this module. */
+export const stateRpcs = [
+  stateDigestRpc,
+  scrubRangeRpc,
+  scrubVerifyRpc,
+  snapshotOpenRpc,
+  snapshotReadRpc,
+  snapshotInstallRpc,
+]

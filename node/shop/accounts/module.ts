@@ -6,7 +6,7 @@ import { AddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { ErasureTable } from './erasures-table.ts'
 import { RevocationTable } from './revocations-table.ts'
-import { accountsAnnouncement, accountsMemberList } from './messages.ts'
+import { accountsAnnouncement, accountsMemberList, revocationsRpc, revocationsTopic } from './messages.ts'
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({
@@ -19,6 +19,8 @@ export const accountsModule = defineModule({
     erasures: new ErasureTable(connection),
   }),
   localRows: ({ connection, meta }) => ({ revocations: new RevocationTable(connection, meta) }),
+  rpcs: [revocationsRpc],
+  topics: [revocationsTopic],
   create: (core, { carts }) => ({
     users: new UserService(core, core.homes, carts),
     addresses: new AddressBook(core),

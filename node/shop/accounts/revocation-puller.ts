@@ -1,9 +1,9 @@
-import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { ResponseOf } from '../../core/network/messages.ts'
 import type { AccountContext } from './context.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
-import { accountsAnnouncement, accountsMemberList } from './messages.ts'
+import { accountsAnnouncement, accountsMemberList, revocationsRpc } from './messages.ts'
 
 /** Logged-out accounts per page, and as many erased ones: at most 3 MB with their guests. */
 const accountsPerPageMax = 500
@@ -16,7 +16,7 @@ const erasuresPerPageMax = 20
 /** How long a starting node delays readiness to catch up on revocations. */
 const catchUpTimeoutMs = 10_000
 
-type Page = PeerResponseOf<'accounts-since'>
+type Page = ResponseOf<typeof revocationsRpc>
 
 /** Pulls session revocations and erasures to every member, including non-voters, which store no accounts. */
 export class RevocationPuller {
@@ -35,7 +35,7 @@ export class RevocationPuller {
       watermark: () => context.stores.local.revocations.watermark(),
       localPage: (afterIndex) => this.#readPage(afterIndex),
       fetchPage: (member, afterIndex, options) =>
-        context.rpc.request(member, { kind: 'accounts-since', afterIndex }, options),
+        context.rpc.request(member, revocationsRpc, { afterIndex }, options),
       storePage: (page) => this.#applyPage(page),
     })
     context.replication.register('revocations', this.#puller)
@@ -60,7 +60,7 @@ export class RevocationPuller {
       const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs
       return isWaiting && this.#puller.isBehind() ? 'is learning which sessions are over' : null
     })
-    context.rpc.handle({ 'accounts-since': async (_from, { afterIndex }) => this.#readPage(afterIndex) })
+    context.rpc.handle(revocationsRpc, async (_from, { afterIndex }) => this.#readPage(afterIndex))
   }
 
   /** Catches up with the local `shop.db`, which can be ahead after a crash or restore; a primary gets no announcement. */

@@ -1,10 +1,11 @@
 import { revokedGraceMs } from './session-expiry.ts'
 import { revokedTokensMax } from './account.ts'
 import type { RevokedToken } from './account.ts'
-import type { GossipMessage, GossipVerdict } from '../../core/network/messages.ts'
+import type { GossipVerdict, MessageOf } from '../../core/network/messages.ts'
 import type { AccountContext } from './context.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
+import { revocationsTopic } from './messages.ts'
 
 const retryDelayMs = 1_000
 /** Delay before a node proposes revocations that it received by gossip, in case their origin crashed first. */
@@ -29,7 +30,7 @@ export class Revocations {
 
   constructor(context: AccountContext) {
     this.#context = context
-    context.rpc.subscribe('revocations', (message) => this.#onGossip(message))
+    context.rpc.subscribe(revocationsTopic, (message) => this.#onGossip(message))
   }
 
   start(): void {
@@ -51,8 +52,8 @@ export class Revocations {
     const tokens = this.#nextBatch()
     if (tokens.length === 0) return
     this.#isProposing = true
-    const { transport, log, logger } = this.#context
-    transport.publish('revocations', { tokens })
+    const { rpc, log, logger } = this.#context
+    rpc.publish(revocationsTopic, { tokens })
     log
       .propose(log.freshCommandId(), { kind: 'tokens.revoke', tokens })
       .then(() => this.#onCommitted(tokens))
@@ -98,7 +99,7 @@ export class Revocations {
   }
 
   /** Gossip is faster than the log, and works without a primary. */
-  #onGossip({ tokens }: GossipMessage<'revocations'>): GossipVerdict {
+  #onGossip({ tokens }: MessageOf<typeof revocationsTopic>): GossipVerdict {
     const { stores, clusterTime, logger } = this.#context
     const nowMs = clusterTime.nowMs()
     const useful = tokens.filter(

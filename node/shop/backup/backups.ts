@@ -8,7 +8,7 @@ import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/i
 import type { LogClient } from '../../core/log/client.ts'
 import type { RaftDriver } from '../../core/log/driver.ts'
 import { noPrimary } from '../../util/timing.ts'
-import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { ResponseOf } from '../../core/network/messages.ts'
 import type { ImageMaintenance } from '../images/maintenance.ts'
 import type { ImageService } from '../images/images.ts'
 import type { ImageSync } from '../images/sync.ts'
@@ -16,6 +16,7 @@ import type { SnapshotTransfer } from '../../core/state/snapshots/transfer.ts'
 import { encodeCartsPart, encodeSummaryPart, encodeBackup } from './file.ts'
 import type { Part } from './file.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
+import { backupCartsRpc, backupOpenRpc } from './messages.ts'
 
 /** Copying a 20 GB database takes minutes. A voter that dies meanwhile is still detected at once. */
 const openTimeoutMs = 15 * 60_000
@@ -31,7 +32,7 @@ declare module '../../core/log/reads.ts' {
   }
 }
 
-type OpenedSnapshot = PeerResponseOf<'backup-open'> & { readonly voter: MemberId }
+type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
 
 type BackupContext = Context<{
   readonly local: { readonly carts: CartTable; clusterId(): ClusterId | null }
@@ -55,10 +56,8 @@ export class BackupService {
     this.#context = context
     const { stores, log, raftDriver, rpc } = context
     log.reads.handleQuery('applied-index', z.object({}), () => raftDriver.appliedIndex)
-    rpc.handle({
-      'backup-carts': async (_from, asked) => readCartPage(stores.local.carts, asked),
-      'backup-open': (from, { index }) => this.#open(from, index),
-    })
+    rpc.handle(backupCartsRpc, async (_from, asked) => readCartPage(stores.local.carts, asked))
+    rpc.handle(backupOpenRpc, (from, { index }) => this.#open(from, index))
   }
 
   /**
@@ -160,13 +159,13 @@ export class BackupService {
     throw noPrimary('no voter gave a copy of the orders')
   }
 
-  async #openAt(voter: MemberId, index: LogIndex): Promise<PeerResponseOf<'backup-open'>> {
+  async #openAt(voter: MemberId, index: LogIndex): Promise<ResponseOf<typeof backupOpenRpc>> {
     const { clock, rpc } = this.#context
     const untilMs = clock.monotonicMs() + openTimeoutMs
     for (;;) {
       try {
         const options = { timeoutMs: requestTimeoutMs, lane: 'bulk' } as const
-        return await rpc.request(voter, { kind: 'backup-open', index }, options)
+        return await rpc.request(voter, backupOpenRpc, { index }, options)
       } catch (error) {
         if (!isSoukError(error) || error.code !== 'outcome-unknown' || clock.monotonicMs() > untilMs)
           throw error
@@ -174,7 +173,7 @@ export class BackupService {
     }
   }
 
-  async #open(from: MemberId, index: LogIndex): Promise<PeerResponseOf<'backup-open'>> {
+  async #open(from: MemberId, index: LogIndex): Promise<ResponseOf<typeof backupOpenRpc>> {
     const { primaryTracker, raftDriver, log, snapshots } = this.#context
     if (!primaryTracker.followsLog() || raftDriver.halted !== null)
       throw noPrimary('this node does not have all orders, or has wrong ones')

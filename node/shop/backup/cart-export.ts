@@ -4,8 +4,9 @@ import { batches } from '../../util/batches.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, NodeName, UserId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
-import type { PeerRequestOf, PeerResponseOf } from '../../core/network/messages.ts'
+import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import type { CartCopy } from './messages.ts'
+import { backupCartsRpc } from './messages.ts'
 
 /** Carts scanned per request, which takes a few milliseconds. */
 const cartsScannedMax = 200
@@ -19,8 +20,8 @@ const attemptsMax = 4
 const retryDelayMs = 500
 
 type CartExportContext = Pick<Context<unknown>, 'clock' | 'logger' | 'members' | 'rpc' | 'selfId'>
-type Page = PeerResponseOf<'backup-carts'>
-type PageRequest = Omit<PeerRequestOf<'backup-carts'>, 'kind'>
+type Page = ResponseOf<typeof backupCartsRpc>
+type PageRequest = Omit<RequestOf<typeof backupCartsRpc>, 'kind'>
 
 /**
  * Serves one page of `backup-carts` from disk, without loading cart documents. Order outcomes that are not yet written can
@@ -123,8 +124,11 @@ export class CartExport {
     const { clock, logger, rpc } = this.#context
     for (let attempt = 1; !this.#unreached.has(member); attempt += 1) {
       try {
-        const request = { kind: 'backup-carts', ...range } as const
-        return await rpc.request(member, request, { timeoutMs: requestTimeoutMs, lane: 'bulk' })
+        const request = { ...range }
+        return await rpc.request(member, backupCartsRpc, request, {
+          timeoutMs: requestTimeoutMs,
+          lane: 'bulk',
+        })
       } catch (error) {
         if (!isSoukError(error)) throw error
         logger.debug({ member, attempt, code: error.code }, 'a member gave no carts for a back-up')

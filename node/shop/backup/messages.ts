@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
-import type { RequestTypes } from '../../core/network/messages.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
+import { rpc } from '../../core/network/messages.ts'
 
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)
@@ -27,42 +27,36 @@ export const shopContentsSchema = z.object({
   accounts: index,
 })
 
-/** The RPCs that a member sends while it takes a backup. */
-export const backupRequests = {
-  /** Makes a voter open a snapshot that includes log entry `index`. `snapshot-read` then fetches it. */
-  'backup-open': {
-    request: z.object({ index }),
-    response: z.object({
-      snapshot: text(),
-      sizeBytes: index,
-      index,
-      catalogVersion: index,
-      contents: shopContentsSchema,
-    }),
-  },
-  /** Returns a page of a member's carts, ordered by user id, in the range (`after`, `until`]. */
-  'backup-carts': {
-    request: z.object({
-      after: userIdSchema.nullable(),
-      until: userIdSchema.nullable(),
-      /** Replicas that the caller already has. */
-      known: z.array(z.object({ user: userIdSchema, hash })),
-    }),
-    response: z.object({
-      carts: z.array(cartCopySchema),
-      /** The page is complete up to this user. Null: complete up to `until`. */
-      through: userIdSchema.nullable(),
-      /** These carts reflect all order outcomes up to this log index. */
-      settledIndex: index,
-    }),
-  },
-} as const
+/** Makes a voter open a snapshot that includes log entry `index`. `snapshot-read` then fetches it. */
+export const backupOpenRpc = rpc('backup-open', {
+  request: z.object({ index }),
+  response: z.object({
+    snapshot: text(),
+    sizeBytes: index,
+    index,
+    catalogVersion: index,
+    contents: shopContentsSchema,
+  }),
+})
+
+/** Returns a page of a member's carts, ordered by user id, in the range (`after`, `until`]. */
+export const backupCartsRpc = rpc('backup-carts', {
+  request: z.object({
+    after: userIdSchema.nullable(),
+    until: userIdSchema.nullable(),
+    /** Replicas that the caller already has. */
+    known: z.array(z.object({ user: userIdSchema, hash })),
+  }),
+  response: z.object({
+    carts: z.array(cartCopySchema),
+    /** The page is complete up to this user. Null: complete up to `until`. */
+    through: userIdSchema.nullable(),
+    /** These carts reflect all order outcomes up to this log index. */
+    settledIndex: index,
+  }),
+})
 
 /** The status of a member that takes scheduled backups. `newestAtMs` is in cluster time, and 0 without a backup. */
 export const backupHeartbeat = fields(heartbeatSchema, {
   backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
 })
-
-declare module '../../core/network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof backupRequests> {}
-}

@@ -6,13 +6,14 @@ import { BackupService } from './backups.ts'
 import { BeaconExchange } from './beacons.ts'
 import { BackupScheduler } from './schedule.ts'
 import type { ScheduleSettings } from './schedule.ts'
-import { backupHeartbeat } from './messages.ts'
+import { backupCartsRpc, backupHeartbeat, backupOpenRpc } from './messages.ts'
 
 /** Online backups of the whole shop, on demand and on a schedule. */
 export const backupModule = defineModule({
   name: 'backup',
   needs: [catalogModule, imagesModule, accountsModule],
   fields: [backupHeartbeat],
+  rpcs: [backupOpenRpc, backupCartsRpc],
   create: (core, services, { schedule = null }: { readonly schedule?: ScheduleSettings | null }) => {
     const backups = new BackupService({ ...core, ...services })
     return {

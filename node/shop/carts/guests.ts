@@ -4,12 +4,13 @@ import { firstRetainedDay } from './guest-expiry.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { isGuest } from '../../util/ids.ts'
 import type { UserId } from '../../util/ids.ts'
-import type { PeerRequestOf, PeerResponseOf } from '../../core/network/messages.ts'
+import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import type { CartContext } from './context.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { StoredCart } from './stored-cart.ts'
 import type { CartStore } from './store.ts'
 import type { Homes } from '../../core/homes/homes.ts'
+import { guestMergeRpc } from './messages.ts'
 
 const mergeTimeoutMs = 3_000
 /** Interval for merging changes that reach a guest's cart after the login. They are rare, and durable meanwhile. */
@@ -51,7 +52,7 @@ export class GuestMerger {
     this.#homes = homes
     this.#store = store
     this.#carts = carts
-    context.rpc.handle({ 'guest-merge': (_from, request) => this.#handleMerge(request) })
+    context.rpc.handle(guestMergeRpc, (_from, request) => this.#handleMerge(request))
   }
 
   start(): void {
@@ -116,8 +117,10 @@ export class GuestMerger {
   async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<void> {
     const { home } = await this.#homes.find(account, { mustConfirm: true })
     if (home === this.#context.selfId) return await this.#mergeState(account, copy)
-    const request = { kind: 'guest-merge', guest, account, copy: copy.toBase64() } as const
-    const { bytes } = await this.#context.rpc.request(home, request, { timeoutMs: mergeTimeoutMs })
+    const request = { guest, account, copy: copy.toBase64() }
+    const { bytes } = await this.#context.rpc.request(home, guestMergeRpc, request, {
+      timeoutMs: mergeTimeoutMs,
+    })
     if (bytes !== null) throw new SoukError('no-home', 'the home of this account is changing')
   }
 
@@ -164,8 +167,10 @@ export class GuestMerger {
     guest: UserId,
     account: UserId,
   ): Promise<Uint8Array | null> {
-    const request = { kind: 'guest-merge', guest, account } as const
-    const { bytes } = await this.#context.rpc.request(member, request, { timeoutMs: mergeTimeoutMs })
+    const request = { guest, account }
+    const { bytes } = await this.#context.rpc.request(member, guestMergeRpc, request, {
+      timeoutMs: mergeTimeoutMs,
+    })
     return bytes === null ? null : Buffer.from(bytes, 'base64')
   }
 
@@ -188,7 +193,7 @@ export class GuestMerger {
     guest,
     account,
     copy,
-  }: PeerRequestOf<'guest-merge'>): Promise<PeerResponseOf<'guest-merge'>> {
+  }: RequestOf<typeof guestMergeRpc>): Promise<ResponseOf<typeof guestMergeRpc>> {
     if (!isGuest(guest) || isGuest(account))
       throw new SoukError('invalid-request', 'only a guest’s cart merges into an account’s')
     if (this.#homes.isHome(account)) {

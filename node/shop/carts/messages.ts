@@ -12,11 +12,11 @@ import {
 import { batches } from '../../util/batches.ts'
 import { currencySchema } from '../../util/money.ts'
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
-import type { RequestTypes } from '../../core/network/messages.ts'
 import { quantityMax } from './cart.ts'
 import type { CartChange, CartView } from './cart.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
+import { rpc } from '../../core/network/messages.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100
@@ -117,53 +117,61 @@ const itemsSchema = z.object({
 })
 const acksSchema = z.object({ acks: z.array(cartAckSchema) })
 
-/** The RPCs of the carts module. */
-export const cartRequests = {
-  'cart-view': {
-    request: z.object({ ...homeRequestFields, purpose: viewPurposeSchema }),
-    response: z.object({ cart: cartViewSchema }),
-  },
-  'cart-change': {
-    request: z.object({ ...homeRequestFields, change: cartChangeSchema, key: keySchema.optional() }),
-    response: z.object({ cart: cartViewSchema, acks: z.int(), wanted: z.int() }),
-  },
-  /** An update from the home server to a subscriber. A null cart means that the home server has changed. */
-  'cart-news': {
-    request: z.object({ user: userIdSchema, cart: cartViewSchema.nullable() }),
-    response: z.object({}),
-  },
-  /** Replicates carts to a member of their server sets. Rejected items get no ack. */
-  'cart-push': {
-    request: itemsSchema,
-    response: acksSchema.extend({
-      /** Home assignments that are newer than those in the request. */
-      records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
-      membersVersion: index,
-    }),
-  },
-  'cart-pull': {
-    request: z.object({ user: userIdSchema, membersVersion: index }),
-    response: z.object({
-      record: homeAssignmentSchema.nullable(),
-      bytes: base64.nullable(),
-      hash: hash.nullable(),
-      /** Absent before release 0.4. */
-      membersVersion: index.default(0),
-    }),
-  },
-  /** Anti-entropy: asks the primary to relay the items to the other members of their server sets. */
-  'cart-sync': { request: itemsSchema, response: acksSchema },
-  /** Asks the account's home server to merge a guest's cart, or the guest's home server to return it. */
-  'guest-merge': {
-    request: z.object({
-      guest: userIdSchema,
-      account: userIdSchema,
-      /** A replica that may be ahead of the guest's home server. Older releases ignore it and fetch from there. */
-      copy: base64.optional(),
-    }),
-    response: z.object({ bytes: base64.nullable() }),
-  },
-} as const
+/** Reads a cart at its home server. */
+export const cartViewRpc = rpc('cart-view', {
+  request: z.object({ ...homeRequestFields, purpose: viewPurposeSchema }),
+  response: z.object({ cart: cartViewSchema }),
+})
+
+/** Changes a cart at its home server. */
+export const cartChangeRpc = rpc('cart-change', {
+  request: z.object({ ...homeRequestFields, change: cartChangeSchema, key: keySchema.optional() }),
+  response: z.object({ cart: cartViewSchema, acks: z.int(), wanted: z.int() }),
+})
+
+/** An update from the home server to a subscriber. A null cart means that the home server has changed. */
+export const cartUpdateRpc = rpc('cart-news', {
+  request: z.object({ user: userIdSchema, cart: cartViewSchema.nullable() }),
+  response: z.object({}),
+})
+
+/** Replicates carts to a member of their server sets. Rejected items get no ack. */
+export const cartPushRpc = rpc('cart-push', {
+  request: itemsSchema,
+  response: acksSchema.extend({
+    /** Home assignments that are newer than those in the request. */
+    records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
+    membersVersion: index,
+  }),
+  // A removed member may hold the only copy of acknowledged changes (guarantee P5). It could also rejoin to push them.
+  openTo: 'removed-members',
+})
+
+/** Returns a member's replica of a cart. */
+export const cartPullRpc = rpc('cart-pull', {
+  request: z.object({ user: userIdSchema, membersVersion: index }),
+  response: z.object({
+    record: homeAssignmentSchema.nullable(),
+    bytes: base64.nullable(),
+    hash: hash.nullable(),
+    /** Absent before release 0.4. */
+    membersVersion: index.default(0),
+  }),
+})
+
+/** Anti-entropy: asks the primary to relay the items to the other members of their server sets. */
+export const cartSyncRpc = rpc('cart-sync', { request: itemsSchema, response: acksSchema })
+
+/** Asks the account's home server to merge a guest's cart, or the guest's home server to return it. */
+export const guestMergeRpc = rpc('guest-merge', {
+  request: z.object({
+    guest: userIdSchema,
+    account: userIdSchema,
+    /** A replica that may be ahead of the guest's home server. Older releases ignore it and fetch from there. */
+    copy: base64.optional(),
+  }),
+  response: z.object({ bytes: base64.nullable() }),
+})
 
 /** The carts that a member stores, and its backlog (`BacklogCounts`). */
 export const cartsHeartbeat = fields(heartbeatSchema, {
@@ -173,7 +181,3 @@ export const cartsHeartbeat = fields(heartbeatSchema, {
   oldestUndeliveredMs: z.int().min(0).optional(),
   oldestUnderReplicatedMs: z.int().min(0).optional(),
 })
-
-declare module '../../core/network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof cartRequests> {}
-}

@@ -4,7 +4,16 @@ import { CartTable } from './carts-table.ts'
 import { CartService } from './carts.ts'
 import { CartProxy } from './proxy.ts'
 import { CartSubscriptions } from './subscriptions.ts'
-import { cartsHeartbeat } from './messages.ts'
+import {
+  cartChangeRpc,
+  cartPullRpc,
+  cartPushRpc,
+  cartSyncRpc,
+  cartUpdateRpc,
+  cartViewRpc,
+  cartsHeartbeat,
+  guestMergeRpc,
+} from './messages.ts'
 
 /** Shopping carts: one CRDT per shopper, served by the home server and replicated to its server set. */
 export const cartsModule = defineModule({
@@ -12,6 +21,7 @@ export const cartsModule = defineModule({
   needs: [catalogModule],
   fields: [cartsHeartbeat],
   localRows: ({ connection, meta }) => ({ carts: new CartTable(connection, meta) }),
+  rpcs: [cartViewRpc, cartChangeRpc, cartUpdateRpc, cartPushRpc, cartPullRpc, cartSyncRpc, guestMergeRpc],
   create: (core) => {
     const carts = new CartService(core, core.homes)
     const cartProxy = new CartProxy(core, core.homeClient, core.homeService, carts)

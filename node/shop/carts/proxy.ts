@@ -6,6 +6,7 @@ import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartService } from './carts.ts'
 import type { CartContext } from './context.ts'
 import type { ViewPurpose } from './messages.ts'
+import { cartChangeRpc, cartViewRpc } from './messages.ts'
 
 /** Forwards cart reads and changes from any node to the user's home server, and handles them there. */
 export class CartProxy {
@@ -20,15 +21,17 @@ export class CartProxy {
     carts: Pick<CartService, 'change' | 'view'>,
   ) {
     this.#home = home
-    rpc.handle({
-      'cart-view': (from, request) =>
-        service.serve(from, request, request.purpose === 'visit', async () => {
-          if (request.purpose === 'follow') this.followed.emit(request.user, from)
-          return { cart: await carts.view(request.user, request.purpose === 'visit') }
-        }),
-      'cart-change': (from, request) =>
-        service.serve(from, request, true, () => carts.change(request.user, request.change, request.key)),
-    })
+    rpc.handle(cartViewRpc, (from, request) =>
+      service.serve(cartViewRpc, from, request, request.purpose === 'visit', async () => {
+        if (request.purpose === 'follow') this.followed.emit(request.user, from)
+        return { cart: await carts.view(request.user, request.purpose === 'visit') }
+      }),
+    )
+    rpc.handle(cartChangeRpc, (from, request) =>
+      service.serve(cartChangeRpc, from, request, true, () =>
+        carts.change(request.user, request.change, request.key),
+      ),
+    )
   }
 
   /**
@@ -36,8 +39,7 @@ export class CartProxy {
    * @throws `no-home`, `overloaded`
    */
   async view(user: UserId, purpose: ViewPurpose = 'visit'): Promise<CartView> {
-    return (await this.#home.request<'cart-view'>({ kind: 'cart-view', user, purpose }, { kind: 'read' }))
-      .cart
+    return (await this.#home.request(cartViewRpc, { user, purpose }, { kind: 'read' })).cart
   }
 
   /**
@@ -47,6 +49,6 @@ export class CartProxy {
   async change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
     const keyed = key === undefined ? {} : { key }
     const kind = key === undefined ? 'unkeyed' : 'keyed'
-    return await this.#home.request<'cart-change'>({ kind: 'cart-change', user, change, ...keyed }, { kind })
+    return await this.#home.request(cartChangeRpc, { user, change, ...keyed }, { kind })
   }
 }

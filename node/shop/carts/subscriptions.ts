@@ -7,6 +7,7 @@ import type { CartContext } from './context.ts'
 import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import type { CartProxy } from './proxy.ts'
+import { cartUpdateRpc } from './messages.ts'
 
 /** Interval for checking whether a subscribed cart has a new home server. */
 const pollIntervalMs = 1_000
@@ -53,13 +54,11 @@ export class CartSubscriptions {
     this.#carts = carts
     own.changed.on((user, view) => this.#onCartChanged(user, view))
     carts.followed.on((user, follower) => this.#addSubscriber(user, follower))
-    context.rpc.handle({
-      'cart-news': async (_from, { user, cart }) => {
-        const subscription = this.#subscriptions.get(user)
-        if (cart !== null) this.#publish(cart)
-        else if (subscription !== undefined) subscription.renewAtMs = 0
-        return {}
-      },
+    context.rpc.handle(cartUpdateRpc, async (_from, { user, cart }) => {
+      const subscription = this.#subscriptions.get(user)
+      if (cart !== null) this.#publish(cart)
+      else if (subscription !== undefined) subscription.renewAtMs = 0
+      return {}
     })
   }
 
@@ -152,7 +151,7 @@ export class CartSubscriptions {
 
   #send(member: MemberId, user: UserId, cart: CartView | null): void {
     this.#context.rpc
-      .request(member, { kind: 'cart-news', user, cart }, { timeoutMs: notifyTimeoutMs })
+      .request(member, cartUpdateRpc, { user, cart }, { timeoutMs: notifyTimeoutMs })
       .catch((error: unknown) => {
         // A lost update is repaired when the subscriber renews.
         if (!isSoukError(error)) throw error

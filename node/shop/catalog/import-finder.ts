@@ -1,9 +1,10 @@
 import type { Members } from '../../core/cluster/members.ts'
 import type { FailureDetector } from '../../core/cluster/failure-detector.ts'
-import type { PeerRequestOf, PeerResponseOf } from '../../core/network/messages.ts'
+import type { Rpc } from '../../core/network/messages.ts'
 import type { RpcRouter } from '../../core/network/rpc.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
 /** Short, because the admin UI polls every second. */
 const requestTimeoutMs = 2_000
@@ -26,10 +27,10 @@ export class ImportFinder {
 
   constructor(context: Options) {
     this.#context = context
-    context.rpc.handle({
-      imports: async (_from, { id }) => ({ imports: [...this.#findOwn(id)] }),
-      'import-kept': async (_from, { id, by }) => ({ id: await this.#importOwn(id, by) }),
-    })
+    context.rpc.handle(importJobsRpc, async (_from, { id }) => ({ imports: [...this.#findOwn(id)] }))
+    context.rpc.handle(importPreviewedRpc, async (_from, { id, by }) => ({
+      id: await this.#importOwn(id, by),
+    }))
   }
 
   /** Registers the HTTP layer's callbacks that look up local import jobs and import a previewed file. */
@@ -46,7 +47,7 @@ export class ImportFinder {
     const own = await this.#importOwn(id, by)
     if (own !== null) return own
     const responses = await Promise.all(
-      this.#listLivePeers().map((member) => this.#tryRequest(member, { kind: 'import-kept', id, by })),
+      this.#listLivePeers().map((member) => this.#tryRequest(member, importPreviewedRpc, { id, by })),
     )
     const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
     // A node that did not respond may have started the import.
@@ -60,7 +61,7 @@ export class ImportFinder {
     const own = this.#findOwn(id)
     if (id !== null && own.length > 0) return [...own]
     const found = await Promise.all(
-      this.#listLivePeers().map((member) => this.#tryRequest(member, { kind: 'imports', id })),
+      this.#listLivePeers().map((member) => this.#tryRequest(member, importJobsRpc, { id })),
     )
     const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
     // A node that did not respond may have the job.
@@ -81,12 +82,13 @@ export class ImportFinder {
   }
 
   /** Returns null if the member does not respond. */
-  async #tryRequest<K extends 'imports' | 'import-kept'>(
+  async #tryRequest<Request, Response>(
     member: MemberId,
-    request: PeerRequestOf<K>,
-  ): Promise<PeerResponseOf<K> | null> {
+    rpc: Rpc<Request, Response>,
+    request: Request,
+  ): Promise<Response | null> {
     try {
-      return await this.#context.rpc.request(member, request, { timeoutMs: requestTimeoutMs })
+      return await this.#context.rpc.request(member, rpc, request, { timeoutMs: requestTimeoutMs })
     } catch (error) {
       if (isSoukError(error)) return null
       throw error

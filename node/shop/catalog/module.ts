@@ -8,6 +8,13 @@ import { ImportFinder } from './import-finder.ts'
 import { ProductTable } from './products-table.ts'
 import { CatalogReplicator } from './replicator.ts'
 import { VersionTable } from './versions-table.ts'
+import {
+  catalogDigestRpc,
+  catalogPullRpc,
+  catalogTopic,
+  importJobsRpc,
+  importPreviewedRpc,
+} from './messages.ts'
 
 /** Products and search. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
@@ -18,6 +25,8 @@ export const catalogModule = defineModule({
     versions: new VersionTable(connection, meta),
     history: new HistoryTable(connection),
   }),
+  rpcs: [catalogDigestRpc, catalogPullRpc, importJobsRpc, importPreviewedRpc],
+  topics: [catalogTopic],
   create: (core, { settings }) => {
     const catalogReplicator = new CatalogReplicator(core)
     const catalog = new CatalogService({

@@ -17,9 +17,8 @@ import { RecentMax } from '../../util/recent-max.ts'
 import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { GossipVerdict } from '../../core/network/messages.ts'
-import { versionsPerPullMax } from './messages.ts'
+import { catalogPullRpc, catalogTopic, versionsPerPullMax } from './messages.ts'
 import type { CatalogState } from './versions-table.ts'
-import type { Transport } from '../../core/network/port.ts'
 import { CatalogScrubber } from './scrubber.ts'
 import type { RaftDriver } from '../../core/log/driver.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
@@ -39,8 +38,7 @@ const pendingDigestsMax = 256
 
 /** Dependencies of `CatalogReplicator`. */
 export type CatalogReplicatorOptions = Environment & {
-  transport: Pick<Transport, 'publish'>
-  rpc: Pick<RpcRouter, 'handle' | 'request' | 'subscribe'>
+  rpc: RpcRouter
   shop: CatalogRows
   members: Pick<Members, 'get' | 'heard' | 'isRemoved' | 'list'>
   failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'heard' | 'report'>
@@ -103,13 +101,11 @@ export class CatalogReplicator {
     options.replication.register('catalog', {
       backlog: () => lag.measure(this.#state.version, this.highestKnownVersion()),
     })
-    options.rpc.subscribe('catalog', (record, from) => this.#onBroadcast(record, from))
-    options.rpc.handle({
-      'catalog-pull': async (_from, { afterVersion, sizeBytesMax }) => {
-        const versions = options.shop.versions.after(afterVersion, sizeBytesMax)
-        const page = (versions ?? []).slice(0, versionsPerPullMax)
-        return { versions: page, ...this.#state, tooOld: versions === null }
-      },
+    options.rpc.subscribe(catalogTopic, (record, from) => this.#onBroadcast(record, from))
+    options.rpc.handle(catalogPullRpc, async (_from, { afterVersion, sizeBytesMax }) => {
+      const versions = options.shop.versions.after(afterVersion, sizeBytesMax)
+      const page = (versions ?? []).slice(0, versionsPerPullMax)
+      return { versions: page, ...this.#state, tooOld: versions === null }
     })
   }
 
@@ -146,7 +142,7 @@ export class CatalogReplicator {
       this.#checkPendingDigest(record.version, record.digest)
       if (this.#options.raftDriver.isPrimary()) {
         this.#options.counters.add('catalog_broadcasts_total')
-        this.#options.transport.publish('catalog', record)
+        this.#options.rpc.publish(catalogTopic, record)
         // A newly connected member may miss the broadcast. The announcement makes it pull.
         this.#options.announcer.soon()
       }
@@ -283,8 +279,11 @@ export class CatalogReplicator {
     for (;;) {
       counters.add('catalog_pulls_total')
       const afterVersion = this.#state.version
-      const request = { kind: 'catalog-pull', afterVersion, sizeBytesMax: pullSizeBytesMax } as const
-      const response = await rpc.request(source, request, { timeoutMs: pullTimeoutMs, lane: 'bulk' })
+      const request = { afterVersion, sizeBytesMax: pullSizeBytesMax }
+      const response = await rpc.request(source, catalogPullRpc, request, {
+        timeoutMs: pullTimeoutMs,
+        lane: 'bulk',
+      })
       if (
         this.#options.clock.isStopped ||
         this.#options.primaryTracker.followsLog() ||

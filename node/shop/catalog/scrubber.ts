@@ -9,6 +9,7 @@ import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
 import type { CatalogState } from './versions-table.ts'
 import type { CancelTimer } from '../../util/clock.ts'
+import { catalogDigestRpc } from './messages.ts'
 
 /** Delays the first scrub so that it does not compete with startup. */
 const firstDelayMs = 1_000
@@ -72,12 +73,10 @@ export class CatalogScrubber {
   constructor(options: CatalogScrubberOptions) {
     this.#options = options
     options.shop.replaced.on(() => this.#onReplaced())
-    options.rpc.handle({
-      'catalog-digest': async (_from, { version }) => ({
-        digest: this.#digestAt(version),
-        isSound: this.#isFresh() && this.#isSound && this.#problem === null,
-      }),
-    })
+    options.rpc.handle(catalogDigestRpc, async (_from, { version }) => ({
+      digest: this.#digestAt(version),
+      isSound: this.#isFresh() && this.#isSound && this.#problem === null,
+    }))
   }
 
   start(): void {
@@ -250,7 +249,7 @@ export class CatalogScrubber {
   async #requestDigest(voter: MemberId, version: CatalogVersion): Promise<DigestReport> {
     const { rpc, logger } = this.#options
     try {
-      return await rpc.request(voter, { kind: 'catalog-digest', version }, { timeoutMs: requestTimeoutMs })
+      return await rpc.request(voter, catalogDigestRpc, { version }, { timeoutMs: requestTimeoutMs })
     } catch (error) {
       logger.debug({ voter, reason: String(error) }, 'a voter did not say what its catalog is')
       return { digest: null, isSound: false }

@@ -1,12 +1,13 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { noPrimary } from '../../util/timing.ts'
-import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { ResponseOf } from '../../core/network/messages.ts'
 import type { ImageContext } from './context.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import type { ImageInventory } from './inventory.ts'
 import { imageSizeBytesMax } from './image.ts'
 import type { ImageName, ImageSize } from './image.ts'
+import { imageGetRpc, imageStoreRpc } from './messages.ts'
 
 /** Enough to send 4 MB over a slow link between data centers. */
 const sendTimeoutMs = 10_000
@@ -34,15 +35,13 @@ export class ImageService {
   constructor(context: ImageContext, inventory: ImageInventory) {
     this.#context = context
     this.#inventory = inventory
-    context.rpc.handle({
-      'picture-keep': async (_from, { picture, file }) => {
-        await this.#storeReplica(picture, Buffer.from(file, 'base64'), context.clusterTime.nowMs())
-        return {}
-      },
-      'picture-get': async (_from, { picture }) => {
-        const file = await this.readOwn(picture)
-        return { file: file === null ? null : Buffer.from(file).toString('base64') }
-      },
+    context.rpc.handle(imageStoreRpc, async (_from, { picture, file }) => {
+      await this.#storeReplica(picture, Buffer.from(file, 'base64'), context.clusterTime.nowMs())
+      return {}
+    })
+    context.rpc.handle(imageGetRpc, async (_from, { picture }) => {
+      const file = await this.readOwn(picture)
+      return { file: file === null ? null : Buffer.from(file).toString('base64') }
     })
   }
 
@@ -65,10 +64,9 @@ export class ImageService {
     const { clock, logger, members, rpc, failureDetector, selfId, nodeConfig } = this.#context
     const wanted = nodeConfig.cartAcks
     const request = {
-      kind: 'picture-keep',
       picture: name,
       file: Buffer.from(file).toString('base64'),
-    } as const
+    }
     const endMs = clock.monotonicMs() + operationTimeoutMs
     const others = this.#rankPeers()
     const failed: MemberId[] = []
@@ -77,7 +75,7 @@ export class ImageService {
     while (acks < Math.max(replicasMin, wanted) && others.length > 0 && clock.monotonicMs() < endMs) {
       const member = others.shift() as MemberId
       try {
-        await rpc.request(member, request, { timeoutMs: sendTimeoutMs, lane: 'bulk' })
+        await rpc.request(member, imageStoreRpc, request, { timeoutMs: sendTimeoutMs, lane: 'bulk' })
         acks += 1
       } catch (error) {
         if (!isSoukError(error)) throw error
@@ -164,11 +162,11 @@ export class ImageService {
   }
 
   /** Returns null if the member does not respond. */
-  async #requestImage(member: MemberId, picture: ImageName): Promise<PeerResponseOf<'picture-get'> | null> {
+  async #requestImage(member: MemberId, picture: ImageName): Promise<ResponseOf<typeof imageGetRpc> | null> {
     const { logger, rpc } = this.#context
     try {
       const options = { timeoutMs: sendTimeoutMs, lane: 'bulk' } as const
-      return await rpc.request(member, { kind: 'picture-get', picture }, options)
+      return await rpc.request(member, imageGetRpc, { picture }, options)
     } catch (error) {
       if (!isSoukError(error)) throw error
       logger.debug({ member, picture, reason: error.message }, 'a member gave no answer about a picture')

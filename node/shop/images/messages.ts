@@ -1,11 +1,11 @@
-/** A whole image file in base64. It is sent as one message, no larger than a snapshot chunk. */
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import type { RequestTypes } from '../../core/network/messages.ts'
 import { imageNameSchema } from './image.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
+import { rpc } from '../../core/network/messages.ts'
 
+/** A whole image file in base64. It is sent as one message, no larger than a snapshot chunk. */
 const file = text().max(6 * 1024 * 1024)
 
 const cursor = text().max(100)
@@ -13,32 +13,28 @@ const cursor = text().max(100)
 /** Maximum images per `image-list` response (160 kB). */
 export const imagesPerPageMax = 2_000
 
-/** The RPCs that replicate images. */
-export const imageRequests = {
-  /** Lists the images that a member has stored since the cursor, or all of them if it is null. */
-  'image-list': {
-    request: z.object({ after: cursor.nullable() }),
-    response: z.object({
-      images: z.array(z.object({ name: imageNameSchema, neededAtMs: z.number() })).max(imagesPerPageMax),
-      cursor,
-      isLast: z.boolean(),
-    }),
-  },
-  /** Stores an image. The response is sent once the file is durable. */
-  'picture-keep': {
-    request: z.object({ picture: imageNameSchema, file }),
-    response: z.object({}),
-  },
-  'picture-get': {
-    request: z.object({ picture: imageNameSchema }),
-    /** `file` is null if the member does not have the image. */
-    response: z.object({ file: file.nullable() }),
-  },
-} as const
+/** Lists the images that a member has stored since the cursor, or all of them if it is null. */
+export const imageListRpc = rpc('image-list', {
+  request: z.object({ after: cursor.nullable() }),
+  response: z.object({
+    images: z.array(z.object({ name: imageNameSchema, neededAtMs: z.number() })).max(imagesPerPageMax),
+    cursor,
+    isLast: z.boolean(),
+  }),
+})
+
+/** Stores an image. The response is sent once the file is durable. */
+export const imageStoreRpc = rpc('picture-keep', {
+  request: z.object({ picture: imageNameSchema, file }),
+  response: z.object({}),
+})
+
+/** Returns a member's copy of an image. */
+export const imageGetRpc = rpc('picture-get', {
+  request: z.object({ picture: imageNameSchema }),
+  /** `file` is null if the member does not have the image. */
+  response: z.object({ file: file.nullable() }),
+})
 
 /** A cursor that changes whenever the member stores a new image. */
 export const imagesHeartbeat = fields(heartbeatSchema, { imageCursor: cursor.optional() })
-
-declare module '../../core/network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof imageRequests> {}
-}

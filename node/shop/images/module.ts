@@ -5,13 +5,14 @@ import { ImageInventory } from './inventory.ts'
 import { ImageMaintenance } from './maintenance.ts'
 import type { ImageStorage } from './storage.ts'
 import { ImageSync } from './sync.ts'
-import { imagesHeartbeat } from './messages.ts'
+import { imageGetRpc, imageListRpc, imageStoreRpc, imagesHeartbeat } from './messages.ts'
 
 /** Content-addressed image files, replicated to every member. */
 export const imagesModule = defineModule({
   name: 'images',
   needs: [catalogModule],
   fields: [imagesHeartbeat],
+  rpcs: [imageListRpc, imageStoreRpc, imageGetRpc],
   create: (core, { catalogReplicator }, { imageStorage }: { readonly imageStorage: ImageStorage }) => {
     const context = { ...core, catalogReplicator, imageStorage }
     const inventory = new ImageInventory(context)

@@ -12,7 +12,7 @@ import { findImageNames } from './image.ts'
 import type { ImageName } from './image.ts'
 import type { ImageService } from './images.ts'
 import { findReferences } from './references.ts'
-import { imagesHeartbeat } from './messages.ts'
+import { imageListRpc, imagesHeartbeat } from './messages.ts'
 
 /** Retry interval after a failed request or write. Other work is triggered by events. */
 const retryIntervalMs = 2_000
@@ -75,11 +75,9 @@ export class ImageSync {
       backlog: () => this.#backlog(),
       compareWith: (member) => this.#compareWith(member),
     })
-    context.rpc.handle({
-      'image-list': async (_from, { after }) => {
-        await inventory.load()
-        return inventory.page(after)
-      },
+    context.rpc.handle(imageListRpc, async (_from, { after }) => {
+      await inventory.load()
+      return inventory.page(after)
     })
   }
 
@@ -209,8 +207,11 @@ export class ImageSync {
     const announced = imagesHeartbeat.read(failureDetector.get(member) ?? {}).imageCursor
     for (let isLast = false; !isLast;) {
       const before = this.#listings.get(member)
-      const request = { kind: 'image-list', after: before?.cursor ?? null } as const
-      const page = await rpc.request(member, request, { timeoutMs: listTimeoutMs, lane: 'bulk' })
+      const request = { after: before?.cursor ?? null }
+      const page = await rpc.request(member, imageListRpc, request, {
+        timeoutMs: listTimeoutMs,
+        lane: 'bulk',
+      })
       // Skips expired images, so that a member that has not collected its garbage yet can't resurrect them.
       const expiredBeforeMs = clusterTime.persistedMs() - unreferencedRetentionMs
       for (const image of page.images)

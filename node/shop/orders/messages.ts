@@ -3,11 +3,11 @@ import { shownCartLengthMax } from '../carts/cart.ts'
 import { cartViewSchema, keySchema } from '../carts/messages.ts'
 import { homeRequestFields } from '../../core/homes/messages.ts'
 import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import type { RequestTypes } from '../../core/network/messages.ts'
 import { contactSchema, noteLengthMax, orderRecordSchema, orderStatusSchema } from './order.ts'
 import type { OrderRequest } from './order.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { announcementSchema } from '../../core/cluster/messages.ts'
+import { rpc } from '../../core/network/messages.ts'
 
 const index = z.int().min(0)
 
@@ -18,39 +18,35 @@ const orderRequestSchema = z.object({
   note: text().max(noteLengthMax).optional(),
 }) as z.ZodType<OrderRequest>
 
-/** The RPCs of the orders module. */
-export const orderRequests = {
-  'order-place': {
-    request: z.object({ ...homeRequestFields, request: orderRequestSchema }),
-    response: z.object({ order: orderRecordSchema, cart: cartViewSchema.optional() }),
-  },
-  /** Returns the user's pending orders as far as the receiver knows them. */
-  'pending-orders': {
-    request: z.object({ user: userIdSchema }),
-    response: z.object({ orders: z.array(z.unknown()) }),
-  },
-  /** Returns order outcomes after a watermark, in log order. */
-  'sold-since': {
-    request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
-    response: z.object({
-      items: z.array(
-        z.object({
-          index,
-          user: userIdSchema,
-          order: orderIdSchema,
-          status: orderStatusSchema.exclude(['pending']),
-          reason: text().nullable(),
-          tags: z.array(tagSchema),
-        }),
-      ),
-      throughIndex: index,
-    }),
-  },
-} as const
+/** Places an order at the user's home server. */
+export const orderPlaceRpc = rpc('order-place', {
+  request: z.object({ ...homeRequestFields, request: orderRequestSchema }),
+  response: z.object({ order: orderRecordSchema, cart: cartViewSchema.optional() }),
+})
+
+/** Returns the user's pending orders as far as the receiver knows them. */
+export const pendingOrdersRpc = rpc('pending-orders', {
+  request: z.object({ user: userIdSchema }),
+  response: z.object({ orders: z.array(z.unknown()) }),
+})
+
+/** Returns order outcomes after a watermark, in log order. */
+export const orderOutcomesRpc = rpc('sold-since', {
+  request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
+  response: z.object({
+    items: z.array(
+      z.object({
+        index,
+        user: userIdSchema,
+        order: orderIdSchema,
+        status: orderStatusSchema.exclude(['pending']),
+        reason: text().nullable(),
+        tags: z.array(tagSchema),
+      }),
+    ),
+    throughIndex: index,
+  }),
+})
 
 /** The log index of the newest order change. */
 export const ordersAnnouncement = fields(announcementSchema, { ordersIndex: index })
-
-declare module '../../core/network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof orderRequests> {}
-}

@@ -6,7 +6,7 @@ import { OrderTable } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
 import { OrderProxy } from './proxy.ts'
-import { ordersAnnouncement } from './messages.ts'
+import { orderOutcomesRpc, orderPlaceRpc, ordersAnnouncement, pendingOrdersRpc } from './messages.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
@@ -15,6 +15,7 @@ export const ordersModule = defineModule({
   fields: [ordersAnnouncement],
   rows: ({ connection, meta }) => ({ orders: new OrderTable(connection, meta, new TimelineTable(meta)) }),
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
+  rpcs: [orderPlaceRpc, pendingOrdersRpc, orderOutcomesRpc],
   create: (core, { carts }) => {
     const orders = new OrderService(core, carts, core.homes)
     return { orders, orderProxy: new OrderProxy(core, core.homeClient, core.homeService, orders) }

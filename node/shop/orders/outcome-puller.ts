@@ -6,12 +6,13 @@ import { tagSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, Tag } from '../../util/ids.ts'
 import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
-import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { ResponseOf } from '../../core/network/messages.ts'
 import type { OrderUpdate } from './order.ts'
 import type { OrderContext } from './context.ts'
 import type { CartService } from '../carts/carts.ts'
 import type { Sale } from '../carts/sold-entries.ts'
 import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
+import { orderOutcomesRpc } from './messages.ts'
 
 const noticesPerPageMax = 500
 /** Limits the tags in one page; a single order can have 5,000. */
@@ -19,7 +20,7 @@ const pageSizeBytesMax = frameSizeBytesMax / 4
 /** Most orders in a response to `sold-entries`. The puller delivers the rest later. */
 const salesMax = 10
 
-type Page = PeerResponseOf<'sold-since'>
+type Page = ResponseOf<typeof orderOutcomesRpc>
 
 /** Pulls order outcomes and applies them to the local carts. Every member does so, independently of the home server. */
 export class OrderOutcomePuller {
@@ -40,9 +41,9 @@ export class OrderOutcomePuller {
     this.#carts = carts
     this.#commit = commit
     this.#onApplied = onApplied
-    context.rpc.handle({
-      'sold-since': async (_from, { afterIndex, limit }) => this.#readPage(afterIndex, limit),
-    })
+    context.rpc.handle(orderOutcomesRpc, async (_from, { afterIndex, limit }) =>
+      this.#readPage(afterIndex, limit),
+    )
     context.log.handleQuery('sold-entries', z.object({ tags: z.array(tagSchema) }), ({ tags }) =>
       this.#findSales(tags),
     )
@@ -51,7 +52,7 @@ export class OrderOutcomePuller {
       watermark: () => context.stores.local.carts.soldWatermark(),
       localPage: (afterIndex) => this.#readPage(afterIndex, noticesPerPageMax),
       fetchPage: (member, afterIndex, options) =>
-        context.rpc.request(member, { kind: 'sold-since', afterIndex, limit: noticesPerPageMax }, options),
+        context.rpc.request(member, orderOutcomesRpc, { afterIndex, limit: noticesPerPageMax }, options),
       storePage: (page) => this.#applyPage(page),
     })
     context.replication.register('order-outcomes', this.#puller)

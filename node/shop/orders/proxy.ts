@@ -4,6 +4,7 @@ import type { UserId } from '../../util/ids.ts'
 import type { OrderContext } from './context.ts'
 import type { PlaceOrderResult, OrderRequest } from './order.ts'
 import type { OrderService } from './orders.ts'
+import { orderPlaceRpc } from './messages.ts'
 
 /** Forwards checkout requests from any node to the user's home server, and handles them there. */
 export class OrderProxy {
@@ -18,10 +19,9 @@ export class OrderProxy {
   ) {
     this.#home = home
     this.#waitMs = nodeConfig.orderWaitMs
-    rpc.handle({
-      'order-place': (from, message) =>
-        service.serve(from, message, true, () => orders.place(message.user, message.request)),
-    })
+    rpc.handle(orderPlaceRpc, (from, message) =>
+      service.serve(orderPlaceRpc, from, message, true, () => orders.place(message.user, message.request)),
+    )
   }
 
   /**
@@ -30,8 +30,9 @@ export class OrderProxy {
    */
   async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     // Safe to retry, because the order id derives from the idempotency key.
-    const { order, cart } = await this.#home.request<'order-place'>(
-      { kind: 'order-place', user, request },
+    const { order, cart } = await this.#home.request(
+      orderPlaceRpc,
+      { user, request },
       { kind: 'keyed', workMs: this.#waitMs },
     )
     return { order, ...(cart === undefined ? {} : { cart }) }

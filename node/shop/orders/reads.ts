@@ -17,6 +17,7 @@ import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
 import { pendingOrder } from './checkout.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
+import { pendingOrdersRpc } from './messages.ts'
 
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000
@@ -75,9 +76,7 @@ export class OrderReads {
     context.log.handleQuery('order-summary', z.object({ from: text().max(40) }), ({ from }) =>
       context.stores.shop.orders.summary(from),
     )
-    context.rpc.handle({
-      'pending-orders': async (_from, { user }) => ({ orders: this.localPending(user) }),
-    })
+    context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.localPending(user) }))
   }
 
   /** Returns the committed order by a linearizable read, or null. @throws `no-primary`, `overloaded` */
@@ -242,8 +241,8 @@ export class OrderReads {
   async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {
     const { rpc, counters, logger } = this.#context
     try {
-      const request = { kind: 'pending-orders', user } as const
-      const { orders } = await rpc.request(member, request, { timeoutMs: pendingTimeoutMs })
+      const request = { user }
+      const { orders } = await rpc.request(member, pendingOrdersRpc, request, { timeoutMs: pendingTimeoutMs })
       const parsed = z.array(orderRecordSchema).max(pendingOrdersMax).parse(orders) as OrderRecord[]
       return parsed.filter((order) => order.user === user && order.status === 'pending')
     } catch (error) {

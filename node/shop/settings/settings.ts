@@ -4,8 +4,8 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
-import type { PeerResponseOf } from '../../core/network/messages.ts'
-import { settingsPerPageMax, settingsAnnouncement } from './messages.ts'
+import type { ResponseOf } from '../../core/network/messages.ts'
+import { settingsAnnouncement, settingsPerPageMax, settingsRpc } from './messages.ts'
 import { settingLengthMax } from './setting.ts'
 import type { Setting, SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
@@ -17,7 +17,7 @@ const updateAttemptsMax = 8
 /** How long the local replica counts as current without confirmation. Longer than an election or finding a relay. */
 const confirmationTtlMs = 10_000
 
-type Page = PeerResponseOf<'preferences-since'>
+type Page = ResponseOf<typeof settingsRpc>
 type SettingsContext = Context<{ readonly shop: SettingRows }>
 
 /** Reads the merchant's settings from the local replica, and changes them through the log. */
@@ -42,8 +42,7 @@ export class SettingsService {
       title: 'preferences of the merchant',
       watermark: () => this.#watermark(),
       localPage: (afterIndex) => this.#readLocalPage(afterIndex),
-      fetchPage: (member, afterIndex, options) =>
-        rpc.request(member, { kind: 'preferences-since', afterIndex }, options),
+      fetchPage: (member, afterIndex, options) => rpc.request(member, settingsRpc, { afterIndex }, options),
       storePage: async (page) => this.#storePage(page),
     })
     context.replication.register('settings', this.#puller)
@@ -66,7 +65,7 @@ export class SettingsService {
         this.#confirm()
         this.#puller.pullThrough(preferencesIndex)
       })
-    rpc.handle({ 'preferences-since': async (_from, { afterIndex }) => this.#readLocalPage(afterIndex) })
+    rpc.handle(settingsRpc, async (_from, { afterIndex }) => this.#readLocalPage(afterIndex))
   }
 
   /**

@@ -1,26 +1,19 @@
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import type { RequestTypes } from '../../core/network/messages.ts'
 import { deliverySchema, webhookNamePattern, webhookStateSchema, webhooksMax } from './webhook.ts'
+import { rpc } from '../../core/network/messages.ts'
 
 /** Delivery attempts that a node retains in memory per webhook. */
 export const recentDeliveriesMax = 30
 
-/** The RPCs of the webhooks. */
-export const webhookRequests = {
-  /** Requests the state of all webhooks (null unless the member is the primary), and its recent deliveries to `name`. */
-  webhooks: {
-    request: z.object({ name: text().regex(webhookNamePattern).nullable() }),
-    response: z.object({
-      states: z
-        .array(z.object({ name: text(), state: webhookStateSchema }))
-        .max(webhooksMax)
-        .nullable(),
-      deliveries: z.array(deliverySchema).max(recentDeliveriesMax),
-    }),
-  },
-} as const
-
-declare module '../../core/network/messages.ts' {
-  interface PeerRequests extends RequestTypes<typeof webhookRequests> {}
-}
+/** Requests the state of all webhooks (null unless the member is the primary), and its recent deliveries to `name`. */
+export const webhookReportRpc = rpc('webhooks', {
+  request: z.object({ name: text().regex(webhookNamePattern).nullable() }),
+  response: z.object({
+    states: z
+      .array(z.object({ name: text(), state: webhookStateSchema }))
+      .max(webhooksMax)
+      .nullable(),
+    deliveries: z.array(deliverySchema).max(recentDeliveriesMax),
+  }),
+})

@@ -5,6 +5,7 @@ import type { CheckUrl, Post } from './port.ts'
 import { ProgressTable } from './progress-table.ts'
 import type { EventSerializer } from './sender.ts'
 import { WebhookService } from './webhooks.ts'
+import { webhookReportRpc } from './messages.ts'
 
 type WebhookPorts = {
   readonly post: Post
@@ -17,6 +18,7 @@ export const webhooksModule = defineModule({
   name: 'webhooks',
   needs: [settingsModule, eventsModule],
   rows: ({ meta }) => ({ webhooks: new ProgressTable(meta) }),
+  rpcs: [webhookReportRpc],
   create: (core, { settings, feed }, { post, checkUrl, eventDocument }: WebhookPorts) => ({
     webhooks: new WebhookService({ ...core, settings, feed, post, checkUrl, eventDocument }),
   }),

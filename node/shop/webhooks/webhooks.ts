@@ -2,20 +2,21 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import type { PeerResponseOf } from '../../core/network/messages.ts'
+import type { ResponseOf } from '../../core/network/messages.ts'
 import { WebhookDispatcher } from './dispatcher.ts'
 import type { WebhookContext } from './dispatcher.ts'
 import { WebhookSender } from './sender.ts'
 import { generateSecret } from './signature.ts'
 import { webhookSetting, webhookSecretsMax, webhooksMax } from './webhook.ts'
 import type { Delivery, Webhook, WebhookView, WebhookInput } from './webhook.ts'
+import { webhookReportRpc } from './messages.ts'
 
 /** How long a rotated secret keeps signing, so that the receiver can switch over. */
 const secretGracePeriodMs = 86_400_000
 /** Short, because an administrator is waiting. */
 const requestTimeoutMs = 2_000
 
-type Report = PeerResponseOf<'webhooks'>
+type Report = ResponseOf<typeof webhookReportRpc>
 
 /**
  * Manages webhooks from any node. Methods may also throw `no-primary`, `outcome-unknown`, or `conflict` while a member runs
@@ -35,7 +36,7 @@ export class WebhookService {
     }
     this.#dispatcher = new WebhookDispatcher({ ...context, sender: this.#sender, disable: switchOff })
     context.settings.onChange(() => this.#sender.retainOnly(new Set(Object.keys(this.#all()))))
-    context.rpc.handle({ webhooks: async (_from, { name }) => this.#report(name) })
+    context.rpc.handle(webhookReportRpc, async (_from, { name }) => this.#report(name))
   }
 
   start(): void {
@@ -194,7 +195,8 @@ export class WebhookService {
     try {
       return await this.#context.rpc.request(
         member,
-        { kind: 'webhooks', name },
+        webhookReportRpc,
+        { name },
         { timeoutMs: requestTimeoutMs },
       )
     } catch (error) {

@@ -1,10 +1,10 @@
-import { requests, topics } from '../../../node/messages.ts'
+import { application } from '../../../node/shop/modules.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { ClusterId, Digest, IncarnationId, MemberId, Term } from '../../../node/util/ids.ts'
 import { recoveryRecordsMax } from '../../../node/core/network/handshake.ts'
-import type { GossipMessage } from '../../../node/core/network/messages.ts'
+import type { MessageOf } from '../../../node/core/network/messages.ts'
 import type { Hello } from '../../../node/core/network/handshake.ts'
-import type { MemberList } from '../../../node/core/cluster/messages.ts'
+import type { MemberList, announcementTopic, heartbeatTopic } from '../../../node/core/cluster/messages.ts'
 import type { TransportHandlers } from '../../../node/core/network/port.ts'
 import type { RaftMessage } from '../../../node/core/raft/types.ts'
 import type { Cluster } from '../machines/cluster.ts'
@@ -77,13 +77,12 @@ export class Intruder {
 
   #handlers(): TransportHandlers {
     return {
-      requests,
-      topics,
+      protocol: application,
       peerConnected: () => undefined,
       peerDisconnected: () => undefined,
       raft: () => undefined,
-      request: async (_from, request) => {
-        if (request.kind === 'members') return this.#list() as never
+      request: async (_from, kind) => {
+        if (kind === 'members') return this.#list()
         throw new SoukError('not-found', 'an intruder does no work')
       },
       gossip: () => 'ignore',
@@ -115,7 +114,7 @@ export class Intruder {
     }
   }
 
-  #lease(): GossipMessage<'lease'> & ShopFields {
+  #lease(): MessageOf<typeof announcementTopic> & ShopFields {
     return {
       term: maxInteger,
       primary: this.id,
@@ -132,7 +131,7 @@ export class Intruder {
     }
   }
 
-  #failureDetector(): GossipMessage<'presence'> & ShopFields {
+  #failureDetector(): MessageOf<typeof heartbeatTopic> & ShopFields {
     return {
       member: this.id,
       starts: 1,

@@ -1,17 +1,10 @@
 import { SoukError, assert } from '../../../node/util/errors.ts'
 import type { MemberId } from '../../../node/util/ids.ts'
-import type {
-  GossipMessage,
-  GossipTopic,
-  PeerRequest,
-  PeerRequestKind,
-  PeerRequestOf,
-  PeerResponseOf,
-} from '../../../node/core/network/messages.ts'
+import type { PeerRequest } from '../../../node/core/network/messages.ts'
 import type { Hello } from '../../../node/core/network/handshake.ts'
 import type {
   GossipTraffic,
-  Lane,
+  RequestOptions,
   PeerInfo,
   ProbeResult,
   Transport,
@@ -129,13 +122,9 @@ export class SimTransport implements Transport {
     this.table.flush(to)
   }
 
-  request<K extends PeerRequestKind>(
-    to: MemberId,
-    request: PeerRequestOf<K>,
-    options: { timeoutMs: number; lane?: Lane },
-  ): Promise<PeerResponseOf<K>> {
-    this.#network.onRequest(this.id, to, request as unknown as PeerRequest)
-    return this.table.ask(to, request, options)
+  request(to: MemberId, request: PeerRequest, options: RequestOptions): Promise<unknown> {
+    this.#network.onRequest(this.id, to, request)
+    return this.table.call(to, request, options)
   }
 
   async resolve(p2p: string): Promise<readonly string[]> {
@@ -158,7 +147,7 @@ export class SimTransport implements Transport {
     return target === undefined || !target.listening ? 'refused' : 'open'
   }
 
-  publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>, to?: MemberId): void {
+  publish(topic: string, message: unknown, to?: MemberId): void {
     const text = JSON.stringify(message)
     assert(
       text.length <= gossipSizeBytesMax,
@@ -183,7 +172,7 @@ export class SimTransport implements Transport {
       .filter(({ id }) => this.table.directConnections(id).some(({ open }) => open))
   }
 
-  #gossipTo(to: MemberId, topic: GossipTopic, text: string, messageId: string, author: MemberId): void {
+  #gossipTo(to: MemberId, topic: string, text: string, messageId: string, author: MemberId): void {
     const network = this.#network
     this.#gossipSentBytes += text.length
     if (network.random.chance(network.nodeConfig.loss) || network.isBlocked(this.id, to)) return
@@ -194,7 +183,7 @@ export class SimTransport implements Transport {
     })
   }
 
-  #gossipFrom(from: MemberId, topic: GossipTopic, text: string, messageId: string, author: MemberId): void {
+  #gossipFrom(from: MemberId, topic: string, text: string, messageId: string, author: MemberId): void {
     this.#gossipReceivedBytes += text.length
     if (!this.table.isMemberOfCluster(from) || this.#seen.has(messageId)) return
     this.#remember(messageId)

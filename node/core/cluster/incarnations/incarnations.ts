@@ -2,12 +2,13 @@ import type { Environment } from '../../../util/environment.ts'
 import type { ClusterStores } from '../members-table.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { IncarnationId, MemberId } from '../../../util/ids.ts'
-import type { GossipMessage } from '../../network/messages.ts'
+import type { MessageOf } from '../../network/messages.ts'
 import type { Hello } from '../../network/handshake.ts'
 import type { PeerInfo, Transport } from '../../network/port.ts'
 import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
 import { isRolledBack } from './rollback-detection.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
+import type { heartbeatTopic } from '../messages.ts'
 
 const remedy = 'empty it and let it join the cluster again as a new member'
 
@@ -109,7 +110,7 @@ export class IncarnationTracker {
    * Records the incarnation and age from a heartbeat, which may be relayed. A new incarnation is stored only now, not at
    * the handshake, so a stale node that stops during the handshake leaves no trace.
    */
-  onHeartbeat(peer: MemberId, { starts, life, age, isCopy }: GossipMessage<'presence'>): void {
+  onHeartbeat(peer: MemberId, { starts, life, age, isCopy }: MessageOf<typeof heartbeatTopic>): void {
     const known = this.#knownIncarnation(peer)
     const current = this.#connected.get(peer)
     // An unknown incarnation must first pass a direct handshake with this node.

@@ -15,7 +15,7 @@ import type { ClusterStores } from '../members-table.ts'
 import type { Members } from '../members.ts'
 import type { MemberList } from '../messages.ts'
 import type { FailureDetector } from '../failure-detector.ts'
-import { memberListSchema } from '../messages.ts'
+import { memberListSchema, membersRpc } from '../messages.ts'
 import type { MessageFields } from '../fields.ts'
 
 const memberListTimeoutMs = 1_500
@@ -43,13 +43,9 @@ export class Admission {
 
   constructor(options: AdmissionOptions) {
     this.#options = options
-    options.rpc.handle({
-      members: async (_from, { knownVersion = -1 }) => {
-        const list = this.#list()
-        return list.membersVersion > knownVersion
-          ? list
-          : { ...list, members: [], removed: [], placements: [] }
-      },
+    options.rpc.handle(membersRpc, async (_from, { knownVersion = -1 }) => {
+      const list = this.#list()
+      return list.membersVersion > knownVersion ? list : { ...list, members: [], removed: [], placements: [] }
     })
   }
 
@@ -182,7 +178,7 @@ export class Admission {
     const { log, stores, selfId, members, rpc } = this.#options
     const primary = log.primary()
     if (stores.shop.replicationMode() === 'log' || primary === null || primary.id === selfId) return
-    members.take(await rpc.request(primary.id, { kind: 'members' }, { timeoutMs: memberListTimeoutMs }))
+    members.take(await rpc.request(primary.id, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
   }
 }
 

@@ -16,6 +16,7 @@ import { Bootstrap } from './bootstrap.ts'
 import type { DialResult, BootstrapProposal } from './bootstrap.ts'
 import type { CancelTimer } from '../../../util/clock.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
+import { bootstrapRpc, joinRpc } from '../messages.ts'
 
 /** Mean time between dial rounds of an empty node. Short, because an operator is waiting for it. */
 const searchIntervalMs = 400
@@ -72,9 +73,9 @@ export class Discovery {
     this.#addresses = new Map(nodeConfig.join.map((entry) => [entry, [entry]]))
     for (const address of nodeConfig.join)
       this.#dialResults.set(address, address === nodeConfig.p2p ? { kind: 'self' } : silent)
-    options.rpc.handle({
-      'may-begin': async (from, proposal) => ({ refusal: this.#bootstrap.refusal(from, proposal) }),
-    })
+    options.rpc.handle(bootstrapRpc, async (from, proposal) => ({
+      refusal: this.#bootstrap.refusal(from, proposal),
+    }))
     const createdAtMs = options.clock.monotonicMs()
     options.readiness.add(() => this.#notReadyReason(options.clock.monotonicMs() - createdAtMs))
   }
@@ -197,8 +198,8 @@ export class Discovery {
     if (attempt === null) return
     const { rpc } = this.#options
     const consents = others.map(async (id) => {
-      const request = { kind: 'may-begin' as const, ...proposal, nodes: [...proposal.nodes] }
-      const { refusal } = await rpc.request(id, request, { timeoutMs: proposalTimeoutMs })
+      const request = { ...proposal, nodes: [...proposal.nodes] }
+      const { refusal } = await rpc.request(id, bootstrapRpc, request, { timeoutMs: proposalTimeoutMs })
       if (refusal !== null) throw new Error(refusal)
     })
     Promise.all(consents).then(
@@ -253,7 +254,7 @@ export class Discovery {
     const { rpc, members, logger, stores, nodeConfig } = this.#options
     const member = describeSelf(this.#options)
     const currency = nodeConfig.currency ?? undefined
-    const list = await rpc.request(through, { kind: 'join', member, currency }, { timeoutMs: joinTimeoutMs })
+    const list = await rpc.request(through, joinRpc, { member, currency }, { timeoutMs: joinTimeoutMs })
     if (this.#options.clock.isStopped || this.#hasData) return
     stores.log.setClusterId(list.clusterId)
     this.#bootstrap.end()

@@ -16,6 +16,7 @@ import {
 import type { FormerPrimary } from './event-messages.ts'
 import type { ClusterEvents } from './events.ts'
 import type { StatsHistory } from './stats-history.ts'
+import { clusterEventsRpc } from '../messages.ts'
 
 const pollIntervalMs = 500
 /** How long to wait for the former primary to report why it stepped down. Longer than a typical stall. */
@@ -65,9 +66,10 @@ export class EventMonitor {
       isAlive ? this.#onMemberUp(member) : this.#onMemberDown(member),
     )
     failureDetector.heard.on((_message, from) => this.#checkReport(from))
-    rpc.handle({
-      events: async () => await Promise.resolve({ events: [...events.after()], history: history.read() }),
-    })
+    rpc.handle(
+      clusterEventsRpc,
+      async () => await Promise.resolve({ events: [...events.after()], history: history.read() }),
+    )
   }
 
   start(): void {
@@ -177,7 +179,7 @@ export class EventMonitor {
     if (this.#backfillsLeft === 0 || other === undefined || !members.selfIsMember()) return
     this.#backfillsLeft -= 1
     try {
-      const response = await rpc.request(other.id, { kind: 'events' }, { timeoutMs: backfillTimeoutMs })
+      const response = await rpc.request(other.id, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
       if (clock.isStopped) return
       this.#backfillsLeft = 0
       events.backfill(response.events)

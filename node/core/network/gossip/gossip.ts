@@ -3,7 +3,7 @@ import { gossipsub, TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
 import type { GossipSub, GossipSubComponents, Message, TopicValidatorFn } from '@chainsafe/libp2p-gossipsub'
 import type { PeerId } from '@libp2p/interface'
 import type { ClusterId } from '../../../util/ids.ts'
-import type { GossipMessage, GossipTopic, GossipVerdict } from '../messages.ts'
+import type { GossipVerdict } from '../messages.ts'
 import type { GossipPeerFilter } from './peers.ts'
 import type { GossipTrafficCounter } from './traffic.ts'
 import { toMemberId } from '../identity.ts'
@@ -138,7 +138,7 @@ export class Gossip {
   }
 
   /** Subscribes to the cluster's topics. Later calls do nothing. */
-  join(cluster: ClusterId, topics: readonly GossipTopic[]): void {
+  join(cluster: ClusterId, topics: readonly string[]): void {
     if (this.#cluster !== null) return
     this.#cluster = cluster
     const { pubsub } = this.#options
@@ -149,7 +149,7 @@ export class Gossip {
     }
   }
 
-  publish<T extends GossipTopic>(topic: T, message: GossipMessage<T>): void {
+  publish(topic: string, message: unknown): void {
     const { pubsub, logger } = this.#options
     if (this.#cluster === null) return
     const data = Buffer.from(JSON.stringify(message))
@@ -179,7 +179,7 @@ export class Gossip {
     if (this.#publishing > 0) await new Promise<void>((resolve) => this.#flushWaiters.push(resolve))
   }
 
-  #validator(topic: GossipTopic): TopicValidatorFn {
+  #validator(topic: string): TopicValidatorFn {
     return (forwarder: PeerId, message: Message) => {
       // The author is the peer that signed the message, not the one that forwards it.
       const verdict: GossipVerdict =

@@ -1,6 +1,5 @@
 import type { MemberId } from '../../../util/ids.ts'
 import { encodeFrame } from '../frames.ts'
-import type { GossipMessage, GossipTopic } from '../messages.ts'
 import type { PeerTable } from '../peer-table.ts'
 
 /** Fits a heartbeat. Larger messages use gossipsub, so that the author need not upload a copy per member. */
@@ -9,17 +8,17 @@ const laneGossipSizeBytesMax = 4 * 1024
 /**
  * Sends a small gossip message directly on the open main lanes, to `to` or to all peers. This avoids gossipsub's signing,
  * verification and duplicates.
- * Returns false and sends nothing if gossipsub is needed: for catalog versions, large messages, recipients without an open
+ * Returns false and sends nothing if gossipsub is needed: for `isGossipsubOnly` topics, large messages, recipients without an open
  * lane (`unconnected`), or peers on an older protocol.
  */
-export function publishOnLanes<T extends GossipTopic>(
+export function publishOnLanes(
   table: PeerTable,
   unconnected: readonly MemberId[],
-  topic: T,
-  message: GossipMessage<T>,
+  topic: string,
+  message: unknown,
   to?: MemberId,
 ): boolean {
-  if (topic === 'catalog') return false
+  if (table.gossipContext.handlers()?.protocol.topics[topic]?.isGossipsubOnly === true) return false
   const peers = to === undefined ? [...unconnected, ...table.connected().map(({ id }) => id)] : [to]
   if (!peers.every((peer) => table.isMemberOfCluster(peer))) return false
   const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))

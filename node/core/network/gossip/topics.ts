@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { compiled } from '../../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../../util/ids.ts'
-import type { GossipMessage, GossipTopic, GossipVerdict } from '../messages.ts'
+import type { GossipVerdict } from '../messages.ts'
 import type { TransportHandlers } from '../port.ts'
 import { formatIssues } from '../frames.ts'
 import type { LogThrottle } from '../throttled-log.ts'
@@ -11,7 +11,7 @@ import type { Logger } from '../../../util/clock.ts'
 export const gossipSizeBytesMax = 3 * 1024 * 1024
 
 /** Returns the full gossipsub topic name, `souk/CLUSTER/TOPIC`. */
-export function topicName(cluster: ClusterId, topic: GossipTopic): string {
+export function topicName(cluster: ClusterId, topic: string): string {
   return `souk/${cluster}/${topic}`
 }
 
@@ -25,8 +25,8 @@ export type GossipContext = {
 }
 
 /** Validates a JSON-decoded message against its topic's schema, runs the topic's handler and returns the verdict. */
-export function validateGossip<T extends GossipTopic>(
-  topic: T,
+export function validateGossip(
+  topic: string,
   message: unknown,
   from: MemberId,
   { isRemoved, handlers, limiter, logger }: GossipContext,
@@ -34,9 +34,9 @@ export function validateGossip<T extends GossipTopic>(
   if (isRemoved(from)) return 'reject'
   const handler = handlers()
   if (handler === null) return 'ignore'
-  const schema = Object.hasOwn(handler.topics, topic)
-    ? compiled(handler.topics[topic] as z.ZodType<GossipMessage<T>>)
-    : z.never()
+  const { topics } = handler.protocol
+  const known = Object.hasOwn(topics, topic) ? topics[topic] : undefined
+  const schema = known === undefined ? z.never() : compiled(known.message)
   const parsed = schema.safeParse(message)
   if (parsed.success) return handler.gossip(topic, parsed.data, from)
   if (limiter.allows(`gossip ${topic} ${from}`))

@@ -10,13 +10,14 @@ import { isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every, pause } from '../../../util/timing.ts'
 import type { RaftDriver } from '../../log/driver.ts'
-import type { PeerRequestOf } from '../../network/messages.ts'
+import type { RequestOf } from '../../network/messages.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
 import { isMajority } from '../../raft/quorum.ts'
 import type { ShopDatabase } from '../shop.ts'
 import type { RowKey } from './ranges.ts'
 import { evaluateRange } from './verdict-rules.ts'
 import type { Round, Sample, Verdict } from './verdict-rules.ts'
+import { scrubRangeRpc, scrubVerifyRpc } from '../messages.ts'
 
 const pollIntervalMs = 1_000
 /** Delay before the first pass and after an incomplete one. */
@@ -35,7 +36,7 @@ const requestTimeoutMs = 2_000
 /** Non-voters replicate only the catalog. Carts take their prices from this table. */
 const nonVoterTables = ['variants']
 
-type RangeRequest = PeerRequestOf<'scrub-range'>
+type RangeRequest = RequestOf<typeof scrubRangeRpc>
 
 type ScrubberOptions = Environment & {
   rpc: Pick<RpcRouter, 'handle' | 'request'>
@@ -67,10 +68,10 @@ export class Scrubber {
     this.#options = options
     this.#dueAtMs = options.clock.monotonicMs() + retryDelayMs
     options.selfReporter.watchDamage(() => this.#unrepaired.size > 0)
-    options.rpc.handle({
-      'scrub-range': async (_from, request) => ({ sample: this.#sample(request) }),
-      'scrub-verify': async (_from, { withinMs }) => ({ isVerified: this.#isVerified(withinMs) }),
-    })
+    options.rpc.handle(scrubRangeRpc, async (_from, request) => ({ sample: this.#sample(request) }))
+    options.rpc.handle(scrubVerifyRpc, async (_from, { withinMs }) => ({
+      isVerified: this.#isVerified(withinMs),
+    }))
   }
 
   start(): void {
@@ -166,7 +167,7 @@ export class Scrubber {
       for (let after: RowKey | null = null, isFirst = true; isFirst || after !== null; isFirst = false) {
         await pause(clock, this.#wantedAfterMs > this.#verifiedAtMs ? 0 : rangeDelayMs)
         const format = shop.ranges.format()
-        const result = await this.#compare({ kind: 'scrub-range', format, scope, table, after })
+        const result = await this.#compare({ format, scope, table, after })
         if (result === null) return 'incomplete'
         if (result.verdict === 'outvoted') {
           await this.#outvoted(`rows of table ${table} differ from the majority's`)
@@ -213,7 +214,9 @@ export class Scrubber {
   async #request(voter: MemberId, request: RangeRequest): Promise<Sample | null> {
     const { rpc, failureDetector } = this.#options
     if (!failureDetector.alive(voter)) return null
-    const response = await this.#nullOnError(rpc.request(voter, request, { timeoutMs: requestTimeoutMs }))
+    const response = await this.#nullOnError(
+      rpc.request(voter, scrubRangeRpc, request, { timeoutMs: requestTimeoutMs }),
+    )
     return response?.sample ?? null
   }
 
@@ -269,8 +272,10 @@ export class Scrubber {
     const sinceMs = clock.monotonicMs()
     while (raftDriver.halted !== null) {
       const primary = primaryTracker.primary()?.id ?? selfId
-      const request = { kind: 'scrub-verify', withinMs: Math.floor(clock.monotonicMs() - sinceMs) } as const
-      const response = await this.#nullOnError(rpc.request(primary, request, { timeoutMs: requestTimeoutMs }))
+      const request = { withinMs: Math.floor(clock.monotonicMs() - sinceMs) }
+      const response = await this.#nullOnError(
+        rpc.request(primary, scrubVerifyRpc, request, { timeoutMs: requestTimeoutMs }),
+      )
       const isVerified = response?.isVerified === true && primaryTracker.primary()?.id === primary
       if (isVerified && raftDriver.halted !== null) return raftDriver.haltDiverged(reason, { repair: true })
       await pause(clock, pollIntervalMs)

@@ -6,10 +6,11 @@ import type { RpcRouter } from '../../network/rpc.ts'
 import type { ShopDatabase } from '../shop.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
-import type { PeerRequestOf } from '../../network/messages.ts'
+import type { RequestOf } from '../../network/messages.ts'
 import type { CatalogState } from '../../../shop/catalog/versions-table.ts'
 import type { Limits } from '../../log/limits.ts'
 import type { SnapshotStore } from './store.ts'
+import { snapshotInstallRpc, snapshotOpenRpc, snapshotReadRpc } from '../messages.ts'
 
 const chunkTimeoutMs = 5_000
 /** Initial chunk size. It doubles after a fast response and halves after a slow one, to avoid timeouts on slow links. */
@@ -60,21 +61,19 @@ export class SnapshotTransfer {
     this.#options = options
     this.snapshotStore = options.snapshotStore
     options.shop.versions.oldestNeeded = () => this.snapshotStore.pinnedVersion()
-    options.rpc.handle({
-      'snapshot-open': async (from) => {
-        const { id, source } = await this.snapshotStore.open('catalog', from)
-        const { sizeBytes, membersVersion } = source
-        return { snapshot: id, sizeBytes, ...source.catalog, membersVersion }
-      },
-      'snapshot-read': async (from, { snapshot, offset, sizeBytesMax }) => {
-        const bytes = await this.snapshotStore.read(from, snapshot, offset, sizeBytesMax)
-        return { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64') }
-      },
-      'snapshot-take': async (from, request) => {
-        if (!this.#isPrimary(from)) throw new SoukError('forbidden', 'only the primary sends full snapshots')
-        await this.#installFull(from, request)
-        return { installed: true }
-      },
+    options.rpc.handle(snapshotOpenRpc, async (from) => {
+      const { id, source } = await this.snapshotStore.open('catalog', from)
+      const { sizeBytes, membersVersion } = source
+      return { snapshot: id, sizeBytes, ...source.catalog, membersVersion }
+    })
+    options.rpc.handle(snapshotReadRpc, async (from, { snapshot, offset, sizeBytesMax }) => {
+      const bytes = await this.snapshotStore.read(from, snapshot, offset, sizeBytesMax)
+      return { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64') }
+    })
+    options.rpc.handle(snapshotInstallRpc, async (from, request) => {
+      if (!this.#isPrimary(from)) throw new SoukError('forbidden', 'only the primary sends full snapshots')
+      await this.#installFull(from, request)
+      return { installed: true }
     })
   }
 
@@ -90,8 +89,7 @@ export class SnapshotTransfer {
   async send(to: MemberId): Promise<number> {
     const { id, source, makingMs } = await this.snapshotStore.open('full', to)
     const { index, term, config } = source.applied
-    const request: PeerRequestOf<'snapshot-take'> = {
-      kind: 'snapshot-take',
+    const request: RequestOf<typeof snapshotInstallRpc> = {
       snapshot: id,
       index,
       term,
@@ -104,7 +102,7 @@ export class SnapshotTransfer {
       await this.#retryOnTimeout(to, takeTimeoutMs, (options) => {
         // Keep the log pinned until the snapshot is installed.
         this.snapshotStore.keepAlive(id)
-        return this.#options.rpc.request(to, request, options)
+        return this.#options.rpc.request(to, snapshotInstallRpc, request, options)
       })
     } catch (error) {
       // After other errors the member may still be reading, so the snapshot stays open until its reader expires.
@@ -158,7 +156,7 @@ export class SnapshotTransfer {
     if (this.#receiving !== null || this.holdsCatalog()) throw busy()
     const { rpc } = this.#options
     const offer = await this.#retryOnTimeout(from, openTimeoutMs, (options) =>
-      rpc.request(from, { kind: 'snapshot-open' }, options),
+      rpc.request(from, snapshotOpenRpc, {}, options),
     )
     const own = this.#options.shop.versions.current().version
     if (offer.version < own)
@@ -175,9 +173,11 @@ export class SnapshotTransfer {
     const { clock, rpc } = this.#options
     clock.timer(keepAliveMs, () => {
       if (this.#receiving?.snapshot !== snapshot) return
-      const request = { kind: 'snapshot-read', snapshot, offset: 0, sizeBytesMax: 1 } as const
+      const request = { snapshot, offset: 0, sizeBytesMax: 1 }
       // Best effort: the install does not depend on the sender.
-      rpc.request(from, request, { timeoutMs: chunkTimeoutMs, lane: 'bulk' }).catch(() => undefined)
+      rpc
+        .request(from, snapshotReadRpc, request, { timeoutMs: chunkTimeoutMs, lane: 'bulk' })
+        .catch(() => undefined)
       this.#keepOpen(from, snapshot)
     })
   }
@@ -242,12 +242,15 @@ export class SnapshotTransfer {
     sizeBytesMax: number,
   ): Promise<Uint8Array> {
     const { clock, rpc, logger, random } = this.#options
-    const request = { kind: 'snapshot-read', snapshot, offset, sizeBytesMax } as const
+    const request = { snapshot, offset, sizeBytesMax }
     const untilMs = clock.monotonicMs() + stallTimeoutMs
     for (;;) {
       if (this.#options.clock.isStopped) throw new SoukError('internal', 'this node is stopping')
       try {
-        const { bytes } = await rpc.request(from, request, { timeoutMs: chunkTimeoutMs, lane: 'bulk' })
+        const { bytes } = await rpc.request(from, snapshotReadRpc, request, {
+          timeoutMs: chunkTimeoutMs,
+          lane: 'bulk',
+        })
         return Buffer.from(bytes, 'base64')
       } catch (error) {
         const isExpired = isSoukError(error) && error.code === 'not-found'
@@ -259,7 +262,7 @@ export class SnapshotTransfer {
   }
 
   /** Handles `snapshot-take`: waits for any other transfer, then installs the snapshot if it is still needed. */
-  async #installFull(from: MemberId, request: PeerRequestOf<'snapshot-take'>): Promise<void> {
+  async #installFull(from: MemberId, request: RequestOf<typeof snapshotInstallRpc>): Promise<void> {
     const { shop } = this.#options
     const isNeeded = (): boolean =>
       request.index > shop.applied().index ||

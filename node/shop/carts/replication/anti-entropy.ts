@@ -5,8 +5,8 @@ import type { ReplicaState } from './sync-plan.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
 import type { CartAck, CartItem } from '../messages.ts'
-import { cartBatches } from '../messages.ts'
-import type { PeerRequestOf, PeerResponseOf } from '../../../core/network/messages.ts'
+import { cartBatches, cartSyncRpc } from '../messages.ts'
+import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { CartContext } from '../context.ts'
 import type { CartReplicator } from './replicator.ts'
 import type { StoredCart } from '../stored-cart.ts'
@@ -74,7 +74,7 @@ export class CartAntiEntropy {
       hasWaitedSince: (atMs) => this.#backlog.hasWaitedSince(atMs),
       isUnused: () => homes.assignments.isEmpty(),
     })
-    context.rpc.handle({ 'cart-sync': (from, request) => this.#handleSync(from, request) })
+    context.rpc.handle(cartSyncRpc, (from, request) => this.#handleSync(from, request))
   }
 
   start(): void {
@@ -297,9 +297,12 @@ export class CartAntiEntropy {
   async #sendViaPrimary(primary: MemberId, items: CartItem[]): Promise<readonly CartAck[]> {
     const { members, counters, rpc } = this.#context
     counters.add('cart_syncs_total')
-    const request = { kind: 'cart-sync', items, membersVersion: members.version() } as const
+    const request = { items, membersVersion: members.version() }
     try {
-      const { acks } = await rpc.request(primary, request, { timeoutMs: syncTimeoutMs, lane: 'bulk' })
+      const { acks } = await rpc.request(primary, cartSyncRpc, request, {
+        timeoutMs: syncTimeoutMs,
+        lane: 'bulk',
+      })
       this.#replicator.recordAcks(items, acks)
       return acks
     } catch (error) {
@@ -312,8 +315,8 @@ export class CartAntiEntropy {
   /** On the primary: relays carts to the other members, which the sender may be unable to reach. */
   async #handleSync(
     from: MemberId,
-    { items, membersVersion }: PeerRequestOf<'cart-sync'>,
-  ): Promise<PeerResponseOf<'cart-sync'>> {
+    { items, membersVersion }: RequestOf<typeof cartSyncRpc>,
+  ): Promise<ResponseOf<typeof cartSyncRpc>> {
     const { log } = this.#context
     if (!log.isPrimary()) {
       const primary = log.primary()?.id ?? null

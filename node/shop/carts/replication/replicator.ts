@@ -1,8 +1,8 @@
 import { isOverdueGuest } from '../guest-expiry.ts'
 import { isHigher } from '../../../core/homes/selection.ts'
-import { cartBatches } from '../messages.ts'
+import { cartBatches, cartPullRpc, cartPushRpc } from '../messages.ts'
 import type { CartAck, CartItem } from '../messages.ts'
-import type { PeerRequestOf, PeerResponseOf } from '../../../core/network/messages.ts'
+import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
 import type { CartContext } from '../context.ts'
 import type { CartLine } from '../../../../crdt/cart.ts'
@@ -37,10 +37,8 @@ export class CartReplicator {
     this.#homes = homes
     this.#store = store
     this.#hooks = hooks
-    context.rpc.handle({
-      'cart-push': (from, request) => this.#handlePush(from, request),
-      'cart-pull': (from, request) => this.#handlePull(from, request),
-    })
+    context.rpc.handle(cartPushRpc, (from, request) => this.#handlePush(from, request))
+    context.rpc.handle(cartPullRpc, (from, request) => this.#handlePull(from, request))
   }
 
   /** Returns a hash-only item that asks whether a member has this content, or null if there is no local replica. */
@@ -145,7 +143,7 @@ export class CartReplicator {
     const request = { items: [...items], membersVersion: members.version() }
     try {
       if (member === selfId) return (await this.#handlePush(selfId, request)).acks
-      const response = await rpc.request(member, { kind: 'cart-push', ...request }, { timeoutMs, lane })
+      const response = await rpc.request(member, cartPushRpc, { ...request }, { timeoutMs, lane })
       await Promise.all(response.records.map(({ user, record }) => this.#homes.adopt(user, record)))
       this.recordAcks(items, response.acks)
       await members.learn(response.membersVersion, member)
@@ -172,7 +170,7 @@ export class CartReplicator {
   async #handlePush(
     from: MemberId,
     { items, membersVersion }: { items: readonly CartItem[]; membersVersion: LogIndex },
-  ): Promise<PeerResponseOf<'cart-push'>> {
+  ): Promise<ResponseOf<typeof cartPushRpc>> {
     const isMine = ({ user }: CartItem): boolean => this.#homes.isInSet(user)
     if (!items.every(isMine)) await this.#context.members.learn(membersVersion, from)
     const acks = await Promise.all(items.filter(isMine).map((item) => this.#receive(from, item)))
@@ -241,8 +239,8 @@ export class CartReplicator {
   /** Returns the local replica, but only to the user's home server or a member of the server set. */
   async #handlePull(
     from: MemberId,
-    { user, membersVersion }: PeerRequestOf<'cart-pull'>,
-  ): Promise<PeerResponseOf<'cart-pull'>> {
+    { user, membersVersion }: RequestOf<typeof cartPullRpc>,
+  ): Promise<ResponseOf<typeof cartPullRpc>> {
     const isAllowed = (): boolean =>
       this.#homes.serverSet(user).includes(from) || this.#homes.record(user)?.home === from
     if (!isAllowed()) await this.#context.members.learn(membersVersion, from)
@@ -264,8 +262,10 @@ export class CartReplicator {
   async pullFrom(user: UserId, member: MemberId, timeoutMs: number): Promise<boolean> {
     const { members, rpc } = this.#context
     try {
-      const request = { kind: 'cart-pull', user, membersVersion: members.version() } as const
-      const { record, bytes, hash, membersVersion } = await rpc.request(member, request, { timeoutMs })
+      const request = { user, membersVersion: members.version() }
+      const { record, bytes, hash, membersVersion } = await rpc.request(member, cartPullRpc, request, {
+        timeoutMs,
+      })
       // Under a newer member list, the latest changes may be on members outside the server set known here.
       await members.learn(membersVersion, member)
       const isCurrent = members.version() >= membersVersion

@@ -1,7 +1,7 @@
 import { Emitter } from '../../../../node/util/emitter.ts'
 import { expect, test } from 'vitest'
 import type { MemberId } from '../../../../node/util/ids.ts'
-import type { GossipMessage } from '../../../../node/core/network/messages.ts'
+import type { MessageOf } from '../../../../node/core/network/messages.ts'
 import type { PeerInfo } from '../../../../node/core/network/port.ts'
 import type { PlacementVersions } from '../../../../node/core/cluster/failure-detector.ts'
 import {
@@ -10,6 +10,7 @@ import {
 } from '../../../../node/core/cluster/failure-detector.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 import { MessageFields } from '../../../../node/core/cluster/fields.ts'
+import type { heartbeatTopic } from '../../../../node/core/cluster/messages.ts'
 
 const other = 'other' as MemberId
 const quiet = {
@@ -30,7 +31,7 @@ class View {
   readonly failureDetector: FailureDetector
   readonly connected = new Emitter<[peer: PeerInfo]>()
   readonly disconnected = new Emitter<[peer: MemberId]>()
-  judge: (message: GossipMessage<'presence'>, from: MemberId) => string = () => 'ignore'
+  judge: (message: MessageOf<typeof heartbeatTopic>, from: MemberId) => string = () => 'ignore'
 
   published = 0
 
@@ -76,7 +77,7 @@ class View {
       ...what,
       member: other,
       stopping: false,
-    } as unknown as GossipMessage<'presence'>
+    } as unknown as MessageOf<typeof heartbeatTopic>
     return this.judge(message, other)
   }
 }

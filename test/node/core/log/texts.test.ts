@@ -1,5 +1,6 @@
 /** Every input boundary rejects text with a lone surrogate or NUL, which a database or client would alter. */
-import { requests } from '../../../../node/messages.ts'
+import { proposeRpc } from '../../../../node/core/log/messages.ts'
+import { importJobsRpc } from '../../../../node/shop/catalog/messages.ts'
 import { raftMessageSchema } from '../../../../node/core/network/raft-messages.ts'
 import { parseCommand } from '../../../../node/core/state/commands.ts'
 import { readFileSync } from 'node:fs'
@@ -37,10 +38,8 @@ describe.each(noTexts)('%j is rejected', (bad) => {
   })
 
   test('in peer messages', () => {
-    expect(requests.imports.request.safeParse({ id: bad }).success).toBe(false)
-    expect(requests.propose.request.safeParse({ id: 'x', timeoutMs: 1, body: { kind: bad } }).success).toBe(
-      false,
-    )
+    expect(importJobsRpc.request.safeParse({ id: bad }).success).toBe(false)
+    expect(proposeRpc.request.safeParse({ id: 'x', timeoutMs: 1, body: { kind: bad } }).success).toBe(false)
     const entries = [{ index: 1, term: 1, kind: 'command', data: bad }]
     const append = {
       kind: 'append',

@@ -4,7 +4,7 @@ import { Socket } from 'node:net'
 import { YamuxStream } from '@libp2p/yamux/stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Clock } from '../../../../node/util/clock.ts'
-import type { GossipMessage } from '../../../../node/core/network/messages.ts'
+import type { MessageOf } from '../../../../node/core/network/messages.ts'
 import { ping } from '../../../../node/core/network/patches/yamux.ts'
 import { systemClock } from '../../../../node/process/system.ts'
 import { Libp2pFixture, freePort } from './real-world.ts'
@@ -12,6 +12,7 @@ import { RawPeer } from './raw-peer.ts'
 import type { RawLane } from './raw-peer.ts'
 import { largeGossip, mesh } from './transport-world.ts'
 import type { TestNode } from './transport-world.ts'
+import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 
 vi.mock(import('../../../../node/core/network/patches/yamux.ts'), { spy: true })
 
@@ -173,7 +174,7 @@ describe('gossip', () => {
 
   const hasHeard = (node: TestNode, word: number): boolean =>
     node.handlers.gossiped.some(
-      ({ message }) => (message as GossipMessage<'revocations'>).tokens[0]?.expiresAtMs === word,
+      ({ message }) => (message as MessageOf<typeof revocationsTopic>).tokens[0]?.expiresAtMs === word,
     )
 
   /** Publishes from each node in turn, waiting until the previous message has reached all nodes. */

@@ -34,7 +34,7 @@ async function isAlive(node: TestNode): Promise<boolean> {
   await honest.transport.dial(node.p2p, 5_000)
   await world.until(() => honest.transport.connected().length > 0, 'an honest peer gets in')
   const answer = await honest.transport.request(node.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-  return answer.index === 1
+  return (answer as { index: number }).index === 1
 }
 
 test('a port in use is reported in one line', async () => {

@@ -1,20 +1,14 @@
 /** The fixture interface for the `Transport` contract tests. */
-import { requests, topics } from '../../../../node/messages.ts'
+import { application } from '../../../../node/shop/modules.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { createIncarnationId } from '../../../../node/util/ids.ts'
 import type { ClusterId, MemberId, NodeName } from '../../../../node/util/ids.ts'
 import type { RaftMessage } from '../../../../node/core/raft/types.ts'
-import type {
-  GossipMessage,
-  GossipTopic,
-  GossipVerdict,
-  PeerRequest,
-  PeerRequestKind,
-  PeerRequestOf,
-} from '../../../../node/core/network/messages.ts'
+import type { GossipVerdict, MessageOf, PeerRequest } from '../../../../node/core/network/messages.ts'
 import type { Hello } from '../../../../node/core/network/handshake.ts'
 import type { PeerInfo, Transport, TransportHandlers } from '../../../../node/core/network/port.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
+import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 
 export const clusterA = 'a'.repeat(32) as ClusterId
 export const clusterB = 'b'.repeat(32) as ClusterId
@@ -48,7 +42,7 @@ export function collectingLogger(lines: LogLine[]): Logger {
 }
 
 /** Builds a message that is too large for the lanes, so that it uses gossipsub. */
-export function largeGossip(id: string, expiresAtMs: number): GossipMessage<'revocations'> {
+export function largeGossip(id: string, expiresAtMs: number): MessageOf<typeof revocationsTopic> {
   const padding = Array.from({ length: 99 }, () => ({ id: 'p'.repeat(40), expiresAtMs: 1 }))
   return { tokens: [{ id, expiresAtMs }, ...padding] }
 }
@@ -58,10 +52,9 @@ export class RecordingHandlers implements TransportHandlers {
   readonly connectedTo: PeerInfo[] = []
   readonly disconnectedFrom: MemberId[] = []
   readonly raftMessages: { from: MemberId; message: RaftMessage }[] = []
-  readonly requests = requests
-  readonly topics = topics
+  readonly protocol = application
   readonly asked: { from: MemberId; request: PeerRequest }[] = []
-  readonly gossiped: { topic: GossipTopic; message: unknown; from: MemberId }[] = []
+  readonly gossiped: { topic: string; message: unknown; from: MemberId }[] = []
   answer: (from: MemberId, request: PeerRequest) => Promise<unknown> = async () => {
     throw new SoukError('not-found', 'no answer was prepared')
   }
@@ -79,11 +72,12 @@ export class RecordingHandlers implements TransportHandlers {
   raft(from: MemberId, message: RaftMessage): void {
     this.raftMessages.push({ from, message })
   }
-  request<K extends PeerRequestKind>(from: MemberId, request: PeerRequestOf<K>): Promise<never> {
-    this.asked.push({ from, request: request as unknown as PeerRequest })
-    return this.answer(from, request as unknown as PeerRequest) as Promise<never>
+  request(from: MemberId, kind: string, body: unknown): Promise<unknown> {
+    const request = { kind, ...(body as object) }
+    this.asked.push({ from, request })
+    return this.answer(from, request)
   }
-  gossip(topic: GossipTopic, message: unknown, from: MemberId): GossipVerdict {
+  gossip(topic: string, message: unknown, from: MemberId): GossipVerdict {
     this.gossiped.push({ topic, message, from })
     return this.verdict(from)
   }

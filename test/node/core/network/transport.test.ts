@@ -122,7 +122,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
       ),
     )
     const answers = await world.settle(Promise.all(asked))
-    expect(answers.map((answer) => answer.bytes)).toEqual(asked.map((_, number) => `${number}`))
+    expect(answers).toEqual(asked.map((_, number) => ({ bytes: `${number}` })))
   })
 
   test('a SoukError reaches the requester intact; other errors become internal', async () => {

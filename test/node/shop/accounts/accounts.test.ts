@@ -1,4 +1,4 @@
-import { topics } from '../../../../node/messages.ts'
+import { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 import { describe, expect, test, vi } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { CommandId, MemberId, UserId } from '../../../../node/util/ids.ts'
@@ -298,7 +298,9 @@ describe('logout', () => {
     expect(hear()).toBe('ignore')
     expect(hear({ id: 'a', expiresAtMs: wallStartMs - 10_000 })).toBe('ignore')
     expect(hear({ id: 'b', expiresAtMs: 1e300 })).toBe('ignore')
-    expect(topics.revocations.safeParse({ tokens: [{ id: '', expiresAtMs: laterMs }] }).success).toBe(false)
+    expect(revocationsTopic.message.safeParse({ tokens: [{ id: '', expiresAtMs: laterMs }] }).success).toBe(
+      false,
+    )
     expect(isRevoked(api.users, 'b')).toBe(false)
     for (let batch = 0; batch < 300; batch += 1)
       hear(

@@ -7,6 +7,7 @@ import type { Host } from '../../../sim/machines/host.ts'
 import { restoredCluster, extractShopDatabase, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { backupOpenRpc } from '../../../../node/shop/backup/messages.ts'
 
 const password = 'correct horse'
 
@@ -75,9 +76,9 @@ async function takeAround(
 ): Promise<Buffer> {
   const { rpc } = host.parts
   const ask = rpc.request.bind(rpc)
-  rpc.request = async (to, request, options) => {
-    if (request.kind === 'backup-open') await work()
-    return await ask(to, request, options)
+  rpc.request = async (to, called, request, options) => {
+    if (called.kind === 'backup-open') await work()
+    return await ask(to, called, request, options)
   }
   return await cluster.run(takeBackup(host))
 }
@@ -111,7 +112,7 @@ test('a lagging voter refuses to open a snapshot', async () => {
   const cluster = await stockedCluster(3)
   const [n1, n2] = cluster.hosts as [Host, Host]
   const index = n2.parts.raftDriver.appliedIndex + 100
-  const asked = n1.parts.rpc.request(n2.id, { kind: 'backup-open', index }, { timeoutMs: 10_000 })
+  const asked = n1.parts.rpc.request(n2.id, backupOpenRpc, { index }, { timeoutMs: 10_000 })
   await expect(cluster.run(asked)).rejects.toMatchObject({ code: 'behind' })
 })
 

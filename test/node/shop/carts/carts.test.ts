@@ -6,6 +6,7 @@ import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { slowDown } from '../../../fixtures/slow-disk.ts'
+import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'
 
 let cluster: SimulatedCluster
 
@@ -332,7 +333,7 @@ describe('order outcomes and erasures', () => {
     const copy = { user, record, hash, bytes: Buffer.from(state).toString('base64'), before: null }
     const items = [{ ...copy, holders: [home.id] }]
     const { acks } = await cluster.run(
-      cluster.request(home, other, { kind: 'cart-push', items, membersVersion: 0 }),
+      cluster.request(home, other, cartPushRpc, { items, membersVersion: 0 }),
     )
     expect(acks).toEqual([])
     await cluster.run(isErased)

@@ -3,7 +3,12 @@ import { describe, expect, test } from 'vitest'
 import type { CartDocument } from '../../../../crdt/cart.ts'
 import { dayMs } from '../../../../node/util/ids.ts'
 import type { Sku, UserId } from '../../../../node/util/ids.ts'
-import { cartsPerMessageMax } from '../../../../node/shop/carts/messages.ts'
+import {
+  cartPullRpc,
+  cartPushRpc,
+  cartSyncRpc,
+  cartsPerMessageMax,
+} from '../../../../node/shop/carts/messages.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -61,9 +66,7 @@ describe('sync', () => {
     await cluster.runFor(1.5 * home.nodeConfig.cartSyncIntervalMs)
     const syncs = cluster.sent.filter(({ request, from }) => request.kind === 'cart-sync' && from === home.id)
     const brought = new Set(
-      syncs
-        .flatMap(({ request }) => (request.kind === 'cart-sync' ? request.items : []))
-        .map(({ user }) => user),
+      syncs.flatMap(({ request }) => cartSyncRpc.request.parse(request).items).map(({ user }) => user),
     )
     // Some users may have been rebalanced meanwhile.
     const stayed = users.filter((user) => home.parts.homes.isHome(user))
@@ -226,15 +229,14 @@ describe('members', () => {
     const bytes = Buffer.from(cart.encode()).toString('base64')
     const item = { user, record: null, hash: cart.contentHash(), bytes, before: null, holders: [node.id] }
     const membersVersion = node.parts.members.version()
-    const push = cluster.request(node, cluster.host('n4'), {
-      kind: 'cart-push',
+    const push = cluster.request(node, cluster.host('n4'), cartPushRpc, {
       items: [item],
       membersVersion,
     })
     const answer = await cluster.run(push)
     expect(answer).toEqual({ acks: [], records: [], membersVersion })
     expect(holders(user)).not.toContain('n4')
-    const pull = cluster.request(cluster.host('n5'), node, { kind: 'cart-pull', user, membersVersion })
+    const pull = cluster.request(cluster.host('n5'), node, cartPullRpc, { user, membersVersion })
     await expect(cluster.run(pull)).rejects.toMatchObject({ code: 'conflict' })
   })
 
@@ -246,7 +248,7 @@ describe('members', () => {
     const before = node.stores.local.carts.head(user)?.hash
     for (const bytes of ['', 'AAAA', Buffer.from('hello world, this is no cart').toString('base64')]) {
       const item = { user, record: null, bytes, hash: 'x', before: null, holders: [other.id] }
-      const push = cluster.request(other, node, { kind: 'cart-push', items: [item], membersVersion: 1 })
+      const push = cluster.request(other, node, cartPushRpc, { items: [item], membersVersion: 1 })
       expect((await cluster.run(push)).acks).toEqual([])
     }
     expect(node.parts.counters.value('cart_updates_refused_total')).toBe(3)

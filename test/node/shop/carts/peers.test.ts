@@ -10,9 +10,10 @@ import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { storedCart } from '../../../fixtures/stored-cart.ts'
 import { cases, seed } from '../../../harness/settings.ts'
+import { cartPushRpc, cartSyncRpc } from '../../../../node/shop/carts/messages.ts'
 
 const updates = cases(3_000)
-const kinds = ['cart-push', 'cart-sync'] as const
+const rpcs = [cartPushRpc, cartSyncRpc]
 
 let cluster: SimulatedCluster
 
@@ -32,14 +33,14 @@ test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () =
   const [node, peer] = cluster.hosts as [Host, Host]
   const { doc, next } = sampleCart(user)
   const whole = createItem(user, doc.encode(), doc.contentHash())
-  await cluster.run(cluster.request(peer, node, { kind: 'cart-push', items: [whole], membersVersion: 1 }))
+  await cluster.run(cluster.request(peer, node, cartPushRpc, { items: [whole], membersVersion: 1 }))
   // Let the sample cart's pending order commit.
   await cluster.runFor(10_000)
   const frames = decodeFrames(next)
   const counts = { refused: 0, unchanged: 0, taken: 0 }
   for (let round = 0; round < updates; round += 1) {
     const where = `round ${round}`
-    const kind = kinds[draw(kinds.length)] as (typeof kinds)[number]
+    const rpc = rpcs[draw(rpcs.length)] as (typeof rpcs)[number]
     const bytes = mutate(frames[draw(frames.length)] as (typeof frames)[number], draw)
     const before = stored(node, user)
     const refusals = node.parts.counters.value('cart_updates_refused_total')
@@ -47,7 +48,7 @@ test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () =
     // Half of the items claim to be a delta on the stored content.
     const present = node.stores.local.carts.head(user)?.hash ?? null
     const items = [createItem(user, bytes, hash, draw(2) === 0 ? present : null)]
-    await cluster.run(cluster.request(peer, node, { kind, items, membersVersion: 1 }).catch(() => null))
+    await cluster.run(cluster.request(peer, node, rpc, { items, membersVersion: 1 }).catch(() => null))
     const isRefused = node.parts.counters.value('cart_updates_refused_total') > refusals
     const after = stored(node, user)
     if (after.equals(before)) counts[isRefused ? 'refused' : 'unchanged'] += 1
@@ -74,10 +75,10 @@ test('a rejected item does not affect the rest of its batch', async () => {
     return createItem(user, doc.encode(), doc.contentHash())
   })
   items[1] = createItem(users[1], Buffer.from('no cart'), 'no hash')
-  for (const kind of kinds) {
-    const { acks } = await cluster.run(cluster.request(peer, node, { kind, items, membersVersion: 1 }))
+  for (const rpc of rpcs) {
+    const { acks } = await cluster.run(cluster.request(peer, node, rpc, { items, membersVersion: 1 }))
     const own = acks.filter(({ member }) => member === node.id).map(({ user }) => user)
-    assert.deepEqual(own, [users[0], users[2]], kind)
+    assert.deepEqual(own, [users[0], users[2]], rpc.kind)
   }
   expect(users.map((user) => node.stores.local.carts.head(user) !== null)).toEqual([true, false, true])
 })
@@ -91,8 +92,8 @@ test('a redelivered batch, in any order, changes nothing and is acknowledged aga
     return createItem(user, doc.encode(), doc.contentHash())
   })
   const send = async (batch: CartItem[]): Promise<CartAck[]> => {
-    const request = { kind: 'cart-push', items: batch, membersVersion: 1 } as const
-    return (await cluster.run(cluster.request(peer, node, request))).acks
+    const request = { items: batch, membersVersion: 1 }
+    return (await cluster.run(cluster.request(peer, node, cartPushRpc, request))).acks
   }
   const first = await send(items)
   expect(first).toHaveLength(users.length)
@@ -112,7 +113,7 @@ test('a delta with a wrong claimed hash is not appended unchecked', async () => 
   const { update } = copy.edit({ kind: 'add', sku: 'LAMP' as Sku, quantity: 3 }, 'abcdefghijkl')
   const send = async (hash: string) => {
     const items = [createItem(user, update as Uint8Array, hash, before)]
-    return await cluster.run(cluster.request(peer, node, { kind: 'cart-push', items, membersVersion: 1 }))
+    return await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
   }
   // It is merged like any other update, so the claimed hash does not matter.
   expect((await send('0'.repeat(64))).acks).toMatchObject([{ needFull: false }])

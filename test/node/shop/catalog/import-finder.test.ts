@@ -16,10 +16,11 @@ function nodes(...names: string[]): Node[] {
       // The failure detector takes a while to notice a crash.
       failureDetector: { alive: () => true },
       rpc: new RpcRouter(name as MemberId, {
-        request: async (to, request) => {
+        publish: () => undefined,
+        request: async (to, { kind, ...request }) => {
           const asked = all.find(({ id, isUp }) => id === to && isUp)
           if (asked === undefined) throw new SoukError('internal', 'not connected')
-          return await asked.rpc.dispatch(name as MemberId, request)
+          return await asked.rpc.dispatch(name as MemberId, kind, request)
         },
       }),
     }

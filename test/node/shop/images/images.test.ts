@@ -8,6 +8,7 @@ import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
+import { imageStoreRpc } from '../../../../node/shop/images/messages.ts'
 
 const createSizes = (seed: number): ImageSize[] =>
   [160, 320].map((width) => ({ width, height: width, bytes: Buffer.alloc(width * 10, seed) }))
@@ -108,7 +109,7 @@ test('a corrupt image is fetched again, and a file with a wrong hash is rejected
   expect(await isServed(cluster, second, name)).toBe(true)
   expect(second.images.files.get(name)?.file).toEqual(first.images.files.get(name)?.file)
   const file = Buffer.from('something else').toString('base64')
-  const sent = cluster.request(first, second, { kind: 'picture-keep', picture: name, file })
+  const sent = cluster.request(first, second, imageStoreRpc, { picture: name, file })
   await expect(cluster.run(sent)).rejects.toMatchObject({ code: 'invalid-request' })
   expect(await cluster.run(first.api.images.size('0'.repeat(32) as ImageName, 160))).toBeNull()
 })

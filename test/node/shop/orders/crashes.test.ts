@@ -152,9 +152,9 @@ describe('the outbox', () => {
     const { rpc } = home.parts
     const ask = rpc.request.bind(rpc)
     // The primary's responses are lost, but log replication continues.
-    rpc.request = async (to, request, options) => {
-      const answer = await ask(to, request, options)
-      if (request.kind === 'propose') throw outcomeUnknown()
+    rpc.request = async (to, called, request, options) => {
+      const answer = await ask(to, called, request, options)
+      if (called.kind === 'propose') throw outcomeUnknown()
       return answer
     }
     const { order } = await customer.place('key-1', {}, home)

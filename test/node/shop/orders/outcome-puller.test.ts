@@ -1,4 +1,5 @@
 /** Each replica of a cart pulls order outcomes itself, and again after a crash. */
+import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'
 import { expect, test } from 'vitest'
 import type { CartHead } from '../../../../node/shop/carts/carts-table.ts'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
@@ -7,6 +8,7 @@ import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { orderId, tag } from '../../../fixtures/stores.ts'
 import { Customer } from './customer.ts'
+import { orderOutcomesRpc } from '../../../../node/shop/orders/messages.ts'
 
 /** Returns a customer whose cart has one lamp and three replicas. */
 async function withLamp(cluster: SimulatedCluster): Promise<Customer> {
@@ -22,7 +24,8 @@ test('every replica removes the sold entries without replication, and the next c
   const customer = await withLamp(cluster)
   const carried = (): number =>
     cluster.sent.filter(
-      ({ request }) => 'items' in request && request.items.some(({ bytes }) => bytes !== null),
+      ({ request }) =>
+        'items' in request && cartPushRpc.request.parse(request).items.some(({ bytes }) => bytes !== null),
     ).length
   cluster.sent.length = 0
   expect((await customer.place('key-1')).order.status).toBe('placed')
@@ -83,7 +86,7 @@ test('the outcomes of many large orders are split into messages that fit a frame
   })
   let heard = 0
   for (let afterIndex = begin; afterIndex < begin + 400;) {
-    const page = await cluster.request(node, node, { kind: 'sold-since', afterIndex, limit: 500 })
+    const page = await cluster.request(node, node, orderOutcomesRpc, { afterIndex, limit: 500 })
     expect(JSON.stringify(page).length).toBeLessThan(frameSizeBytesMax)
     expect(page.throughIndex).toBeGreaterThan(afterIndex)
     heard += page.items.length

@@ -35,8 +35,8 @@ test('a starting node retries when its first request for the member list is lost
   for (const { parts } of others) {
     const handle = parts.rpc.dispatch.bind(parts.rpc)
     let isLost = true
-    parts.rpc.dispatch = async (from, request) => {
-      if (request.kind !== 'members' || !isLost) return await handle(from, request)
+    parts.rpc.dispatch = async (from, kind, request) => {
+      if (kind !== 'members' || !isLost) return await handle(from, kind, request)
       isLost = false
       throw new SoukError('internal', 'lost')
     }

@@ -65,7 +65,6 @@ async function upload(file) {
     return
   }
   row.remove()
-  section.querySelector('.drawn')?.remove()
   insert(request.responseText, index)
   renumber()
   arrived += 1

@@ -61,14 +61,13 @@ document.addEventListener('htmx:after:request', ({ detail: { ctx } }) => {
   if (ctx.response.status < 400) noticesBefore.get(ctx)?.remove()
 })
 
-// Replaces a broken image with the product's placeholder. Error events do not bubble, so the listener uses the capture
-// phase.
+// Replaces a broken image with the placeholder. Error events do not bubble, so the listener uses the capture phase.
 function showPlaceholder(image) {
-  const { drawing } = image.dataset ?? {}
-  if (drawing === undefined) return
-  delete image.dataset.drawing
+  const { placeholder } = image.dataset ?? {}
+  if (placeholder === undefined) return
+  delete image.dataset.placeholder
   image.removeAttribute('srcset')
-  image.src = drawing
+  image.src = placeholder
 }
 document.addEventListener('error', ({ target }) => showPlaceholder(target), true)
 for (const image of document.images) if (image.complete && image.naturalWidth === 0) showPlaceholder(image)

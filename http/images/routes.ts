@@ -1,15 +1,27 @@
+import { readdirSync, readFileSync } from 'node:fs'
 import type { Context } from 'hono'
 import { SoukError } from '../../node/util/errors.ts'
 import { imageNameSchema } from '../../node/shop/images/image.ts'
 import { markCompressible } from '../common/compression.ts'
 import { serve } from '../requests.ts'
 import type { AppContext } from '../context.ts'
-import { drawingOf } from './drawings/drawing.ts'
 
 /** Image URLs are content-addressed, so they can be cached forever. */
 const cacheImmutable = 'public, max-age=31536000, immutable'
-/** Placeholders may change with a release. */
+/** The bundled images may change with a release. */
 const cacheOneDay = 'public, max-age=86400'
+
+const drawingsDirectory = new URL('../assets/drawings/', import.meta.url)
+const drawings = new Set(readdirSync(drawingsDirectory))
+
+/**
+ * Returns the bundled SVG for a name such as `Indigo Kilim.svg`: an image of the sample catalog, or else the placeholder.
+ * Shops may have stored `/drawings/` URLs with any name, so none is a 404.
+ */
+function readDrawing(name: string): string {
+  const file = name.toLowerCase().replaceAll(' ', '-')
+  return readFileSync(new URL(drawings.has(file) ? file : 'placeholder.svg', drawingsDirectory), 'utf8')
+}
 
 /** Returns the width in a file name such as `640.webp` or `2048x1536.webp`, or null. */
 function parseWidth(file: string): number | null {
@@ -21,7 +33,7 @@ function imageNotFound(): SoukError {
   return new SoukError('not-found', 'there is no such picture')
 }
 
-/** Registers the routes that serve uploaded images and generated placeholders. */
+/** Registers the routes that serve uploaded images and bundled SVG files. */
 export function imageRoutes(shop: AppContext): void {
   const { responses: answers, node } = shop
   const serveImage = async ({ req }: Context): Promise<Response> => {
@@ -36,9 +48,8 @@ export function imageRoutes(shop: AppContext): void {
       'X-Content-Type-Options': 'nosniff',
     })
   }
-  const servePlaceholder = ({ req }: Context): Response => {
-    const name = (req.param('name') ?? '').replace(/\.svg$/, '')
-    const text = drawingOf(name)
+  const serveDrawing = ({ req }: Context): Response => {
+    const text = readDrawing(req.param('name') ?? '')
     const headers = {
       'Content-Type': 'image/svg+xml',
       'Cache-Control': cacheOneDay,
@@ -49,5 +60,5 @@ export function imageRoutes(shop: AppContext): void {
     return markCompressible(answers.raw(text, 200, headers), text)
   }
   serve(shop, 'get', '/pictures/:name/:file', serveImage)
-  serve(shop, 'get', '/drawings/:name', servePlaceholder)
+  serve(shop, 'get', '/drawings/:name', serveDrawing)
 }

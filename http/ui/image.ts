@@ -16,24 +16,14 @@ const fallbackWidth = 640
 /** The size of placeholders and of images with unknown dimensions. CSS sets the displayed height. */
 const defaultSize = { width: 400, height: 300 }
 
-/** Returns the URL of the placeholder for a product name. A variant suffix, as in cart items, is dropped. */
-export function placeholderUrl(name: string): string {
-  const [product = ''] = name.slice(0, 60).split(' – ')
-  return `/drawings/${encodeURIComponent(product.toWellFormed())}.svg`
-}
+/** The neutral tile that stands in for a missing or broken image. */
+const placeholderUrl = '/drawings/placeholder.svg'
 
-/** Returns whether `src` is a placeholder's URL. The sample catalog stores such URLs as product images. */
-export function isPlaceholder(src: string): boolean {
-  return /^\/drawings\/[^/]+$/.test(src)
-}
-
-/** Returns the URL to display for an image, or the product's placeholder if `src` is missing or unsupported. */
-export function imageUrl(src: string | null | undefined, name: string): string {
+/** Returns the URL to display for an image, or the placeholder if `src` is missing or unsupported. */
+export function imageUrl(src: string | null | undefined): string {
   const own = parseImageUrl(src ?? '')
   if (own !== null) return formatResizedImageUrl(own, fallbackWidth)
-  return typeof src === 'string' && (isPlaceholder(src) || /^https?:\/\//i.test(src))
-    ? src
-    : placeholderUrl(name)
+  return typeof src === 'string' && /^(https?:\/\/|\/drawings\/[^/]+$)/i.test(src) ? src : placeholderUrl
 }
 
 function sourceSet(address: ImageUrlParts): string {
@@ -41,19 +31,13 @@ function sourceSet(address: ImageUrlParts): string {
   return widths.map((width) => `${formatResizedImageUrl(address, width)} ${width}w`).join(', ')
 }
 
-/** Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from `data-drawing`. */
-export function productImage(
-  src: string | null | undefined,
-  name: string,
-  alt: string,
-  use: ImageUse = 'card',
-): Html {
-  const url = imageUrl(src, name)
-  const placeholder = placeholderUrl(name)
+/** Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from `data-placeholder`. */
+export function productImage(src: string | null | undefined, alt: string, use: ImageUse = 'card'): Html {
+  const url = imageUrl(src)
   const own = parseImageUrl(src ?? '')
   const { width, height } = own ?? defaultSize
   const set = own && html`srcset="${sourceSet(own)}" sizes="${shownWidths[use]}"`
-  const fallback = isPlaceholder(url) ? '' : html`data-drawing="${placeholder}"`
+  const fallback = url === placeholderUrl ? '' : html`data-placeholder="${placeholderUrl}"`
   // The main image of a product page is its largest contentful paint.
   const loading = use === 'page' ? html`fetchpriority="high"` : html`loading="lazy"`
   return html`<img

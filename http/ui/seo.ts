@@ -55,7 +55,7 @@ export function seoHead(shop: AppContext, view: View): Html {
 }
 
 function findMainImage(product: Product | undefined): string | null {
-  return product === undefined ? null : imageUrl(product.images[0]?.src, product.title)
+  return product === undefined ? null : imageUrl(product.images[0]?.src)
 }
 
 /** Renders a JSON-LD block. `<` is escaped, so that the data cannot close the script element. */
@@ -84,7 +84,7 @@ function productJsonLd(shop: AppContext, product: Product): Html {
     ...(category === '' ? [] : [{ name: category, item: `${base}/${toQueryString({ category })}` }]),
     { name: title, item: base + path },
   ]
-  const urls = images.length === 0 ? [findMainImage(product)] : images.map(({ src }) => imageUrl(src, title))
+  const urls = images.length === 0 ? [findMainImage(product)] : images.map(({ src }) => imageUrl(src))
   return html`${jsonLd({
     '@type': 'Product',
     name: title,

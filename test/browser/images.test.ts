@@ -6,7 +6,6 @@ import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 import { join } from 'node:path'
 import sharp from 'sharp'
-import { drawingOf } from '../../http/images/drawings/drawing.ts'
 import { needs } from '../harness/requirements.ts'
 
 const shots = process.env['SOUK_SHOTS']
@@ -103,7 +102,7 @@ describe('images in a browser', needs(chromium), () => {
     await page.setViewportSize({ width: 390, height: 700 })
     await page.goto('/?q=row')
     const last = page.locator('.card img').last()
-    expect(await last.getAttribute('data-drawing')).not.toBeNull()
+    expect(await last.getAttribute('data-placeholder')).not.toBeNull()
     await last.scrollIntoViewIfNeeded()
     await expect
       .poll(async () => (await seen(page, '.card img')).at(-1))
@@ -138,20 +137,19 @@ describe('images in a browser', needs(chromium), () => {
     await fetchFrom(shop.app, '/api/admin/products/gone', { method: 'PUT', headers: asAdmin, json })
     const { page } = await open()
     await page.goto('/products/gone')
-    const drawn = [['/drawings/Brass%20Lamp.svg', true]]
-    await expect.poll(async () => await seen(page, '.product-images img')).toEqual(drawn)
+    const placeholder = [['/drawings/placeholder.svg', true]]
+    await expect.poll(async () => await seen(page, '.product-images img')).toEqual(placeholder)
     const { page: plain } = await open(false)
     await plain.goto('/products/gone')
     await shot(plain, 'broken-plain')
     const covered = await plain.locator('.product-images img').screenshot()
     expect((await sharp(covered).metadata()).height).toBeGreaterThan(300)
     // The placeholder's background color must cover the browser's broken-image icon.
-    const [, wall = ''] = /fill="#(\w{6})" d="M0 0h400v300H0z"/.exec(drawingOf('parcel')) ?? []
     const corner = await sharp(covered)
       .removeAlpha()
       .extract({ left: 12, top: 12, width: 1, height: 1 })
       .raw()
       .toBuffer()
-    expect(corner.toString('hex')).toBe(wall)
+    expect(corner.toString('hex')).toBe('ecebe8')
   })
 })

@@ -2,7 +2,6 @@
  * Converts between the image inputs of the product form (`picture.0.src`, `picture.0.alt`, …) and the draft's single
  * `images` field, which has one `URL | alt text` per line.
  */
-import { isPlaceholder } from '../../ui/image.ts'
 
 type Draft = { readonly [name: string]: string }
 /** A product image: its URL and alt text. */
@@ -44,11 +43,10 @@ function readImageInputs(draft: Draft): Image[] {
   return found.toSorted((one, other) => one.order - other.order).map(({ image }) => image)
 }
 
-/** Collapses the draft's image inputs into its `images` field and appends `added`. Real images replace placeholders. */
+/** Collapses the draft's image inputs into its `images` field and appends `added`. */
 export function withImages(draft: Draft, added: readonly Image[] = []): Draft {
   const others = Object.entries(draft).filter(([name]) => !/^(picture\.|files$)/.test(name))
   const elsewhere = parseImages(draft['picture.address'])
   const images = [...readImageInputs(draft), ...elsewhere, ...added]
-  const photos = images.filter(({ src }) => !isPlaceholder(src))
-  return { ...Object.fromEntries(others), images: formatImages(photos.length > 0 ? photos : images) }
+  return { ...Object.fromEntries(others), images: formatImages(images) }
 }

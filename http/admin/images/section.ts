@@ -1,8 +1,7 @@
 /** The image section of the product form. A script adds drag-and-drop and reordering; the rest works without it. */
 import { html } from 'hono/html'
 import type { Html } from '../../ui/layout.ts'
-import { hidden } from '../../ui/components.ts'
-import { isPlaceholder, productImage } from '../../ui/image.ts'
+import { productImage } from '../../ui/image.ts'
 import type { Image } from './fields.ts'
 import { parseImages } from './fields.ts'
 import { imageTypes } from '../../images/types.ts'
@@ -12,7 +11,7 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
   const name = `picture.${index}`
   const number = index + 1
   return html`<li>
-    ${productImage(src, alt, '', 'thumbnail')}
+    ${productImage(src, '', 'thumbnail')}
     <div>
       <input type="hidden" name="${name}.src" value="${src}" />
       <input
@@ -50,21 +49,13 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
 }
 
 /** Renders the image section. `images` is the draft's `images` field, and `error` its validation message. */
-export function imageSection(images = '', title = '', error = ''): Html {
+export function imageSection(images = '', error = ''): Html {
   const known = parseImages(images)
-  const shown = known
-    .map((image, index) => ({ image, index }))
-    .filter(({ image }) => !isPlaceholder(image.src))
-  const placeholders = known
-    .map((image, index) => ({ ...image, index }))
-    .filter(({ src }) => isPlaceholder(src))
   return html`<section class="box pictures" data-next="${known.length}">
     <h2>Pictures</h2>
     ${error === '' ? '' : html`<small class="wrong">${error}</small>`}
-    ${placeholders.map(({ src, alt, index }) => hidden({ [`picture.${index}.src`]: src, [`picture.${index}.alt`]: alt }))}
-    ${shown.length > 0 || title === '' ? '' : html`<div class="drawn">${productImage(null, title, '')}<small>The shop shows this drawing until there is a picture.</small></div>`}
     <ol>
-      ${shown.map(({ image, index }) => imageRow(image, index))}
+      ${known.map((image, index) => imageRow(image, index))}
     </ol>
     <div class="drop">
       <label

@@ -135,7 +135,7 @@ export function productForm(options: FormOptions): Html {
           ${input(options, 'tags', 'Tags, separated by commas')}
           ${version === undefined ? input(options, 'handle', 'Name in its web address', 'placeholder="made from the title"') : ''}
         </section>
-        ${imageSection(draft['images'], draft['title'], options.errors['images'])} ${aside}
+        ${imageSection(draft['images'], options.errors['images'])} ${aside}
       </div>
     </div>
   </form>`

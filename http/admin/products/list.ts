@@ -32,7 +32,7 @@ export function productRow(shop: AppContext, product: Product): Html[] {
   const { handle, title, status, category, variants, images, updatedAt } = product
   const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : `${variants.length} variants`
   return [
-    html`<span class="thumb">${productImage(images[0]?.src, title, '')}</span>`,
+    html`<span class="thumb">${productImage(images[0]?.src, '')}</span>`,
     html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
     html`<span class="badge ${status}">${status}</span>`,
     html`${category}`,

@@ -24,7 +24,7 @@ export async function addedNotice(
   const { words } = shop
   const item = cart.items.find((one) => one.sku === sku)
   const title = item?.title ?? sku
-  const content = html`${productImage(item?.image, title, '', 'thumbnail')}
+  const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
       <strong>${words.say('cart.added')}</strong><br />
       ${quantity} × ${title}<br />

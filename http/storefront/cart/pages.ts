@@ -98,7 +98,7 @@ function itemRow(words: Words, item: CartItemView, currency: string): Html {
   const href = `/products/${encodeURIComponent(item.handle)}`
   return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="gone"')}>
     <a class="thumb" href="${href}" tabindex="-1" aria-hidden="true"
-      >${productImage(item.image, title, '', 'thumbnail')}</a
+      >${productImage(item.image, '', 'thumbnail')}</a
     >
     <div class="what">
       <a href="${href}">${title}</a>

@@ -25,7 +25,7 @@ const suggestedCategoriesMax = 12
 function card(words: Words, product: Product): Html {
   const image = product.images[0]
   return html`<a class="card" href="/products/${encodeURIComponent(product.handle)}">
-    ${productImage(image?.src, product.title, '')}
+    ${productImage(image?.src, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
       <span class="card-price">${formatListPrice(words, findLowestPrice(product))}</span>

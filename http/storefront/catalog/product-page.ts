@@ -122,8 +122,8 @@ export function productPage({ shop, context }: Visit): View {
     </nav>
     <article class="product" id="product">
       <div class="product-images">
-        ${productImage(image?.src, title, image?.alt || title, 'page')}
-        ${others.map(({ src, alt }) => productImage(src, title, alt))}
+        ${productImage(image?.src, image?.alt || title, 'page')}
+        ${others.map(({ src, alt }) => productImage(src, alt))}
       </div>
       <div>
         <hgroup>

@@ -68,7 +68,7 @@ function list(words: Words, q: string, found: Suggestions): Html {
       ${products.map((product) =>
         option(
           `/products/${encodeURIComponent(product.handle)}`,
-          html`${productImage(product.image, product.title, '', 'thumbnail')}<span>${product.title}</span>
+          html`${productImage(product.image, '', 'thumbnail')}<span>${product.title}</span>
             <strong>${formatListPrice(words, product)}</strong>`,
         ),
       )}

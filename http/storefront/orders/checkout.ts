@@ -97,7 +97,7 @@ function summary(words: Words, { items, total, currency }: CartView): Html {
         const was = previousPrice !== undefined && words.money(previousPrice, currency)
         const remark = forSale ? was && words.say('cart.priceWas', { price: was }) : words.say('cart.gone')
         return html`<li>
-          ${productImage(image, title, '', 'thumbnail')}
+          ${productImage(image, '', 'thumbnail')}
           <span class="what">
             ${title}<br />
             <small>${quantity} × ${words.money(unitPrice, currency)}</small>

@@ -113,6 +113,6 @@ test('pages provide a srcset and the image dimensions', async () => {
   const set = [160, 320, 640, 800].map((width) => `/pictures/${name}/${width}.webp ${width}w`).join(', ')
   expect(text).toContain(`srcset="${set}"`)
   expect(text).toMatch(/width="800"\s+height="400"/)
-  expect(text).toContain('data-drawing="/drawings/Brass%20Lamp.svg"')
+  expect(text).toContain('data-placeholder="/drawings/placeholder.svg"')
   expect((await fetchFrom(app, '/')).text).toContain(`/pictures/${name}/640.webp`)
 })

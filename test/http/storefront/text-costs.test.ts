@@ -57,7 +57,7 @@ async function readProducts(csv: string): Promise<void> {
 describe('linear time', () => {
   test('for a description on a page', async () => {
     await expectLinear(safeDescription)
-    await expectLinear((text) => imageUrl(null, text))
+    await expectLinear(imageUrl)
   })
 
   test('for deeply nested markup, which is shown as plain text', async () => {

@@ -28,7 +28,7 @@ describe('storefront', () => {
     expect(text).toContain('Linen Shirt')
     expect(text).toContain('from $49.00')
     expect(text).not.toContain('Not Yet')
-    expect(text).toContain('/drawings/Brass%20Lamp.svg')
+    expect(text).toContain('/drawings/placeholder.svg')
     expect(text).not.toContain('n1')
     expect(headers.get('content-security-policy')).toContain("script-src 'self'")
     expect(headers.get('x-content-type-options')).toBe('nosniff')

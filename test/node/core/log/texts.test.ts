@@ -11,7 +11,6 @@ import { orderIntentSchema } from '../../../../node/shop/orders/order.ts'
 import { productFieldsSchema } from '../../../../node/shop/catalog/product.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { errorToWire, wireErrorSchema } from '../../../../node/core/network/frames.ts'
-import { imageUrl } from '../../../../http/ui/image.ts'
 import { variantTitle } from '../../../../http/import-export/product-input.ts'
 import { asAdmin, fetchFrom, shirt, startShop } from '../../../fixtures/shop.ts'
 import { repositoryFiles, root } from '../../../repository/sources.ts'
@@ -69,7 +68,6 @@ test('truncated or quoted text stays well formed', () => {
   // The title's 500th code unit is the first half of a surrogate pair.
   const options = { Size: 'a'.repeat(255), Colour: `${'b'.repeat(241)}😀` }
   expect(variantTitle(options)).toBe(`${options.Size} / ${'b'.repeat(241)}`)
-  expect(imageUrl(null, `${'a'.repeat(59)}😀`)).toContain('/drawings/')
   for (const message of [`${'a'.repeat(1_999)}😀`, `not valid: a\0b`])
     expect(wireErrorSchema.safeParse(errorToWire(new SoukError('invalid-request', message))).success).toBe(
       true,

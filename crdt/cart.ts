@@ -11,7 +11,7 @@ import type { Frame } from './encoding.ts'
 import { forwardedOperation, intentOperation } from './operations.ts'
 import type { CartEntry, Operation } from './operations.ts'
 import { hashAfter, toLines } from './operation-set.ts'
-import { findMissingOperations, isCoveredBySummary, rebaseFacts } from './compaction.ts'
+import { findMissingOperations, isCoveredBySummary, createCompactedOperations } from './compaction.ts'
 import { addedSizeBytes, emptyState, encodeFull, openState, record, tooLarge, winsOver } from './state.ts'
 import type { DocumentState } from './state.ts'
 import {
@@ -355,7 +355,7 @@ export class CartDocument {
     const state = emptyState(options, this.state.generation + 1)
     const { operations: knowledge, lineage: before } = this.state
     const { lineage, hour, earlier = [] } = options
-    record(state, rebaseFacts(knowledge, { before, lineage, hour, earlier }))
+    record(state, createCompactedOperations(knowledge, { before, lineage, hour, earlier }))
     encodeFull(state)
     state.restSizeBytes = state.sizeBytes
     return new CartDocument(state)

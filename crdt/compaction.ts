@@ -77,7 +77,7 @@ function limitHashes(names: readonly string[]): string[] {
  * Returns the operations of the compacted document: a summary, the live entries, pending intents and guest forwards.
  * `before` is the old lineage, and `earlier` lists the document's previous content hashes.
  */
-export function rebaseFacts(
+export function createCompactedOperations(
   set: OperationSet,
   options: { before: string; lineage: string; hour: number; earlier: readonly string[] },
 ): Operation[] {

@@ -50,7 +50,7 @@ type PasswordReset = {
 }
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
-type UserCarts = Pick<CartService, 'absorbGuest' | 'erase'>
+type UserCarts = Pick<CartService, 'mergeGuest' | 'erase'>
 
 function normalizeEmail(email: string): string {
   return email.trim().normalize('NFC').toLowerCase()
@@ -304,7 +304,7 @@ export class UserService {
     const value = await log.propose(log.freshCommandId(), body, { waitLocal: true })
     const { sessionsSince } = revocationResultSchema.parse(value)
     ignoreDiskFull(logger, 'sessions that are over are refused here once there is', () =>
-      stores.local.revocations.endBefore(body.user, sessionsSince),
+      stores.local.revocations.revokeBefore(body.user, sessionsSince),
     )
     return sessionsSince
   }
@@ -329,7 +329,7 @@ export class UserService {
   async #merge(guest: UserId, account: UserId, attempt: number): Promise<void> {
     assert(!isGuest(account), 'only an account takes a guest’s cart')
     try {
-      await Promise.all([this.#carts.absorbGuest(guest, account), this.#linkGuest(guest, account)])
+      await Promise.all([this.#carts.mergeGuest(guest, account), this.#linkGuest(guest, account)])
     } catch (error) {
       if (!isSoukError(error)) throw error
       const { logger } = this.#context
@@ -391,7 +391,7 @@ export class UserService {
 }
 
 function accountDeletedError(): SoukError {
-  return new SoukError('unauthorized', 'this account does not exist any more')
+  return new SoukError('unauthorized', 'this account no longer exists')
 }
 
 function toUserInfo({ id, email, name }: AccountRecord): UserInfo {

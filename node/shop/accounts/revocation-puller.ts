@@ -73,7 +73,7 @@ export class RevocationPuller {
     // Revoke first: erasing may wait for a cart's lock, and a stolen session must end at once.
     if (loggedOff.length > 0 || revoked.length > 0)
       local.transaction(() => {
-        for (const { user, index } of loggedOff) local.revocations.endBefore(user, index)
+        for (const { user, index } of loggedOff) local.revocations.revokeBefore(user, index)
         for (const { tokens } of revoked) local.revocations.revoke(tokens, { isInLog: true })
       })
     const users = [...new Set(erased.map(({ user }) => user))]

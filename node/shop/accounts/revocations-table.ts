@@ -39,7 +39,7 @@ export class RevocationTable {
   }
 
   /** Revokes the account's sessions that began before log index `index`. The stored index never decreases. */
-  endBefore(user: UserId, index: LogIndex): void {
+  revokeBefore(user: UserId, index: LogIndex): void {
     const sql = `INSERT INTO sessions_since (user, "index") VALUES (?, ?)
       ON CONFLICT (user) DO UPDATE SET "index" = max("index", excluded."index")`
     this.#write(sql, user, index)

@@ -1,11 +1,11 @@
 import { repeatingTask } from '../../util/timing.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { requestKey } from '../../../crdt/cart.ts'
-import type { CartDocument, CartEdit, CartLine, OrderIntent, OrderOutcome } from '../../../crdt/cart.ts'
-import { hasEffect } from './retries.ts'
+import type { CartDocument, CartLine, OrderIntent, OrderOutcome } from '../../../crdt/cart.ts'
+import type { Lock } from '../../util/keyed-mutex.ts'
 import { checkForSale } from './pricing.ts'
 import { countReplicas } from './replication/sync-plan.ts'
-import type { MemberId, OrderId, Tag, UserId } from '../../util/ids.ts'
+import type { MemberId, OrderId, Sku, UserId } from '../../util/ids.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './context.ts'
 import { notHome } from '../../core/homes/retry-policy.ts'
@@ -19,9 +19,8 @@ import { CartRedactor } from './redaction.ts'
 import { applyOrderOutcome } from './order-outcome.ts'
 import { findSales } from './sold-entries.ts'
 import { CartStore } from './store.ts'
-import type { Change, UpdateResult } from './store.ts'
-import type { StoredCart } from './stored-cart.ts'
-import { CartViewBuilder, withCompleteness } from './view.ts'
+import type { CartTransaction, Change } from './store.ts'
+import { CartViewBuilder } from './view.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import { Takeover, pullWaitMs } from './replication/takeover.ts'
 import { cartsHeartbeat } from './messages.ts'
@@ -29,14 +28,15 @@ import { cartsHeartbeat } from './messages.ts'
 /** Interval between retries of takeovers that missed their read quorum. */
 const completeIntervalMs = 1_000
 
-type Edit<T> = (document: CartDocument, state: { complete: boolean; writer: string }) => T
+function getQuantity(document: CartDocument, sku: Sku): number {
+  return document.contents().lines.find((line) => line.sku === sku)?.quantity ?? 0
+}
 
-/** A cart whose lock the caller holds. */
-export type LockedCart = {
-  /** Runs `edit` and stores its changes, with `alsoWrite` in the same transaction. If it throws, nothing changes. */
-  edit<T>(edit: Edit<T>, alsoWrite?: () => void): Promise<T>
-  /** Records an order's outcome without releasing the lock. */
-  applyOrderOutcome(order: OrderId, outcome: OrderOutcome): Promise<void>
+/** Returns whether the cart reflects the change. A retried removal may have missed entries on its first attempt. */
+function hasEffect(document: CartDocument, change: CartChange): boolean {
+  if (change.kind === 'add') return true
+  if (change.kind === 'clear') return document.contents().lines.length === 0
+  return getQuantity(document, change.sku) === (change.kind === 'set' ? change.quantity : 0)
 }
 
 /** Serves the shopping carts whose home server is this node, and stores replicas for other home servers. */
@@ -53,7 +53,7 @@ export class CartService {
   /** Emitted when a cart changes on its home server. `view` is lazy, so unwatched carts are not priced. */
   readonly changed = new Emitter<[user: UserId, view: () => CartView]>()
   /** Emitted for an intent that has been pending for a while, or was found during a takeover. */
-  readonly undecided = new Emitter<[intent: OrderIntent]>()
+  readonly intentPending = new Emitter<[intent: OrderIntent]>()
   readonly #merged: MergedNotices
   /** Order → the carts that hold its pending intent. After a login, an account's cart holds its guest's intents too. */
   readonly #intentCarts = new Map<OrderId, Set<UserId>>()
@@ -64,11 +64,8 @@ export class CartService {
     this.#store = new CartStore(context, homes.commit, (user) => homes.isHome(user))
     this.#merged = new MergedNotices(context.clock)
     this.#views = new CartViewBuilder(context, homes)
-    this.#replicator = new CartReplicator(context, homes, this.#store, {
-      merged: (user, additions) => this.#onPeerMerge(user, additions),
-      delivered: (user) => this.#antiEntropy.check(user, 'answer'),
-    })
-    this.#redactor = new CartRedactor(context, this.#store, (user) => this.#onChanged(user))
+    this.#replicator = new CartReplicator(context, homes, this.#store)
+    this.#redactor = new CartRedactor(context, this.#store)
     this.#antiEntropy = new CartAntiEntropy(context, homes, this.#store, this.#replicator, {
       checked: (cart) => {
         this.#guests.check(cart)
@@ -85,9 +82,10 @@ export class CartService {
     )
     this.#guests = new GuestMerger(context, homes, this.#store, {
       mutate: (user, work) => this.mutate(user, work),
-      open: (user) => this.#activation.activate(user),
-      changed: (user) => this.#onChanged(user),
+      activate: (user) => this.#activation.activate(user),
     })
+    this.#replicator.acknowledged.on((user) => this.#antiEntropy.check(user, 'answer'))
+    this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => {
       this.#activation.markCorrupt(user)
       // Deferred, because the event fires in the middle of reading the cart.
@@ -132,38 +130,34 @@ export class CartService {
   }
 
   /** Merges the guest's cart into the account's at login, even if their home servers differ. */
-  async absorbGuest(guest: UserId, account: UserId): Promise<void> {
+  async mergeGuest(guest: UserId, account: UserId): Promise<void> {
     await this.#guests.merge(guest, account)
   }
 
   /**
    * Returns the priced cart. `isShown` means that the shopper sees it, which clears the notice of merged items.
-   * @throws `not-home`
+   * @throws `no-home`
    */
   async view(user: UserId, isShown = true): Promise<CartView> {
-    await this.#activation.activate(user)
-    if (!this.#homes.isHome(user)) throw notHome(this.#homes.record(user))
-    return await this.#store.withLock(user, () => {
-      // Check again: the cart may have been handed off while this call waited for the lock.
-      if (!this.#homes.isHome(user)) throw notHome(this.#homes.record(user))
-      return this.#buildHomeView(user, isShown)
-    })
+    using _lock = await this.lock(user)
+    this.#checkIsHome(user)
+    return this.#buildHomeView(user, isShown)
   }
 
   #buildHomeView(user: UserId, isShown: boolean): CartView {
     const merged = this.#merged.read(user, isShown)
-    return this.#views.build(user, this.peek(user), { complete: this.#isComplete(user), merged })
+    return this.#views.build(user, this.peek(user), { complete: this.isComplete(user), merged })
   }
 
   /** Returns a view of the local replica, even if this node is not the home server, or null if there is none. */
   localView(user: UserId): CartView | null {
     const document = this.peek(user)
     if (document === null) return null
-    return this.#views.build(user, document, { complete: this.#isComplete(user), merged: [] })
+    return this.#views.build(user, document, { complete: this.isComplete(user), merged: [] })
   }
 
   /** Returns whether the read quorum was reached and no guest merge into this cart is pending. */
-  #isComplete(user: UserId): boolean {
+  isComplete(user: UserId): boolean {
     return this.#activation.isComplete(user) && !this.#guests.isAwaited(user)
   }
 
@@ -172,100 +166,85 @@ export class CartService {
     return this.#store.get(user)?.document ?? null
   }
 
-  /** Applies a shopper's change, replicates it and returns the new cart. Idempotent per `key`. */
+  /** Applies a shopper's change on the home server, replicates it and returns the new cart. Idempotent per `key`. */
   async change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
-    const edit: CartEdit = change
-    const request = key === undefined ? undefined : requestKey(user, key, edit)
-    let edited: { document: CartDocument; complete: boolean } | null = null
-    const { acks, wanted } = await this.mutate(user, (document, { writer, complete }) => {
-      const before = this.#currentQuantity(document, edit)
-      const { update } = document.edit(edit, writer, request)
-      // A retried edit may first have run on a home server that lacked some entries, so verify its effect.
-      edited = { document, complete: complete && (update !== null || hasEffect(document.contents(), edit)) }
-      // Checked after the edit, so that a retry never fails. Throwing rolls the edit back.
-      if (update !== null) this.#checkForSale(edit, before)
-    })
-    this.#context.counters.add('cart_changes_total')
-    // The change is applied, so don't throw `not-home` from here on: a 503 would claim that nothing happened.
-    const cart = await this.#store.withLock(user, () => {
-      if (edited === null) return this.#buildHomeView(user, true)
-      // A merge since the edit may have added entries, even to a cart that was just cleared.
-      if (this.#homes.isHome(user)) return withCompleteness(edited.complete, this.#buildHomeView(user, true))
-      // Another node has taken over, perhaps before this edit, and may have changes that this replica lacks.
-      const document = this.peek(user) ?? edited.document
-      return this.#views.build(user, document, { complete: false, merged: [] })
-    })
-    return { cart, acks, wanted }
+    const { counters, nodeConfig, stores } = this.#context
+
+    using lock = await this.lock(user)
+    using transaction = this.begin(user)
+    const { document, writer } = transaction.cart
+    const raises =
+      change.kind === 'add' || (change.kind === 'set' && change.quantity > getQuantity(document, change.sku))
+    const { update } = document.edit(
+      change,
+      writer,
+      key === undefined ? undefined : requestKey(user, key, change),
+    )
+    // Checked after the edit, so that a retry never fails. Throwing rolls the edit back.
+    if (raises && update !== null) checkForSale(change.sku, stores.shop.products.sku(change.sku))
+    // A retried change may first have run on a home server that lacked some entries, so verify its effect.
+    const wasComplete = this.isComplete(user) && (update !== null || hasEffect(document, change))
+    const committed = await transaction.commit()
+    lock.release()
+
+    const wanted = nodeConfig.cartAcks
+    const acks = await this.replicate(user, committed)
+    counters.add('cart_changes_total')
+    if (acks < wanted) counters.add('cart_changes_under_replicated_total')
+
+    // The change is applied, so don't throw `no-home` from here on: a 503 would claim that nothing happened.
+    using _readLock = await this.#store.lock(user)
+    // If another node has taken over, perhaps before this change, it may have changes that this replica lacks.
+    const cart = this.#homes.isHome(user)
+      ? this.#buildHomeView(user, true)
+      : this.#views.build(user, this.peek(user) ?? document, { complete: false, merged: [] })
+    return { cart: { ...cart, complete: cart.complete && wasComplete }, acks, wanted }
   }
 
-  #currentQuantity(document: CartDocument, edit: CartEdit): number {
-    if (edit.kind !== 'set') return 0
-    return document.contents().lines.find((line) => line.sku === edit.sku)?.quantity ?? 0
+  /** Activates the user's cart and acquires its lock, which `read`, `begin` and `applyOutcomeLocked` require. */
+  async lock(user: UserId): Promise<Lock> {
+    await this.#activation.activate(user)
+    return await this.#store.lock(user)
   }
 
-  #checkForSale(edit: CartEdit, before: number): void {
-    if (edit.kind !== 'add' && edit.kind !== 'set') return
-    const raises = edit.kind === 'add' || edit.quantity > before
-    checkForSale({ sku: edit.sku, raises, info: this.#context.stores.shop.products.sku(edit.sku) })
+  /** Returns the locked cart's document, or an empty one. @throws `no-home` unless this node is the home server */
+  read(user: UserId): CartDocument {
+    this.#checkIsHome(user)
+    return this.#store.read(user)
   }
 
-  /**
-   * Edits the user's document under its lock on the home server. Resolves when `--cart-acks` replicas, or all reachable
-   * ones, have stored the change.
-   */
-  async mutate<T>(user: UserId, work: Edit<T>): Promise<{ value: T; acks: number; wanted: number }> {
-    const { value, changes } = await this.#runLocked(user, async (cart) => await cart.edit(work))
-    const wanted = this.#context.nodeConfig.cartAcks
-    const acks = await this.#replicate(user, changes.at(-1) ?? null, wanted)
-    if (acks < wanted) this.#context.counters.add('cart_changes_under_replicated_total')
-    return { value, acks, wanted }
+  /** Begins a transaction on the locked cart. @throws `no-home` unless this node is the home server */
+  begin(user: UserId): CartTransaction {
+    this.#checkIsHome(user)
+    return this.#store.begin(user, { mayCompact: true })
   }
 
-  /**
-   * Runs `work` under the cart's lock on the home server. Resolves when `--cart-acks` replicas, or all reachable ones, have
-   * stored its edits.
-   */
-  async hold<T>(user: UserId, work: (cart: LockedCart) => Promise<T>): Promise<T> {
-    const { value, changes } = await this.#runLocked(user, work)
-    const last = changes.at(-1)
-    if (last !== undefined) await this.#replicate(user, last, this.#context.nodeConfig.cartAcks)
+  #checkIsHome(user: UserId): void {
+    if (this.#homes.isHome(user)) return
+    // An erasure deletes the assignment too. The request must fail, not move on to another home server.
+    this.#store.checkNotErased(user)
+    throw notHome(this.#homes.record(user))
+  }
+
+  /** Locks the cart on the home server, runs `edit` in a transaction, and replicates the change. */
+  async mutate<T>(user: UserId, edit: (document: CartDocument, writer: string) => T): Promise<T> {
+    using lock = await this.lock(user)
+    using transaction = this.begin(user)
+    const value = edit(transaction.cart.document, transaction.cart.writer)
+    const change = await transaction.commit()
+    lock.release()
+    const { counters, nodeConfig } = this.#context
+    if ((await this.replicate(user, change)) < nodeConfig.cartAcks)
+      counters.add('cart_changes_under_replicated_total')
     return value
   }
 
-  async #runLocked<T>(
-    user: UserId,
-    work: (cart: LockedCart) => Promise<T>,
-  ): Promise<{ value: T; changes: readonly Change[] }> {
-    await this.#activation.activate(user)
-    const changes: Change[] = []
-    const value = await this.#store.withLock(user, () =>
-      work({
-        edit: async (edit, alsoWrite) => {
-          const edited = await this.#editLocked(user, edit, alsoWrite)
-          if (edited.changed) changes.push(edited.change)
-          return edited.value
-        },
-        applyOrderOutcome: async (order, outcome) => await this.#applyOutcomeLocked(user, order, outcome),
-      }),
-    )
-    return { value, changes }
-  }
-
-  async #editLocked<T>(user: UserId, edit: Edit<T>, alsoWrite?: () => void): Promise<UpdateResult<T>> {
-    const edited = await this.#store.updateLocked(
-      user,
-      ({ document, writer }) => {
-        if (!this.#homes.isHome(user)) throw notHome(this.#homes.record(user))
-        return edit(document, { complete: this.#isComplete(user), writer })
-      },
-      { mayCompact: true, alsoWrite },
-    )
-    if (edited.changed) this.#onChanged(user)
-    return edited
-  }
-
-  /** Replicates the cart and returns the number of acks. A retry (`change` is null) tops up an under-replicated cart. */
-  async #replicate(user: UserId, change: Change | null, wanted: number): Promise<number> {
+  /**
+   * Waits until `--cart-acks` replicas, or all reachable ones, have the cart, and returns their number. A retry (`change` is
+   * null) tops up an under-replicated cart.
+   */
+  async replicate(user: UserId, change: Change | null): Promise<number> {
+    const wanted = this.#context.nodeConfig.cartAcks
     const cart = this.#store.get(user)
     // The cart was never stored, so there is nothing to replicate.
     if (cart === null) return wanted
@@ -278,23 +257,19 @@ export class CartService {
     return await this.#replicator.push(user, change, wanted)
   }
 
-  #onChanged(user: UserId): void {
+  #onChanged(user: UserId, merged: readonly CartLine[] | undefined): void {
     this.#antiEntropy.check(user, 'change')
-    if (!this.#homes.isHome(user) || this.#store.get(user) === null) return
+    if (!this.#homes.isHome(user)) return
+    if (merged !== undefined) {
+      this.#context.counters.add('cart_merges_total')
+      // No notice during activation, when the whole cart arrives by merges.
+      if (this.#activation.isActive(user)) this.#merged.add(user, merged)
+    }
     this.changed.emit(user, () => this.#buildHomeView(user, false))
   }
 
-  #onPeerMerge(user: UserId, additions: readonly CartLine[]): void {
-    if (this.#homes.isHome(user)) {
-      this.#context.counters.add('cart_merges_total')
-      // No notice during activation, when the whole cart arrives by merges.
-      if (this.#activation.isActive(user)) this.#merged.add(user, additions)
-    }
-    this.#onChanged(user)
-  }
-
   /** Records an order's outcome in every local cart that it concerns. */
-  async settle(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
+  async applyOrderOutcome(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     const forwardedTo = this.peek(user)?.forwardedTo ?? null
     const concerned = new Set([user, ...(this.#intentCarts.get(order) ?? [])])
     if (forwardedTo !== null) concerned.add(forwardedTo)
@@ -315,23 +290,23 @@ export class CartService {
   }
 
   async #applyOutcomeToCart(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
-    await this.#store.withLock(user, () => this.#applyOutcomeLocked(user, order, outcome))
+    using _lock = await this.#store.lock(user)
+    await this.applyOutcomeLocked(user, order, outcome)
   }
 
-  /** Not replicated: every member pulls order outcomes itself, and anti-entropy verifies that they converged. */
-  async #applyOutcomeLocked(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
+  /** Records an outcome in the locked cart. It is not replicated, because every member pulls outcomes itself. */
+  async applyOutcomeLocked(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     if (this.#store.get(user) === null) return
-    const isHome = this.#homes.isHome(user)
-    const apply = (cart: StoredCart): void => applyOrderOutcome(cart, order, outcome, isHome)
-    const { changed } = await this.#store.updateLocked(user, apply, { isWriteBehind: true })
-    if (changed) this.#onChanged(user)
+    using transaction = this.#store.begin(user)
+    applyOrderOutcome(transaction.cart, order, outcome, this.#homes.isHome(user))
+    await transaction.commit({ isWriteBehind: true })
   }
 
   #reportPendingIntents(user: UserId): void {
     const intents = this.peek(user)?.pendingIntents() ?? []
     for (const intent of intents) {
       this.#intentCarts.set(intent.id, (this.#intentCarts.get(intent.id) ?? new Set()).add(user))
-      this.undecided.emit(intent)
+      this.intentPending.emit(intent)
     }
   }
 
@@ -341,18 +316,12 @@ export class CartService {
     const untilMs = clock.monotonicMs() + pullWaitMs
     const isComplete = await takeover.pull(user)
     const visible = this.peek(user)?.checkout().tags ?? []
+    // Not written behind: the order may be another user's, whose outcome the other replicas won't pull.
     for (const { order, tags } of await findSales(this.#context, visible, untilMs - clock.monotonicMs()))
-      await this.#markSold(user, order, tags)
+      await this.#store.update(user, (cart) =>
+        applyOrderOutcome(cart, order, { status: 'placed', tags }, false),
+      )
     return isComplete
-  }
-
-  /** Writes durably and replicates: the order may be another user's, whose outcome the other replicas won't pull. */
-  async #markSold(user: UserId, order: OrderId, tags: readonly Tag[]): Promise<void> {
-    const outcome = { status: 'placed', tags } as const
-    const { changed } = await this.#store.update(user, (cart) =>
-      applyOrderOutcome(cart, order, outcome, false),
-    )
-    if (changed) this.#onChanged(user)
   }
 
   /** Pushes a newly activated cart to the live members of its server set. */

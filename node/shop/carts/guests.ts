@@ -28,10 +28,8 @@ const sweepBatchSize = 500
 const sweepIntervalMs = 10_000
 
 type GuestCarts = {
-  mutate<T>(user: UserId, work: (document: CartDocument) => T): Promise<{ value: T }>
-  open(user: UserId): Promise<void>
-  /** Called after a local replica was changed other than through `mutate`. */
-  changed(user: UserId): void
+  mutate<T>(user: UserId, work: (document: CartDocument) => T): Promise<T>
+  activate(user: UserId): Promise<void>
 }
 
 /** Merges guests' carts into their accounts' carts, and deletes expired guests. */
@@ -84,14 +82,9 @@ export class GuestMerger {
     try {
       await this.#mergeAtHome(guest, account)
     } catch (error) {
-      if (isSoukError(error)) await this.#markForwarded(guest, account)
+      if (isSoukError(error)) await this.#store.update(guest, (cart) => cart.document.setForwardedTo(account))
       throw error
     }
-  }
-
-  async #markForwarded(guest: UserId, account: UserId): Promise<void> {
-    const { changed } = await this.#store.update(guest, (cart) => cart.document.setForwardedTo(account))
-    if (changed) this.#carts.changed(guest)
   }
 
   async #mergeAtHome(guest: UserId, account: UserId): Promise<void> {
@@ -109,7 +102,6 @@ export class GuestMerger {
   /** Merges an encoded guest cart. Runs on the account's home server. */
   async #mergeState(account: UserId, bytes: Uint8Array): Promise<void> {
     const document = this.#store.load(bytes)
-    await this.#carts.open(account)
     await this.#carts.mutate(account, (cart) => cart.mergeGuest(document))
   }
 
@@ -178,7 +170,7 @@ export class GuestMerger {
     for (let round = 0; round < fetchRoundsMax; round += 1) {
       const home = await this.#homes.find(guest, { mustConfirm: true })
       if (home.home !== this.#context.selfId) return await this.#requestMerge(home.home, guest, account)
-      await this.#carts.open(guest)
+      await this.#carts.activate(guest)
       // Activation may have discovered a newer home server.
       if (this.#homes.isHome(guest)) return await this.#forwardCart(guest, account)
     }
@@ -209,11 +201,10 @@ export class GuestMerger {
 
   /** Marks even an empty cart, because another replica may have entries that have not arrived yet. */
   async #forwardCart(guest: UserId, account: UserId): Promise<Uint8Array> {
-    const { value } = await this.#carts.mutate(guest, (cart) => {
+    return await this.#carts.mutate(guest, (cart) => {
       cart.setForwardedTo(account)
       return cart.encode()
     })
-    return value
   }
 
   /** Queues a guest's cart for another merge if it changed after it was merged into an account. */

@@ -75,12 +75,11 @@ export function cartTotal(lines: readonly HashedLine[]): number {
   return Math.min(sum, Number.MAX_SAFE_INTEGER)
 }
 
-/** `raises` is true if the edit increases the SKU's quantity. */
-type SaleCheck = { readonly sku: Sku; readonly raises: boolean; readonly info: SkuInfo | null }
-
-/** Checks that a SKU whose quantity increases is for sale. @throws `not-found`, `not-for-sale` */
-export function checkForSale({ sku, raises, info }: SaleCheck): void {
-  if (!raises) return
+/**
+ * Checks that a SKU is for sale. `info` is its entry in the catalog.
+ * @throws `not-found`, `not-for-sale`
+ */
+export function checkForSale(sku: Sku, info: SkuInfo | null): void {
   if (info === null) throw new SoukError('not-found', `no variant has the SKU ${sku}`)
   if (info.status === 'active') return
   throw new SoukError('not-for-sale', `${info.title} is not for sale`, {

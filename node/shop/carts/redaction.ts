@@ -24,13 +24,11 @@ function needsRedaction(document: CartDocument): boolean {
 export class CartRedactor {
   readonly #context: CartContext
   readonly #store: CartStore
-  readonly #changed: (user: UserId) => void
   readonly #waiting = new Set<UserId>()
 
-  constructor(context: CartContext, store: CartStore, changed: (user: UserId) => void) {
+  constructor(context: CartContext, store: CartStore) {
     this.#context = context
     this.#store = store
-    this.#changed = changed
   }
 
   start(): void {
@@ -44,17 +42,20 @@ export class CartRedactor {
 
   async #redactWaiting(): Promise<void> {
     try {
-      for (const user of Array.from(this.#waiting)) await this.#store.withLock(user, () => this.#redact(user))
+      for (const user of Array.from(this.#waiting)) await this.#redact(user)
     } catch (error) {
       if (!isDiskFull(error)) throw error
     }
   }
 
   async #redact(user: UserId): Promise<void> {
-    const cart = this.#store.get(user)
-    const isNeeded = cart !== null && needsRedaction(cart.document)
-    if (isNeeded) await this.#store.updateLocked(user, (locked) => this.#store.compact(locked))
+    using _lock = await this.#store.lock(user)
+    const stored = this.#store.get(user)
+    if (stored !== null && needsRedaction(stored.document)) {
+      using transaction = this.#store.begin(user)
+      this.#store.compact(transaction.cart)
+      await transaction.commit()
+    }
     this.#waiting.delete(user)
-    if (isNeeded) this.#changed(user)
   }
 }

@@ -1,11 +1,13 @@
 import { CartDocument, computeHashAfterEdit, isIntact, newLineage, writerId } from '../../../crdt/cart.ts'
+import type { CartLine } from '../../../crdt/cart.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { CartContent, CartHead, CartRow } from './carts-table.ts'
 import { StoredCart, hasPersonalData } from './stored-cart.ts'
 import type { CartSources } from './stored-cart.ts'
 import type { CartContext } from './context.ts'
 import { SoukError } from '../../util/errors.ts'
-import { KeyedQueue } from '../../util/keyed-queue.ts'
+import { KeyedMutex } from '../../util/keyed-mutex.ts'
+import type { Lock } from '../../util/keyed-mutex.ts'
 import { LruMap } from '../../util/lru.ts'
 import { Emitter } from '../../util/emitter.ts'
 import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
@@ -26,16 +28,21 @@ const deliveredPerWriteMax = 500
 
 /** A change between two content hashes. `delta` is null if only the full state can convey it. */
 export type Change = { readonly before: string; readonly after: string; readonly delta: Uint8Array | null }
-/** The result of `CartStore.update`: the callback's value, and whether and how the cart changed. */
-export type UpdateResult<T> = { readonly value: T; readonly changed: boolean; readonly change: Change }
 
-type UpdateOptions = {
-  /** Compacts the document if it has grown enough. Only the home server sets this. */
-  mayCompact?: boolean
-  /** Runs in the transaction that writes the cart. */
-  alsoWrite?: (() => void) | undefined
+type CommitOptions = {
+  /** Runs in the SQLite transaction that writes the cart. */
+  readonly alsoWrite?: () => void
   /** The change can be rederived from the log, so it is written behind instead of awaited. */
-  isWriteBehind?: boolean
+  readonly isWriteBehind?: boolean
+  /** Set if the change came from a peer: the lines that it made visible. */
+  readonly merged?: readonly CartLine[]
+}
+
+/** Changes to one cart. Declare it with `using`: leaving the scope without `commit` rolls the changes back. */
+export type CartTransaction = Disposable & {
+  readonly cart: StoredCart
+  /** Stores what has changed in `cart.document`. Returns null if nothing has. */
+  commit(options?: CommitOptions): Promise<Change | null>
 }
 
 /** Stores this node's carts, with a lock per user and LRU caches of metadata and loaded documents. */
@@ -43,10 +50,10 @@ export class CartStore {
   readonly #context: CartContext
   readonly #commit: GroupCommit
   readonly #isHome: (user: UserId) => boolean
-  readonly #locks = new KeyedQueue<UserId>()
-  readonly #carts = new LruMap<UserId, StoredCart>(cartsInMemoryMax, (user) => this.#locks.has(user))
+  readonly #locks = new KeyedMutex<UserId>()
+  readonly #carts = new LruMap<UserId, StoredCart>(cartsInMemoryMax, (user) => this.#locks.isLocked(user))
   readonly #sources: CartSources = {
-    documents: new LruMap(openDocumentsMax, ({ user }) => this.#locks.has(user)),
+    documents: new LruMap(openDocumentsMax, ({ user }) => this.#locks.isLocked(user)),
     read: (cart) => this.#loadOrRepair(cart),
     writer: (user) => writerId(user, this.#context.life, this.#commit.failures + this.#discardCount),
   }
@@ -54,6 +61,8 @@ export class CartStore {
   readonly #dirtyAcks = new Map<UserId, CartHead['delivered']>()
   /** The write-behind buffer. Reads must prefer it to the database. */
   readonly #writeBehind = new Map<UserId, CartRow>()
+  /** Emitted after a change was stored. `merged` is set if it came from a peer. */
+  readonly changed = new Emitter<[user: UserId, merged: readonly CartLine[] | undefined]>()
   /** Emitted when a stored cart is corrupt and some or all of it was dropped. */
   readonly corrupted = new Emitter<[user: UserId]>()
 
@@ -101,13 +110,26 @@ export class CartStore {
     this.#carts.delete(user)
   }
 
-  /** Checks the tombstone, so that a request that waited for the lock can't recreate an erased user's cart. */
   #create(user: UserId): StoredCart {
-    if (this.#context.stores.local.revocations.isErased(user))
-      throw new SoukError('unauthorized', 'this account does not exist any more')
+    const document = this.read(user)
     const cart = this.#cache({ user, hash: '', editsSizeBytes: 0, delivered: {}, isUnfinished: false })
-    cart.document = this.#emptyDocument()
+    cart.document = document
     return cart
+  }
+
+  /** Returns the user's document, or an empty one. */
+  read(user: UserId): CartDocument {
+    const cart = this.get(user)
+    if (cart !== null) return cart.document
+    // A request that waited for the lock during an erasure must not recreate the cart.
+    this.checkNotErased(user)
+    return this.#emptyDocument()
+  }
+
+  /** @throws `unauthorized` if the user was erased */
+  checkNotErased(user: UserId): void {
+    if (this.#context.stores.local.revocations.isErased(user))
+      throw new SoukError('unauthorized', 'this account no longer exists')
   }
 
   #emptyDocument(): CartDocument {
@@ -166,66 +188,67 @@ export class CartStore {
     if (cart === null || content === null) return null
     const { state, edits, hash } = content
     if (edits.length === 0 && isIntact(state)) return { bytes: state, hash }
-    const { isLoaded: isOpen } = cart
+    const { isLoaded } = cart
     // The loaded document may include a change whose write is still in flight.
-    const isAhead = isOpen && cart.document.contentHash() !== hash
+    const isAhead = isLoaded && cart.document.contentHash() !== hash
     const document = isAhead ? this.load(state, edits) : cart.document
-    if (!isOpen) cart.unload()
+    if (!isLoaded) cart.unload()
     return { bytes: document.encode(), hash: document.contentHash() }
   }
 
-  /** Runs `task` under the user's cart lock. */
-  async withLock<T>(user: UserId, task: () => Promise<T> | T): Promise<T> {
-    return await this.#locks.run(user, async () => await task())
+  /** Acquires the lock of the user's cart. */
+  lock(user: UserId): Promise<Lock> {
+    return this.#locks.lock(user)
   }
 
-  /**
-   * Runs `work` on the user's cart under its lock, creating the cart if needed, and stores the changes. If `work` throws,
-   * nothing changes.
-   */
-  async update<T>(
-    user: UserId,
-    work: (cart: StoredCart) => T,
-    options: UpdateOptions = {},
-  ): Promise<UpdateResult<T>> {
-    return await this.#locks.run(user, () => this.updateLocked(user, work, options))
-  }
-
-  /** Like `update`, for a caller that is already inside `withLock`. */
-  async updateLocked<T>(
-    user: UserId,
-    work: (cart: StoredCart) => T,
-    options: UpdateOptions = {},
-  ): Promise<UpdateResult<T>> {
+  /** Begins a transaction on the user's cart, which is created if needed. The caller must hold its lock. */
+  begin(user: UserId, { mayCompact = false } = {}): CartTransaction {
     const cart = this.get(user) ?? this.#create(user)
     const { lineage } = cart.document
-    const before = cart.hash
-    try {
-      const value = work(cart)
-      // Compact only after an edit. Compaction must be replicated, so reads should not trigger it.
-      const isEdited = cart.document.contentHash() !== before
-      if (options.mayCompact === true && isEdited && cart.document.needsCompaction()) this.compact(cart)
-      const after = cart.document.contentHash()
-      const isSameLineage = cart.document.lineage === lineage
-      // Always drain the deltas, so that the next change does not include them.
-      const delta = cart.document.takeDelta()
-      const change = { before, after, delta: isSameLineage ? delta : null }
-      // Don't store a new cart that is still empty.
-      const changed = before === '' ? after !== emptyHash : after !== before || !isSameLineage
-      if (changed) await this.#persist(cart, change, options)
-      else if (options.alsoWrite !== undefined) await this.#commit.write(options.alsoWrite)
-      return { value, changed, change }
-    } catch (error) {
-      // The document may have unsaved changes, so the next operation must reload it.
-      this.#evict(user)
-      throw error
-    } finally {
-      if (cart.hash === '') this.#evict(user)
-      else if (!cart.isUnfinished && !this.#isHome(user)) cart.unload()
+    let isCommitted = false
+    return {
+      cart,
+      commit: async (options = {}) => {
+        // Compact only after an edit, because a compaction must be replicated.
+        if (mayCompact && cart.document.needsCompaction() && cart.document.contentHash() !== cart.hash)
+          this.compact(cart)
+        const change = await this.#save(cart, lineage, options)
+        isCommitted = true
+        return change
+      },
+      [Symbol.dispose]: () => {
+        if (!isCommitted) this.#evict(user)
+      },
     }
   }
 
-  /** Compacts the document, which drops completed intents. Call it only within `update`. */
+  /** Locks the user's cart and runs `edit` in a transaction. */
+  async update(user: UserId, edit: (cart: StoredCart) => void, options?: CommitOptions): Promise<void> {
+    using _lock = await this.lock(user)
+    using transaction = this.begin(user)
+    edit(transaction.cart)
+    await transaction.commit(options)
+  }
+
+  async #save(cart: StoredCart, lineageBefore: string, options: CommitOptions): Promise<Change | null> {
+    const { user, document, hash: before } = cart
+    const after = document.contentHash()
+    const isSameLineage = document.lineage === lineageBefore
+    // Always drain the deltas, so that the next change does not include them.
+    const delta = document.takeDelta()
+    const change = { before, after, delta: isSameLineage ? delta : null }
+    // Don't store a new cart that is still empty.
+    const isChanged = before === '' ? after !== emptyHash : after !== before || !isSameLineage
+    if (isChanged) await this.#persist(cart, change, options)
+    else if (options.alsoWrite !== undefined) await this.#commit.write(options.alsoWrite)
+    if (cart.hash === '') this.#evict(user)
+    else if (!cart.isUnfinished && !this.#isHome(user)) cart.unload()
+    if (!isChanged) return null
+    this.changed.emit(user, options.merged)
+    return change
+  }
+
+  /** Compacts the document, which drops completed intents. Call it only within a transaction. */
   compact(cart: StoredCart): void {
     const { clusterTime, random } = this.#context
     cart.document = cart.document.compact({
@@ -236,7 +259,7 @@ export class CartStore {
     })
   }
 
-  async #persist(cart: StoredCart, { before, after, delta }: Change, options: UpdateOptions): Promise<void> {
+  async #persist(cart: StoredCart, { before, after, delta }: Change, options: CommitOptions): Promise<void> {
     const { carts } = this.#context.stores.local
     const { user, document } = cart
     const isUnfinished =
@@ -292,22 +315,22 @@ export class CartStore {
    * fits the delta limit. Throws like `CartDocument.merge`.
    */
   async append(user: UserId, { before, after, delta }: Change & { delta: Uint8Array }): Promise<boolean> {
-    return await this.#locks.run(user, async () => {
-      const cart = this.get(user)
-      if (cart?.hash !== before || !this.#hasRoom(cart, delta)) return false
-      if (computeHashAfterEdit(before, delta) !== after) return false
-      try {
-        const { carts } = this.#context.stores.local
-        await this.#commit.write(() => carts.append(user, delta, after, cart.isUnfinished))
-      } catch (error) {
-        this.#evict(user)
-        throw error
-      }
-      cart.editsSizeBytes += delta.byteLength
-      cart.setHash(after)
-      cart.unload()
-      return true
-    })
+    using _lock = await this.lock(user)
+    const cart = this.get(user)
+    if (cart?.hash !== before || !this.#hasRoom(cart, delta)) return false
+    if (computeHashAfterEdit(before, delta) !== after) return false
+    try {
+      const { carts } = this.#context.stores.local
+      await this.#commit.write(() => carts.append(user, delta, after, cart.isUnfinished))
+    } catch (error) {
+      this.#evict(user)
+      throw error
+    }
+    cart.editsSizeBytes += delta.byteLength
+    cart.setHash(after)
+    cart.unload()
+    this.changed.emit(user, [])
+    return true
   }
 
   /** Records that members have the content `hash`, if it is current. `flushAcks` persists this. */
@@ -352,28 +375,17 @@ export class CartStore {
 
   /** Deletes the local data of an erased user. */
   async erase(user: UserId): Promise<void> {
-    await this.#locks.run(user, () => this.#remove(user, () => this.#context.stores.local.eraseUser(user)))
+    using _lock = await this.lock(user)
+    await this.#remove(user, () => this.#context.stores.local.eraseUser(user))
   }
 
-  /** Deletes the cart if its content hash is still `hash`. Returns false if it has changed. */
-  async deleteIfUnchanged(user: UserId, hash: string): Promise<boolean> {
-    return await this.#locks.run(user, async () => {
-      const cart = this.get(user)
-      if (cart === null) return true
-      if (cart.hash !== hash) return false
-      await this.#delete(user)
-      return true
-    })
-  }
-
-  /** Deletes the cart of an expired guest. */
-  async discard(user: UserId): Promise<void> {
-    await this.#locks.run(user, () => this.#delete(user))
-  }
-
-  async #delete(user: UserId): Promise<void> {
+  /** Deletes the cart. With `hash`, returns false instead if the cart has other content by now. */
+  async discard(user: UserId, hash?: string): Promise<boolean> {
+    using _lock = await this.lock(user)
+    if (hash !== undefined && this.get(user)?.hash !== hash) return this.get(user) === null
     await this.#remove(user, () => this.#context.stores.local.carts.delete(user))
     this.#discardCount += 1
+    return true
   }
 
   async #remove(user: UserId, work: () => void): Promise<void> {

@@ -34,11 +34,6 @@ function withPreviousPrice(item: CartItemView, agreed: number | undefined): Cart
   return agreed === undefined || agreed === item.unitPrice ? item : { ...item, previousPrice: agreed }
 }
 
-/** Marks the view as incomplete unless the cart was also complete at the time of the edit. */
-export function withCompleteness(wasComplete: boolean, view: CartView): CartView {
-  return { ...view, complete: view.complete && wasComplete }
-}
-
 /** Builds priced cart views from this node's catalog. */
 export class CartViewBuilder {
   readonly #context: CartContext

@@ -50,14 +50,13 @@ type CheckoutInput = {
   readonly nowMs: number
 }
 
-/** An intent to propose. `evidence` is the part for which this node expects a refusal, or null. */
-export type Proposal = { readonly intent: OrderIntent; readonly evidence: OrderIntent | null }
-
-type CheckoutResult =
-  /** `isRefusal`: the log is expected to refuse the intent, unless it already has this order. */
-  | ({ readonly kind: 'intent'; readonly isRefusal: boolean } & Proposal)
-  /** The cart differs from what was shown, but this replica may be missing entries, so no verdict is possible. */
-  | { readonly kind: 'incomplete' }
+type Proposal = {
+  readonly intent: OrderIntent
+  /** The part of the intent for which this node expects a refusal, or null. */
+  readonly evidence: OrderIntent | null
+  /** The cart rules the order out, so the log will refuse it unless it already has it. */
+  readonly isRefusal: boolean
+}
 
 type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'lines' | 'tags' | 'dots' | 'verdict'>
 type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesShown: boolean }
@@ -89,8 +88,8 @@ function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }
 
 function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
   const { lines, tags, dots } = document.checkout()
-  const { matchesShown: isShown, ...seen } = priceAsShown(lines, input)
-  if (isShown || (lines.length > 0 && input.request.hash === '*'))
+  const { matchesShown, ...seen } = priceAsShown(lines, input)
+  if (matchesShown || (lines.length > 0 && input.request.hash === '*'))
     return { ...seen, tags, dots, verdict: 'agreed' }
   return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
 }
@@ -98,18 +97,21 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 /** Finds an earlier order of exactly the shown cart, so that the log can refuse this one as `already-sold`. */
 function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
   for (const { lines, tags, dots } of document.ordered()) {
-    const { matchesShown: isShown, ...seen } = priceAsShown(lines, input)
-    if (isShown) return { ...seen, tags, dots, verdict: 'agreed' }
+    const { matchesShown, ...seen } = priceAsShown(lines, input)
+    if (matchesShown) return { ...seen, tags, dots, verdict: 'agreed' }
   }
   return null
 }
 
-/** Creates the order intent for a cart, without changing the cart. @throws `too-large` if it exceeds an order's limits */
-export function createIntent(document: CartDocument, input: CheckoutInput): CheckoutResult {
+/**
+ * Creates the order intent for a cart. Returns null if the cart differs from what was shown but may be missing entries.
+ * @throws `too-large` if it exceeds an order's limits
+ */
+export function createIntent(document: CartDocument, input: CheckoutInput): Proposal | null {
   const { user, id, request, catalog, currency, nowMs } = input
   const now = snapshotCart(document, input)
   const sold = now.verdict === 'agreed' ? null : findSoldCart(document, input)
-  if (now.verdict !== 'agreed' && sold === null && !input.complete) return { kind: 'incomplete' }
+  if (now.verdict !== 'agreed' && sold === null && !input.complete) return null
   const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
   if (verdict === 'agreed' && cartTotal(lines) === Number.MAX_SAFE_INTEGER)
     throw new SoukError('too-large', 'the total of this cart is more than can be counted exactly')
@@ -130,10 +132,9 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Chec
   // Validate before proposing: a log entry that does not parse would stop every voter.
   if (!intent.success) throw new SoukError('too-large', 'this cart is too large for one order')
   const whole = intent.data as OrderIntent
-  if (verdict !== 'agreed')
-    return { kind: 'intent', intent: stripIntent(whole), evidence: null, isRefusal: true }
+  if (verdict !== 'agreed') return { intent: stripIntent(whole), evidence: null, isRefusal: true }
   const evidence = findEvidence(whole, catalog.products, sold !== null)
-  return { kind: 'intent', intent: whole, evidence, isRefusal: sold !== null }
+  return { intent: whole, evidence, isRefusal: sold !== null }
 }
 
 /** Validates an intent that was read from a cart. Returns null if it must not be proposed. */

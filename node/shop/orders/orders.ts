@@ -1,7 +1,8 @@
-import type { CartService, LockedCart } from '../carts/carts.ts'
+import type { CartService } from '../carts/carts.ts'
+import type { Change } from '../carts/store.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import { OrderOutcomePuller } from './outcome-puller.ts'
-import type { CartDocument, OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/cart.ts'
 import { orderRecordSchema } from './order.ts'
 import type {
   OrderRecord,
@@ -18,8 +19,7 @@ import { SoukError, rethrowAfterSideEffect, isSoukError } from '../../util/error
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { isDiskFull } from '../../core/sqlite/disk-full.ts'
-import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
-import { proposeOrder, classifyProposeError } from './propose.ts'
+import { proposeOrder } from './propose.ts'
 import type { OrderResult } from './propose.ts'
 import { Outbox } from './outbox.ts'
 import {
@@ -32,7 +32,6 @@ import {
   pendingOrder,
   withContact,
 } from './checkout.ts'
-import type { Proposal } from './checkout.ts'
 import { trimRefusedIntent } from './refusals.ts'
 import { OrderSubscriptions } from './subscriptions.ts'
 import { OrderReads } from './reads.ts'
@@ -51,43 +50,23 @@ const lockedProposeTimeoutMs = 500
 /** A refusal holds no lock, so it can wait as long as a linearizable read. */
 const refusalTimeoutMs = 2_000
 
-type OrderCarts = Pick<CartService, 'flush' | 'hold' | 'peek' | 'settle' | 'undecided' | 'view'>
-type OrderHomes = Pick<Homes, 'record' | 'serverSet'> & {
-  readonly commit: Pick<GroupCommit, 'writeLater'>
-}
-
 declare module '../../core/cluster/user-events.ts' {
   interface UserEvents {
     order: OrderRecord
   }
 }
 
-type Checkout = { readonly user: UserId; readonly id: OrderId; readonly request: OrderRequest }
-
-type Inspection =
-  /** The cart matches what the shopper agreed to, and is not known to be sold. */
-  | ({ readonly kind: 'agreed' } & Proposal)
-  /** The log is expected to refuse the intent, unless it already has an order for this key. */
-  | ({ readonly kind: 'refusal' } & Proposal)
-  /** The replica is too incomplete to justify a refusal. The log may already have an order for this key. */
-  | { readonly kind: 'incomplete' }
-  /** The cart already has a pending intent for this key. */
-  | { readonly kind: 'frozen'; readonly intents: readonly OrderIntent[] }
-type Step =
-  | Exclude<Inspection, { kind: 'agreed' }>
-  | { readonly kind: 'decided'; readonly order: OrderRecord }
-
 /** Places, reads and changes orders. Any error but `outcome-unknown` means that nothing was or will be ordered. */
 export class OrderService {
   readonly #context: OrderContext
-  readonly #carts: OrderCarts
+  readonly #carts: CartService
   readonly #outbox: Outbox
   readonly #reads: OrderReads
   readonly #subscriptions: OrderSubscriptions
   readonly #outcomePuller: OrderOutcomePuller
   readonly #notifiedRevisions = new LruMap<OrderId, number>(notifiedOrdersMax)
 
-  constructor(context: OrderContext, carts: OrderCarts, homes: OrderHomes) {
+  constructor(context: OrderContext, carts: CartService, homes: Homes) {
     this.#context = context
     this.#carts = carts
     this.#outbox = new Outbox(context, carts, homes.commit, {
@@ -105,7 +84,7 @@ export class OrderService {
     context.announcer.heard.on((message) =>
       this.#outcomePuller.catchUpTo(ordersAnnouncement.read(message).ordersIndex),
     )
-    carts.undecided.on((intent) => this.#onPendingIntent(intent))
+    carts.intentPending.on((intent) => this.#onPendingIntent(intent))
   }
 
   start(): void {
@@ -164,7 +143,7 @@ export class OrderService {
   #pendingIntents(user: UserId): OrderIntent[] {
     // After a login the cart also holds the guest's intents, which now belong to the account.
     const inCart = (this.#carts.peek(user)?.pendingIntents() ?? [])
-      .flatMap(keepIfValid)
+      .flatMap((intent) => validateIntent(intent) ?? [])
       .map((intent) => ({ ...intent, user }))
     return [
       ...new Map([...inCart, ...this.#outbox.pendingIntents(user)].map((one) => [one.id, one])).values(),
@@ -176,7 +155,7 @@ export class OrderService {
    * @throws `key-reused`, `too-large`, `no-home`, `no-primary`, `overloaded`, `outcome-unknown`
    */
   async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
-    const found = await this.#place({ user, id: computeOrderId(user, request.key), request })
+    const found = await this.#checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
     // Flush, or a crash could bring the sold entries back. A full disk does not fail the order.
     await this.#carts.flush(user).catch((error: unknown) => {
@@ -189,122 +168,119 @@ export class OrderService {
     return { order, cart: await this.#carts.view(user) }
   }
 
-  async #place(checkout: Checkout): Promise<OrderRecord> {
-    const { user, id, request } = checkout
-    const untilMs = this.#context.clock.monotonicMs() + this.#context.nodeConfig.orderWaitMs
+  /** Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`. */
+  async #checkOut(user: UserId, request: OrderRequest): Promise<OrderRecord> {
+    const { clock, nodeConfig, stores } = this.#context
+    const id = computeOrderId(user, request.key)
+    const deadlineMs = clock.monotonicMs() + nodeConfig.orderWaitMs
     const tracked = this.#outbox.getIntents(id)
-    const step: Step =
-      tracked === null
-        ? await this.#carts.hold(user, (cart) => this.#checkOutLocked(cart, checkout))
-        : { kind: 'frozen', intents: tracked }
-    switch (step.kind) {
-      case 'decided':
-        return step.order
+    if (tracked !== null) return await this.#awaitOutbox(tracked, request, deadlineMs)
+
+    // 1. Lock the cart. It may hold the intent of an earlier attempt, perhaps from another home server.
+    using lock = await this.#carts.lock(user)
+    const document = this.#carts.read(user)
+    const pending = document.pendingIntents().filter((intent) => intent.id === id)
+    if (pending.length > 0) {
+      lock.release()
+      return await this.#awaitOutbox(pending, request, deadlineMs)
+    }
+
+    // 2. Compare the cart with what the shopper agreed to.
+    const currency = stores.shop.members.currency() ?? initialCurrency(nodeConfig.currency).code
+    const complete = this.#carts.isComplete(user)
+    const input = { user, id, request, complete, catalog: stores.shop, currency, nowMs: clock.wallMs() }
+    const proposal = createIntent(document, input)
+    if (
+      proposal === null ||
+      proposal.isRefusal ||
+      document.getOutcome(id) !== null ||
+      document.hasSoldTo(id)
+    ) {
+      lock.release()
       // Read first: this may be the retry of an order that was placed before the cart changed.
-      case 'refusal':
-        return (
-          (await this.#reads.getCommitted(id)) ??
-          (await proposeOrder(this.#context, step.intent, refusalTimeoutMs, step.evidence)).order
-        )
-      case 'incomplete':
-        return (await this.#reads.getCommitted(id)) ?? throwIncomplete()
-      case 'frozen':
-        return await this.#awaitResult(id, step.intents.flatMap(keepIfValid), request, untilMs)
-      default: {
-        const never: never = step
-        throw new Error(`unknown step ${String(never)}`)
-      }
+      const committed = await this.#reads.getCommitted(id)
+      if (committed !== null) return committed
+      if (proposal === null) throw incompleteCart()
+      return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order
     }
-  }
 
-  /** Proposes the order under the cart's lock. If that times out, reserves the entries and leaves it to the outbox. */
-  async #checkOutLocked(cart: LockedCart, checkout: Checkout): Promise<Step> {
-    const inspection = await cart.edit((document, { complete }) =>
-      this.#inspect(document, complete, checkout),
-    )
-    if (inspection.kind !== 'agreed') return inspection
-    const { intent, evidence } = inspection
-    const { orderWaitMs } = this.#context.nodeConfig
+    // 3. Propose the order under the lock. If it does not commit in time, reserve its entries and leave it to the outbox.
+    const { intent, evidence } = proposal
+    const timeoutMs = Math.min(lockedProposeTimeoutMs, nodeConfig.orderWaitMs)
+    let result: OrderResult
     try {
-      const { order, tags } = await proposeOrder(
-        this.#context,
-        intent,
-        Math.min(lockedProposeTimeoutMs, orderWaitMs),
-        evidence,
-      )
-      await this.#recordResult(cart, intent, { order, tags })
-      return { kind: 'decided', order }
+      result = await proposeOrder(this.#context, intent, timeoutMs, evidence)
     } catch (error) {
-      const reason = classifyProposeError(error)
-      if (reason === 'refused') throw error
-      await this.#reserve(cart, intent).catch((failure: unknown) => {
-        if (reason === 'unreachable') throw failure
-        rethrowAfterSideEffect('the order was sent to the log', failure)
-      })
-      return { kind: 'frozen', intents: [intent] }
+      const reservation = await this.#reserve(intent, error)
+      lock.release()
+      if (reservation !== null) await this.#carts.replicate(user, reservation)
+      return await this.#awaitOutbox([intent], request, deadlineMs)
     }
+
+    // 4. Record the outcome in the cart.
+    const change = await this.#recordResult(intent, result)
+    lock.release()
+    if (change !== null) await this.#carts.replicate(user, change)
+    return result.order
   }
 
-  /** Records the result in the cart. A failure is only logged, because the outcome puller will catch up. */
-  async #recordResult(cart: LockedCart, intent: OrderIntent, { order, tags }: OrderResult): Promise<void> {
+  /**
+   * Records the result in the locked cart, and returns the change to replicate, if any. A failure is only logged, because
+   * the outcome puller will catch up.
+   */
+  async #recordResult(intent: OrderIntent, { order, tags }: OrderResult): Promise<Change | null> {
     const outcome = toOrderOutcome(order, tags)
     try {
-      if (outcome.status !== 'refused') return await cart.applyOrderOutcome(order.id, outcome)
-      // Store the refused lines, so that the cart can show their previous prices.
-      await cart.edit((document) => {
-        document.addIntent(trimRefusedIntent(intent, order))
-        // In the same edit, or a replica could see the intent alone and reserve its entries.
-        document.recordOutcome(order.id, outcome)
-      })
+      if (outcome.status === 'refused') {
+        // Keep the refused lines, so that the cart can show their previous prices.
+        using transaction = this.#carts.begin(intent.user)
+        transaction.cart.document.addIntent(trimRefusedIntent(intent, order))
+        transaction.cart.document.recordOutcome(order.id, outcome)
+        return await transaction.commit()
+      }
+      await this.#carts.applyOutcomeLocked(intent.user, order.id, outcome)
     } catch (error) {
       const { logger } = this.#context
-      logger.warn({ order: order.id, reason: String(error) }, 'a cart could not take in its order yet')
+      logger.warn({ order: order.id, reason: String(error) }, 'failed to record an order outcome in its cart')
+    }
+    return null
+  }
+
+  /**
+   * Atomically records the intent in the locked cart and in the outbox, after its proposal failed with `cause`.
+   * @throws `cause` if the log rejected the proposal
+   */
+  async #reserve(intent: OrderIntent, cause: unknown): Promise<Change | null> {
+    const mayCommit = !isSoukError(cause) || cause.code === 'outcome-unknown'
+    if (!mayCommit && cause.code !== 'no-primary' && cause.code !== 'disk-full') throw cause
+    const { id, user, createdAtMs } = intent
+    const { outbox } = this.#context.stores.local
+    try {
+      this.#outbox.checkCapacity()
+      using transaction = this.#carts.begin(user)
+      transaction.cart.document.addIntent(intent)
+      return await transaction.commit({
+        alsoWrite: () => outbox.put({ order: id, user, intent, createdAtMs }),
+      })
+    } catch (error) {
+      if (mayCommit) rethrowAfterSideEffect('the order was sent to the log', error)
+      throw error
     }
   }
 
-  /** Atomically records the intent in the cart and in the outbox. If it throws, neither has changed. */
-  async #reserve(cart: LockedCart, intent: OrderIntent): Promise<void> {
-    const { id, user, createdAtMs } = intent
-    const { outbox } = this.#context.stores.local
-    this.#outbox.checkCapacity()
-    await cart.edit(
-      (document) => document.addIntent(intent),
-      () => outbox.put({ order: id, user, intent, createdAtMs }),
-    )
-  }
-
-  /** Waits for the outbox to commit the order. Returns it as `pending` if the deadline passes first. */
-  async #awaitResult(
-    id: OrderId,
-    intents: readonly OrderIntent[],
+  /** Hands the intents of one order to the outbox and waits for the result. Returns it as `pending` at the deadline. */
+  async #awaitOutbox(
+    candidates: readonly OrderIntent[],
     request: OrderRequest,
-    untilMs: number,
+    deadlineMs: number,
   ): Promise<OrderRecord> {
+    const intents = candidates.flatMap((intent) => validateIntent(intent) ?? [])
     const [first] = intents
-    if (first === undefined) throw new SoukError('internal', 'the intent in this cart can’t be an order')
+    if (first === undefined) throw new SoukError('internal', 'the cart holds an invalid order intent')
     for (const intent of intents) this.#outbox.track(intent)
     if (!intents.some(({ bodyHash }) => isSameRequest(bodyHash, request))) throw keyReused()
-    const leftMs = Math.max(0, untilMs - this.#context.clock.monotonicMs())
-    return (await this.#outbox.wait(id, leftMs)) ?? pendingOrder(first)
-  }
-
-  #inspect(document: CartDocument, complete: boolean, { user, id, request }: Checkout): Inspection {
-    const known = document.intents().filter((intent) => intent.id === id)
-    const isDecided = document.getOutcome(id) !== null
-    if (known.length > 0 && !isDecided) return { kind: 'frozen', intents: known }
-    const { shop } = this.#context.stores
-    const result = createIntent(document, {
-      user,
-      id,
-      request,
-      complete,
-      catalog: shop,
-      currency: shop.members.currency() ?? initialCurrency(this.#context.nodeConfig.currency).code,
-      nowMs: this.#context.clock.wallMs(),
-    })
-    if (result.kind === 'incomplete') return result
-    const isRetry = isDecided || document.hasSoldTo(id)
-    return { ...result, kind: result.isRefusal || isRetry ? 'refusal' : 'agreed' }
+    const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs())
+    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first)
   }
 
   /** Returns sales since an hour such as `2026-12-24T08`, for at most two months. @throws `no-primary` */
@@ -369,12 +345,7 @@ export class OrderService {
   }
 }
 
-function throwIncomplete(): never {
+function incompleteCart(): SoukError {
   const why = 'not all of the cart is known at this node yet; nothing was ordered'
-  throw new SoukError('no-home', why, {}, { retryAfterSeconds: 1 })
-}
-
-function keepIfValid(intent: OrderIntent): OrderIntent[] {
-  const checked = validateIntent(intent)
-  return checked === null ? [] : [checked]
+  return new SoukError('no-home', why, {}, { retryAfterSeconds: 1 })
 }

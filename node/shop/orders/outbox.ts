@@ -40,7 +40,7 @@ type OutboxHooks = {
 /** A transactional outbox: proposes each pending order, with backoff, until it commits, then updates its cart. */
 export class Outbox {
   readonly #context: OrderContext
-  readonly #carts: Pick<CartService, 'settle'>
+  readonly #carts: CartService
   readonly #commit: Pick<GroupCommit, 'writeLater'>
   readonly #hooks: OutboxHooks
   readonly #tasks = new Map<OrderId, Task>()
@@ -49,7 +49,7 @@ export class Outbox {
 
   constructor(
     context: OrderContext,
-    carts: Pick<CartService, 'settle'>,
+    carts: CartService,
     commit: Pick<GroupCommit, 'writeLater'>,
     hooks: OutboxHooks,
   ) {
@@ -208,7 +208,7 @@ export class Outbox {
     const { result: decision, order } = task
     assert(decision !== null, 'only what is decided is settled')
     try {
-      await this.#carts.settle(task.user, order, toOrderOutcome(decision.order, decision.tags))
+      await this.#carts.applyOrderOutcome(task.user, order, toOrderOutcome(decision.order, decision.tags))
     } finally {
       // The order is committed even if updating the cart failed.
       for (const wake of task.waiters) wake(decision.order)

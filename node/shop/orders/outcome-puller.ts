@@ -25,7 +25,7 @@ type Page = ResponseOf<typeof orderOutcomesRpc>
 /** Pulls order outcomes and applies them to the local carts. Every member does so, independently of the home server. */
 export class OrderOutcomePuller {
   readonly #context: OrderContext
-  readonly #carts: Pick<CartService, 'settle'>
+  readonly #carts: CartService
   readonly #commit: Pick<GroupCommit, 'writeLater'>
   readonly #onApplied: (notices: readonly OrderUpdate[]) => void
   readonly #puller: ChangePuller<Page>
@@ -33,7 +33,7 @@ export class OrderOutcomePuller {
   /** Calls `onApplied` for each page after its outcomes are in the carts. */
   constructor(
     context: OrderContext,
-    carts: Pick<CartService, 'settle'>,
+    carts: CartService,
     commit: Pick<GroupCommit, 'writeLater'>,
     onApplied: (notices: readonly OrderUpdate[]) => void,
   ) {
@@ -81,7 +81,7 @@ export class OrderOutcomePuller {
   async #applyOutcome(notice: Page['items'][number]): Promise<void> {
     const { user, order, tags } = notice
     try {
-      await this.#carts.settle(user, order, toOrderOutcome(notice, tags))
+      await this.#carts.applyOrderOutcome(user, order, toOrderOutcome(notice, tags))
     } catch (error) {
       if (!isSoukError(error)) throw error
       const { code, message: reason } = error

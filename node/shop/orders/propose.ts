@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { isSoukError } from '../../util/errors.ts'
 import { compiled, tagSchema } from '../../util/id-schemas.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
 import type { OrderContext } from './context.ts'
@@ -41,10 +40,4 @@ export async function proposeOrder(
 function parseResult(value: unknown): OrderResult {
   const { tags, ...order } = compiled(placeResultSchema).parse(value)
   return { order: order as OrderRecord, tags }
-}
-
-/** Classifies a failed proposal: it may have committed, did not reach the log, or was rejected. */
-export function classifyProposeError(error: unknown): 'unknown' | 'unreachable' | 'refused' {
-  if (!isSoukError(error) || error.code === 'outcome-unknown') return 'unknown'
-  return error.code === 'no-primary' || error.code === 'disk-full' ? 'unreachable' : 'refused'
 }

@@ -186,7 +186,7 @@ export const cartMutants: readonly Mutant[] = [
     scenario: replicaMissesCompaction,
     violation: /P6: .* 1 of SKU-0, at most 0 can be there/,
     apply: () =>
-      mutate(compaction, 'rebaseFacts', (compact, operations, options) => {
+      mutate(compaction, 'createCompactedOperations', (compact, operations, options) => {
         const emptySummary = summaryOperation(options.lineage, {
           seen: new Map(),
           live: new Set(),

@@ -50,6 +50,6 @@ export const securityMutants: readonly Mutant[] = [
     name: 'a node does not store that all sessions of an account are revoked',
     scenario: logOutEverywhere,
     violation: /P10: n\d takes session-1, which is over/,
-    apply: () => mutate(RevocationTable.prototype, 'endBefore', () => undefined),
+    apply: () => mutate(RevocationTable.prototype, 'revokeBefore', () => undefined),
   },
 ]

@@ -269,7 +269,7 @@ export class CartAntiEntropy {
     const waiting = this.#backlog.get(user)
     if (cart === null || waiting === undefined) return
     if (this.#plan(cart) === 'forget') {
-      if (await this.#store.deleteIfUnchanged(user, cart.hash)) await this.#homes.assignments.forget(user)
+      if (await this.#store.discard(user, cart.hash)) await this.#homes.assignments.forget(user)
       this.check(user, 'answer')
       return
     }

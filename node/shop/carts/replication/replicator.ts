@@ -5,7 +5,7 @@ import type { CartAck, CartItem } from '../messages.ts'
 import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
 import type { CartContext } from '../context.ts'
-import type { CartLine } from '../../../../crdt/cart.ts'
+import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
 import type { CartStore, Change } from '../store.ts'
@@ -14,29 +14,20 @@ import type { Homes } from '../../../core/homes/homes.ts'
 /** How long a change waits for acks. After that the response reports how many it got. */
 const pushTimeoutMs = 1_000
 
-const unchanged = { kind: 'merged', additions: [] } as const
-
-type ReplicatorHooks = {
-  /** Called after a peer's update changed the cart. `additions` are the newly visible lines. */
-  merged(user: UserId, additions: readonly CartLine[]): void
-  /** Called after the record of which members have the cart was updated. */
-  delivered(user: UserId): void
-}
-
 /** Replicates carts to the other members of their server sets, and merges the replicas that they send. */
 export class CartReplicator {
   readonly #context: CartContext
   readonly #homes: Homes
   readonly #store: CartStore
-  readonly #hooks: ReplicatorHooks
+  /** Emitted after the record of which members have a cart was updated. */
+  readonly acknowledged = new Emitter<[user: UserId]>()
   /** Per member, the deltas of this event loop tick, which are sent as one batch. */
   readonly #outgoing = new Map<MemberId, { readonly items: CartItem[]; readonly acks: Promise<CartAck[]> }>()
 
-  constructor(context: CartContext, homes: Homes, store: CartStore, hooks: ReplicatorHooks) {
+  constructor(context: CartContext, homes: Homes, store: CartStore) {
     this.#context = context
     this.#homes = homes
     this.#store = store
-    this.#hooks = hooks
     context.rpc.handle(cartPushRpc, (from, request) => this.#handlePush(from, request))
     context.rpc.handle(cartPullRpc, (from, request) => this.#handlePull(from, request))
   }
@@ -163,7 +154,7 @@ export class CartReplicator {
       if (hash === undefined || member === this.#context.selfId) continue
       if (needFull) this.#store.revokeAck(user, member, hash)
       else this.#store.recordAck(user, [member], hash)
-      this.#hooks.delivered(user)
+      this.acknowledged.emit(user)
     }
   }
 
@@ -197,7 +188,7 @@ export class CartReplicator {
       const [sender] = holders
       const own = this.#store.get(user)?.hash
       if (sender !== undefined && own !== undefined && own !== hash) this.#store.revokeAck(user, sender, own)
-      this.#hooks.delivered(user)
+      this.acknowledged.emit(user)
       return { user, member: selfId, needFull }
     } catch (error) {
       if (!isSoukError(error)) throw error
@@ -221,19 +212,14 @@ export class CartReplicator {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
     // Secondaries append the delta without loading the document. The home server merges, to report added items.
-    if (before !== null && !this.#homes.isHome(user)) {
-      const change = { before, after: hash, delta: update }
-      if (await this.#store.append(user, change)) {
-        this.#hooks.merged(user, [])
-        return false
-      }
-    }
-    const { value: merge, changed } = await this.#store.update(user, ({ document }) =>
-      document.isUpToDate(hash, update) ? unchanged : document.merge(update),
-    )
-    if (merge.kind === 'need-full') return true
-    if (changed) this.#hooks.merged(user, merge.additions)
-    return false
+    const mayAppend = before !== null && !this.#homes.isHome(user)
+    if (mayAppend && (await this.#store.append(user, { before, after: hash, delta: update }))) return false
+    using _lock = await this.#store.lock(user)
+    using transaction = this.#store.begin(user)
+    const { document } = transaction.cart
+    const result = document.isUpToDate(hash, update) ? null : document.merge(update)
+    await transaction.commit({ merged: result?.kind === 'merged' ? result.additions : [] })
+    return result?.kind === 'need-full'
   }
 
   /** Returns the local replica, but only to the user's home server or a member of the server set. */

@@ -377,7 +377,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
       true,
     ])
     // A lower index that arrives later does not undo the revocation.
-    for (const index of [60, 50]) again.revocations.endBefore(otherUser, index)
+    for (const index of [60, 50]) again.revocations.revokeBefore(otherUser, index)
     expect([isOver('x', otherUser, 59), isOver('x', otherUser, 60)]).toEqual([true, false])
   })
 

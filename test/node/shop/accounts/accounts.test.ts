@@ -224,7 +224,7 @@ describe('a guest’s cart', () => {
     const cluster = await startCluster({ nodes: 1 })
     cluster.setLogTime(0)
     const { api, parts } = cluster.host('n1')
-    const absorbs = vi.spyOn(parts.carts, 'absorbGuest').mockResolvedValue()
+    const absorbs = vi.spyOn(parts.carts, 'mergeGuest').mockResolvedValue()
     return { cluster, users: api.users, absorbs }
   }
 

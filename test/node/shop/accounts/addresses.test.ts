@@ -124,7 +124,7 @@ test('an account sees its guest’s pending order, which still gets placed', asy
   await customer.add()
   customer.loseVoters()
   const { order } = await customer.place('key-1')
-  await cluster.run(home.parts.carts.absorbGuest(customer.user, own))
+  await cluster.run(home.parts.carts.mergeGuest(customer.user, own))
   const found = await cluster.run(home.api.orders.get(order.id, own))
   expect(found.order).toMatchObject({ status: 'pending', user: own })
   customer.regainVoters()

@@ -243,7 +243,11 @@ describe('a changed price', () => {
       )
     const refuse = async (home: Host, digit: string, reason: string): Promise<void> =>
       await cluster.run(
-        home.parts.carts.settle(user, toOrderId(digit), { status: 'refused', reason, soldTags: {} }),
+        home.parts.carts.applyOrderOutcome(user, toOrderId(digit), {
+          status: 'refused',
+          reason,
+          soldTags: {},
+        }),
       )
     const remark = async (home: Host): Promise<number | undefined> =>
       (await cluster.run(home.parts.carts.view(user))).items[0]?.previousPrice
@@ -267,7 +271,9 @@ describe('a changed price', () => {
     expect(await remark(next)).toBe(800)
     await freeze(next, '5', 1_000, 5)
     const tags = next.parts.carts.peek(user)?.pendingIntents()[0]?.tags ?? []
-    await cluster.run(next.parts.carts.settle(user, toOrderId('5'), { status: 'placed', tags: [...tags] }))
+    await cluster.run(
+      next.parts.carts.applyOrderOutcome(user, toOrderId('5'), { status: 'placed', tags: [...tags] }),
+    )
     await cluster.add(user, next)
     expect(await remark(next)).toBeUndefined()
   })

@@ -293,8 +293,8 @@ describe('guests', () => {
     const account = cluster.account()
     const { home: guestHome } = await cluster.add(guest, cluster.host('n3'), 2)
     await cluster.add(account, cluster.host('n4'), 1)
-    await cluster.run(cluster.host('n5').parts.carts.absorbGuest(guest, account))
-    await cluster.run(cluster.host('n2').parts.carts.absorbGuest(guest, account))
+    await cluster.run(cluster.host('n5').parts.carts.mergeGuest(guest, account))
+    await cluster.run(cluster.host('n2').parts.carts.mergeGuest(guest, account))
     const home = await cluster.findHome(account, cluster.host('n1'))
     expect((await cluster.run(home.parts.carts.view(account))).total).toBe(3_000)
     expect(guestHome.parts.carts.peek(guest)?.forwardedTo).toBe(account)
@@ -312,7 +312,7 @@ describe('guests', () => {
       account = cluster.account()
     await cluster.add(account, cluster.host('n3'), 1)
     for (const name of ['n1', 'n2']) cluster.host(name).kill()
-    const merging = cluster.run(cluster.host('n5').parts.carts.absorbGuest(guest, account))
+    const merging = cluster.run(cluster.host('n5').parts.carts.mergeGuest(guest, account))
     await expect(merging).rejects.toMatchObject({ code: 'no-home' })
     const home = await cluster.findHome(account, cluster.host('n6'))
     // The account's home server knows that a merge is pending.
@@ -342,7 +342,7 @@ describe('guests', () => {
     for (const other of others) other.start()
     const account = cluster.account()
     const at = others[0] as Host
-    await cluster.run(at.parts.carts.absorbGuest(guest, account))
+    await cluster.run(at.parts.carts.mergeGuest(guest, account))
     first.start()
     const total = (): number => {
       const views = cluster.hosts.flatMap((node) =>

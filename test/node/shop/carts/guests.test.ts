@@ -40,14 +40,14 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
   const [guest, account] = ['g1-1' as UserId, 'a1' as UserId]
   const late = Buffer.from('what the guestâ€™s home lacks')
   const cart = { user: guest, hash: 'new', document: { forwardedTo: account, encode: () => late } }
-  const asked: object[] = []
+  const requests: object[] = []
   const context = {
     clock: new SimClock(scheduler),
     logger: { error: () => undefined, debug: () => undefined },
     rpc: {
-      answer: () => undefined,
-      ask: async (to: string, request: object) => {
-        asked.push({ to, ...request })
+      handle: () => undefined,
+      request: async (to: string, { kind }: { kind: string }, body: object) => {
+        requests.push({ to, kind, ...body })
         return { bytes: null }
       },
     },
@@ -56,12 +56,15 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
     nodeConfig: { guestCartDays: 30 },
     counters: { add: () => undefined },
   } as unknown as CartContext
-  const homes = { looksAfter: () => true, find: async () => ({ home: 'accounts-home' }) } as unknown as Homes
-  const shelf = { get: () => cart } as unknown as CartStore
-  const guests = new GuestMerger(context, homes, shelf, {} as never)
+  const homes = {
+    isResponsibleFor: () => true,
+    find: async () => ({ home: 'accounts-home' }),
+  } as unknown as Homes
+  const store = { get: () => cart } as unknown as CartStore
+  const guests = new GuestMerger(context, homes, store, {} as never)
   guests.start()
   guests.check(cart as unknown as StoredCart)
   await scheduler.runFor(3_000)
   const copy = late.toString('base64')
-  expect(asked).toEqual([{ to: 'accounts-home', kind: 'guest-merge', guest, account, copy }])
+  expect(requests).toEqual([{ to: 'accounts-home', kind: 'guest-merge', guest, account, copy }])
 })

@@ -11,7 +11,11 @@ import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 test('many large concurrent edits are split into messages that fit a frame', async () => {
   const scheduler = new Scheduler()
   const messages: (readonly CartItem[])[] = []
-  const ask = async (member: string, { items }: { items: readonly CartItem[] }): Promise<unknown> => {
+  const request = async (
+    member: string,
+    _rpc: unknown,
+    { items }: { items: readonly CartItem[] },
+  ): Promise<unknown> => {
     messages.push(items)
     const acks = items.map(({ user }) => ({ user, member, needFull: false }))
     return await Promise.resolve({ acks, records: [], membersVersion: 1 })
@@ -20,20 +24,19 @@ test('many large concurrent edits are split into messages that fit a frame', asy
     selfId: 'me',
     clock: new SimClock(scheduler),
     members: { get: () => null, version: () => 1, learn: async () => undefined },
-    rpc: { answer: () => undefined, ask },
+    rpc: { handle: () => undefined, request },
   } as unknown as CartContext
-  const asker = { isKnownDead: () => false }
-  const homes = { serverSet: () => ['me', 'other'], record: () => null, asker } as unknown as Homes
-  const shelf = {
+  const lookup = { isKnownDead: () => false }
+  const homes = { serverSet: () => ['me', 'other'], record: () => null, lookup } as unknown as Homes
+  const store = {
     get: () => ({ delivered: { other: 'before' } }),
-    noteDelivered: () => undefined,
+    recordAck: () => undefined,
   } as unknown as CartStore
-  const hooks = { merged: () => undefined, delivered: () => undefined }
-  const copies = new CartReplicator(context, homes, shelf, hooks)
+  const replicator = new CartReplicator(context, homes, store)
 
   const change = { before: 'before', after: 'after', delta: new Uint8Array(100_000) }
   const users = Array.from({ length: 150 }, (_, number) => `user ${number}` as UserId)
-  const pushes = Promise.all(users.map((user) => copies.push(user, change, 2)))
+  const pushes = Promise.all(users.map((user) => replicator.push(user, change, 2)))
   expect(await scheduler.settle(pushes, 1_000)).toEqual(users.map(() => 2))
   expect(messages.flat().map(({ user }) => user)).toEqual(users)
   for (const items of messages) expect(JSON.stringify(items).length).toBeLessThan(frameSizeBytesMax)

@@ -11,43 +11,43 @@ import { storedCart } from '../../../fixtures/stored-cart.ts'
 function createSlowStore(isHome = (of: UserId) => of === user) {
   const { scheduler, local, commit, life } = slowDisk(100)
   const context = { stores: { local }, random: seededRandom(1), life } as unknown as CartContext
-  const shelf = new CartStore(context, commit, isHome)
+  const store = new CartStore(context, commit, isHome)
   const add = (sku: string, users = [user]): Promise<unknown> => {
     const edit = { kind: 'add', sku: sku as Sku, quantity: 1 } as const
     const added = users.map((each) =>
-      shelf.update(each, ({ document, writer }) => document.edit(edit, writer)),
+      store.update(each, ({ document, writer }) => document.edit(edit, writer)),
     )
     return scheduler.settle(Promise.all(added), 1_000)
   }
-  return { scheduler, local, shelf, add }
+  return { scheduler, local, store, add }
 }
 
 test('a second write-behind reaches the disk while the first is still in flight', async () => {
-  const { scheduler, local, shelf, add } = createSlowStore()
+  const { scheduler, local, store, add } = createSlowStore()
   const sell = async (order: string, tag: Tag): Promise<void> => {
     const id = `o${order.repeat(32)}` as OrderId
-    await shelf.update(user, ({ document }) => document.markSold(id, [tag]), { isWriteBehind: true })
+    await store.update(user, ({ document }) => document.markSold(id, [tag]), { isWriteBehind: true })
   }
 
   for (const sku of ['A', 'B', 'C']) await add(sku)
-  const { document } = shelf.get(user) as StoredCart
+  const { document } = store.get(user) as StoredCart
   const [first, second] = document.checkout().tags as [Tag, Tag, Tag]
   await sell('1', first)
   await scheduler.runFor(50)
   await sell('2', second)
   await add('D')
-  expect(storedCart(local, user)?.contentHash()).toBe(shelf.get(user)?.hash)
+  expect(storedCart(local, user)?.contentHash()).toBe(store.get(user)?.hash)
 })
 
 test('a cart reads as absent while its deletion is in flight', async () => {
-  const { scheduler, shelf, add } = createSlowStore()
-  for (const remove of [() => shelf.discard(user), () => shelf.erase(user)]) {
+  const { scheduler, store, add } = createSlowStore()
+  for (const remove of [() => store.discard(user), () => store.erase(user)]) {
     await add('A')
-    const removed = remove()
+    const removed: Promise<unknown> = remove()
     await scheduler.runFor(50)
-    expect(shelf.get(user)).toBeNull()
+    expect(store.get(user)).toBeNull()
     await scheduler.settle(removed, 1_000)
-    expect(shelf.get(user)).toBeNull()
+    expect(store.get(user)).toBeNull()
   }
 })
 
@@ -55,18 +55,18 @@ test('a cart reads as absent while its deletion is in flight', async () => {
 const manyUsers = Array.from({ length: 2_100 }, (_, number) => `u${number}` as UserId)
 
 test('replicas for other home servers evict no document that this node serves', async () => {
-  const { shelf, add } = createSlowStore()
+  const { store, add } = createSlowStore()
   await add('A')
   for (const other of manyUsers) await add('A', [other])
-  expect([user, ...manyUsers].filter((each) => shelf.get(each)?.isLoaded)).toEqual([user])
+  expect([user, ...manyUsers].filter((each) => store.get(each)?.isLoaded)).toEqual([user])
 })
 
 test('a home server evicts the least recently used documents without data loss', async () => {
-  const { shelf, add } = createSlowStore(() => true)
+  const { store, add } = createSlowStore(() => true)
   await add('A', manyUsers)
   await add('A')
-  expect(manyUsers.filter((each) => shelf.get(each)?.isLoaded).length).toBeLessThan(2_000)
+  expect(manyUsers.filter((each) => store.get(each)?.isLoaded).length).toBeLessThan(2_000)
   await add('A', manyUsers)
   for (const each of manyUsers)
-    expect(shelf.get(each)?.document.contents().lines).toEqual([{ sku: 'A', quantity: 2 }])
+    expect(store.get(each)?.document.contents().lines).toEqual([{ sku: 'A', quantity: 2 }])
 })

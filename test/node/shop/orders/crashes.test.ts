@@ -95,7 +95,7 @@ describe('a crash', () => {
   test('after the result of a pending order arrives, before the cart is updated', async () => {
     const customer = await pending()
     const { home } = customer
-    home.parts.carts.settle = () => new Promise(() => undefined)
+    home.parts.carts.applyOrderOutcome = () => new Promise(() => undefined)
     customer.regainVoters()
     expect(await customer.cluster.until(() => customer.decided().length === 1)).toBe(true)
     expect(customer.outbox()).toHaveLength(1)
@@ -177,9 +177,9 @@ describe('the outbox', () => {
     const customer = await newCustomer()
     await customer.add()
     const { carts } = customer.home.parts
-    const settle = carts.settle.bind(carts)
+    const settle = carts.applyOrderOutcome.bind(carts)
     let failures = 3
-    carts.settle = async (...decision) => {
+    carts.applyOrderOutcome = async (...decision) => {
       failures -= 1
       if (failures >= 0) throw new SoukError('disk-full', 'no space left')
       await settle(...decision)

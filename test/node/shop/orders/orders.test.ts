@@ -296,7 +296,7 @@ describe('errors mean that nothing was ordered', () => {
 
   test('a cart with too many lines is rejected', async () => {
     const customer = await newCustomer()
-    const fill = customer.home.parts.carts.mutate(customer.user, (document, { writer }) => {
+    const fill = customer.home.parts.carts.mutate(customer.user, (document, writer) => {
       for (let number = 0; number <= 500; number += 1)
         document.edit({ kind: 'add', sku: `SKU-${number}` as Sku, quantity: 1 }, writer)
     })

@@ -67,7 +67,7 @@ test('anti-entropy repairs a replica that missed an outcome', async () => {
   const customer = await withLamp(cluster)
   const serving = await cluster.findHome(customer.user, customer.home)
   const other = cluster.hosts.find((host) => host !== serving) as Host
-  other.parts.carts.settle = async () => undefined
+  other.parts.carts.applyOrderOutcome = async () => undefined
   await customer.place('key-1', {}, serving)
   const areEmpty = (): boolean => cluster.quantities(customer.user).every((quantity) => quantity === 0)
   expect(await cluster.until(areEmpty)).toBe(true)
@@ -133,7 +133,7 @@ test('a member that was down gets the sold entries that a takeover found in a me
   const cluster = await stockedCluster(3)
   const guest = await withLamp(cluster)
   const owner = new Customer(cluster, 3, cluster.account())
-  await cluster.run(owner.home.parts.carts.absorbGuest(guest.user, owner.user))
+  await cluster.run(owner.home.parts.carts.mergeGuest(guest.user, owner.user))
   expect((await owner.place('key-1')).order.status).toBe('placed')
   await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   // Until every member knows that the others have the cart.

@@ -105,7 +105,7 @@ describe('a changed price', () => {
     const serving = await cluster.findHome(user, home)
     const next = homes.find((other) => other !== serving) as Host
     // As if the outcome had been pulled before the cart had this intent.
-    next.parts.carts.settle = async () => undefined
+    next.parts.carts.applyOrderOutcome = async () => undefined
     expect((await customer.place('key-1', { hash }, serving)).order.reason).toBe('price-changed')
     serving.kill()
     expect(await cluster.run(next.api.carts.view(user))).toMatchObject({

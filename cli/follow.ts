@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterEvent } from '../node/core/cluster/monitoring/event.ts'
+import type { ClusterEvent } from '../node/shop/monitoring/event.ts'
 import { isNetworkError } from './client.ts'
 import type { ClusterClient } from './client.ts'
 import { CliError } from './errors.ts'

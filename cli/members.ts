@@ -1,5 +1,5 @@
 import type { MemberPatch } from '../node/core/cluster/control.ts'
-import type { MemberStatus } from '../node/core/cluster/status.ts'
+import type { MemberStatus } from '../node/shop/monitoring/status.ts'
 import { fetchClusterStatus } from './client.ts'
 import type { ClusterClient } from './client.ts'
 import { CliError, ReplicationPendingError } from './errors.ts'

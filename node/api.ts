@@ -10,10 +10,9 @@ import type { CartService } from './shop/carts/carts.ts'
 import type { CartSubscriptions } from './shop/carts/subscriptions.ts'
 import type { CatalogService } from './shop/catalog/catalog.ts'
 import type { ImportFinder } from './shop/catalog/import-finder.ts'
-import type { ClusterControlService } from './core/cluster/control.ts'
 import type { NodeAddress } from './core/cluster/member.ts'
-import type { ClusterEvents } from './core/cluster/monitoring/events.ts'
-import type { StatsHistory } from './core/cluster/monitoring/stats-history.ts'
+import type { ClusterEvents } from './shop/monitoring/events.ts'
+import type { StatsHistory } from './shop/monitoring/stats-history.ts'
 import type { ErasureService } from './shop/erasure/erasures.ts'
 import type { EventFeed } from './shop/events/feed.ts'
 import type { Homes } from './core/homes/homes.ts'
@@ -51,7 +50,7 @@ export type NodeApi = {
   readonly webhooks: Omit<WebhookService, 'start' | 'counts'>
   readonly imports: ImportFinder
   readonly images: Pick<ImageService, 'add' | 'size'>
-  readonly cluster: ClusterControlService
+  readonly cluster: SoukNode['parts']['cluster']
   readonly backups: BackupService
   readonly metrics: MetricsService
   readonly onUserEvent: CartSubscriptions['listen']
@@ -61,7 +60,7 @@ export type NodeApi = {
 
 export function createApi(parts: SoukNode['parts']): NodeApi {
   const { nodeConfig, stores, transport, diskSpace } = parts
-  const { carts, orders, homes, cartSubscriptions, clusterEvents, history, cartProxy, orderProxy } = parts
+  const { carts, orders, homes, cartSubscriptions, clusterEvents, cartProxy, orderProxy } = parts
   const metrics = new MetricsService({
     ...parts,
     diskSpace,
@@ -101,11 +100,11 @@ export function createApi(parts: SoukNode['parts']): NodeApi {
     webhooks: parts.webhooks,
     imports: parts.imports,
     images: parts.images,
-    cluster: parts.control,
+    cluster: parts.cluster,
     backups: parts.backups,
     metrics,
     onUserEvent: (user, listener) => cartSubscriptions.listen(user, listener),
     clusterEvents,
-    history,
+    history: parts.statsHistory,
   }
 }

@@ -2,7 +2,7 @@ import type { BackupScheduler } from './shop/backup/schedule.ts'
 import type { BacklogCounts } from './shop/carts/sync-backlog.ts'
 import type { Backlog } from './core/cluster/backlog.ts'
 import type { Replication } from './core/cluster/replication.ts'
-import type { StatusReporter } from './core/cluster/status.ts'
+import type { StatusReporter } from './shop/monitoring/status.ts'
 import type { Counters } from './util/counters.ts'
 import type { DiskSpace } from './util/clock.ts'
 import { counter, gauge } from './util/metric.ts'
@@ -12,7 +12,7 @@ import type { WebhookService } from './shop/webhooks/webhooks.ts'
 
 type MetricsOptions = {
   counters: Counters
-  reads: StatusReporter
+  cluster: Pick<StatusReporter, 'view'>
   replication: Pick<Replication, 'backlogs'>
   /** Returns the sizes of the growing databases, in bytes. */
   databaseSizes: () => { log: number; shop: number }
@@ -54,7 +54,7 @@ export class MetricsService {
   }
 
   #cluster(): Metric[] {
-    const view = this.#options.reads.view()
+    const view = this.#options.cluster.view()
     const { term, primary, members, commitIndex, appliedIndex, halted, catalog } = view
     const aliveCount = members.filter(({ alive }) => alive).length
     const hasSibling = view.condition.troubles.some(({ kind }) => kind === 'second-shop')

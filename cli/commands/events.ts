@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../../node/core/cluster/monitoring/event.ts'
+import type { ClusterEvent } from '../../node/shop/monitoring/event.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { followEvents } from '../follow.ts'
 import { print } from '../terminal.ts'

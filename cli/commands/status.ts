@@ -1,4 +1,4 @@
-import type { ClusterView, MemberStatus } from '../../node/core/cluster/status.ts'
+import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { duration } from '../../node/process/flag-values.ts'
 import { tryFetch, ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
 import { CliError } from '../errors.ts'

@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { Measure, Series, StatsSeries } from '../../node/core/cluster/monitoring/stats.ts'
+import type { Measure, Series, StatsSeries } from '../../node/shop/monitoring/stats.ts'
 import type { Html } from '../ui/layout.ts'
 
 /** Each point shows the maximum of this many values, so downsampling hides no peak. */

@@ -11,16 +11,10 @@ import { Discovery } from './cluster/joining/discovery.ts'
 import { LinkMonitor } from './cluster/links.ts'
 import { createLogBacklog } from './cluster/log-backlog.ts'
 import { Members } from './cluster/members.ts'
-import { EventMonitor } from './cluster/monitoring/event-monitor.ts'
-import { ClusterEvents } from './cluster/monitoring/events.ts'
-import { HealthMonitor } from './cluster/monitoring/health-monitor.ts'
-import { SelfReporter } from './cluster/monitoring/self-report.ts'
-import { StatsHistory } from './cluster/monitoring/stats-history.ts'
 import { PrimaryTracker } from './cluster/primary-tracker.ts'
 import { Readiness } from './cluster/readiness.ts'
 import { Reconciler } from './cluster/reconciler.ts'
 import { Replication } from './cluster/replication.ts'
-import { StatusReporter } from './cluster/status.ts'
 import { SiblingDetector } from './cluster/timelines/siblings.ts'
 import { UserEventBus } from './cluster/user-events.ts'
 import { HomeClient } from './homes/home-client.ts'
@@ -87,7 +81,7 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
   const discovery = new Discovery({ ...cluster, log })
   const draining = new DrainTracker({ ...cluster, local: base.stores.local })
   const replication = new Replication({ ...cluster, draining })
-  replication.register('log', createLogBacklog(cluster))
+  replication.register({ kind: 'log', label: 'the log', handOff: 'log' }, createLogBacklog(cluster))
   const snapshots = new SnapshotTransfer(cluster)
   return {
     ...cluster,
@@ -101,25 +95,9 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
   }
 }
 
-function wireMonitoring(cluster: ReturnType<typeof wireMembership>) {
-  const { raftDriver, catalogHooks } = cluster
-  const clusterEvents = new ClusterEvents(cluster)
-  const history = new StatsHistory(cluster)
-  const eventMonitor = new EventMonitor({ ...cluster, events: clusterEvents, history })
-  const selfReporter = new SelfReporter(cluster)
-  const links = new LinkMonitor(cluster)
-  const siblings = new SiblingDetector(cluster)
-  const monitored = { ...cluster, clusterEvents, history, eventMonitor, selfReporter, links, siblings }
-  const reads = new StatusReporter({
-    ...monitored,
-    halted: () => raftDriver.halted ?? catalogHooks.hooks.problem(),
-  })
-  return { ...monitored, reads, healthMonitor: new HealthMonitor({ ...monitored, reads }) }
-}
-
 /** Returns the core, and its background services in the order in which they start. */
 export function wireCore(options: Options) {
-  const cluster = wireMonitoring(wireMembership(wireLog(options)))
+  const cluster = wireMembership(wireLog(options))
   const { members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver } = cluster
   const reconciler = new Reconciler(cluster)
   const consistencyChecker = new ConsistencyChecker(cluster)
@@ -131,13 +109,13 @@ export function wireCore(options: Options) {
     cluster.catalogHooks.hooks.waitForVersion(version),
   )
   const control = new ClusterControlService(cluster)
-  const { links, history, eventMonitor, healthMonitor, siblings } = cluster
+  const links = new LinkMonitor(cluster)
+  const siblings = new SiblingDetector(cluster)
   return {
-    core: { ...cluster, scrubber, homes, homeClient, homeService, control },
+    core: { ...cluster, scrubber, homes, homeClient, homeService, control, links, siblings },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
-      [consistencyChecker, homes, rebalancer, scrubber, new Purger(cluster)],
-      [links, history, eventMonitor, healthMonitor, siblings],
+      [consistencyChecker, homes, rebalancer, scrubber, new Purger(cluster), links, siblings],
     ].flat(),
   }
 }

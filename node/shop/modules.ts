@@ -9,6 +9,7 @@ import { imagesModule } from './images/module.ts'
 import { ordersModule } from './orders/module.ts'
 import { settingsModule } from './settings/module.ts'
 import { webhooksModule } from './webhooks/module.ts'
+import { monitoringModule } from './monitoring/module.ts'
 
 /** The shop. To add a feature, append its module to this list. */
 export const application = defineApplication({
@@ -23,5 +24,6 @@ export const application = defineApplication({
     eventsModule,
     webhooksModule,
     backupModule,
+    monitoringModule,
   ],
 })

@@ -1,4 +1,4 @@
-import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 

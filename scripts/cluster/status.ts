@@ -1,6 +1,6 @@
 /** The state of a node's process. */
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
-import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { fetchClusterView, isReady } from './http.ts'
 import { processState } from './process.ts'
 

@@ -26,7 +26,7 @@ import { launch, launchAll, listIgnoredVariables, readyWaitUpMs, waitReady, wait
 import { clusterStatus } from './status.ts'
 import { importFile } from '../../cli/upload.ts'
 import { poll } from '../../cli/wait.ts'
-import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 
 /** Allows for a few log entries per voter change, plus catching up with the catalog. */
 const votersWaitMs = 90_000

@@ -1,6 +1,6 @@
 /** The HTTP API of a real three-node cluster behaves the same at every node. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { ApiClient, outcome } from './api-client.ts'
 import type { ApiResponse } from './api-client.ts'
 import { waitForPrimary, waitForConvergence, fetchStatuses, voterNames } from './cluster-state.ts'

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { computeOrderId } from '../../node/shop/orders/checkout.ts'
 import { until, withCluster } from '../fixtures/real-cluster.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { withCluster } from '../fixtures/real-cluster.ts'
 import type { TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'

@@ -46,9 +46,9 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/orders/order-pages.ts',
     ],
     'the names of nodes and flags are ASCII': [
-      'node/core/cluster/monitoring/health.ts',
-      'node/core/cluster/monitoring/stats-history.ts',
-      'node/core/cluster/status.ts',
+      'node/shop/monitoring/health.ts',
+      'node/shop/monitoring/stats-history.ts',
+      'node/shop/monitoring/status.ts',
       'node/process/command-line.ts',
     ],
   }

@@ -26,7 +26,7 @@ import {
   writeRecord,
 } from '../../scripts/cluster/directory.ts'
 import { CliError } from '../../cli/errors.ts'
-import type { ClusterView } from '../../node/core/cluster/status.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { lockDifference } from '../../scripts/cluster/installed.ts'
 import { withLock } from '../../scripts/cluster/lock.ts'

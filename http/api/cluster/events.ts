@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../../../node/core/cluster/monitoring/event.ts'
+import type { ClusterEvent } from '../../../node/shop/monitoring/event.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { anybody } from '../endpoint.ts'
 import { clusterEventsResponse } from './response-schemas.ts'

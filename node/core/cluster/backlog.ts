@@ -1,39 +1,17 @@
-/** Describes one kind of replicated data. */
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 
-type DataKindInfo = {
-  /** The name used in messages to operators. */
+/** One kind of replicated data, as its module registers it. */
+export type DataKind = {
+  /** The name on the wire and in metrics. */
+  readonly kind: string
+  /** The name in messages to operators. */
   readonly label: string
-  /** Whether a backlog counts items of this kind. Otherwise it counts log entries or catalog versions. */
-  readonly isCounted: boolean
   /**
    * How the data survives a member's removal. `log`: a majority of voters has it, and the member's vote is replaced first.
    * `pull`: other members fetch it before the removal. `push`: the member sends it to the new owners after the removal.
    */
   readonly handOff: 'log' | 'pull' | 'push'
-}
-
-/** Every kind of data that a member can lag in. A node refuses to start unless a module registers a backlog for each. */
-export const dataKinds = {
-  log: { label: 'orders and accounts', isCounted: false, handOff: 'log' },
-  catalog: { label: 'the catalog', isCounted: false, handOff: 'log' },
-  settings: { label: 'settings and API keys', isCounted: false, handOff: 'log' },
-  revocations: { label: 'revoked sessions', isCounted: false, handOff: 'log' },
-  'order-outcomes': { label: 'order outcomes', isCounted: false, handOff: 'log' },
-  'order-intents': { label: 'undecided orders', isCounted: true, handOff: 'push' },
-  carts: { label: 'carts', isCounted: true, handOff: 'push' },
-  images: { label: 'images', isCounted: true, handOff: 'pull' },
-} as const satisfies { readonly [kind: string]: DataKindInfo }
-
-/** A key of `dataKinds`. */
-export type DataKind = keyof typeof dataKinds
-
-/** Describes a data kind named by a peer. Kinds from a later release are treated as `pull`. */
-export function describeDataKind(kind: string): DataKindInfo {
-  return Object.hasOwn(dataKinds, kind)
-    ? dataKinds[kind as DataKind]
-    : { label: kind, isCounted: false, handOff: 'pull' }
 }
 
 const count = z.int().min(0)
@@ -58,3 +36,55 @@ export const backlogsSchema = z.array(backlogSchema).max(32)
 
 /** The replication work that one member has left for one kind of data. */
 export type Backlog = z.infer<typeof backlogSchema>
+
+/** A live member's backlogs, or null until it has compared its data with its peers. */
+export type BacklogReport = {
+  readonly node: string
+  readonly backlogs: readonly (Backlog & DataKind)[] | null
+}
+
+function formatBacklog({ label, handOff, pending, total }: Backlog & DataKind): string {
+  // Log entries and catalog versions mean nothing to an operator, so they are not counted.
+  if (handOff === 'log') return label
+  if (pending === 0) return `comparing ${label}`
+  return `${label}: ${pending}${total === undefined ? '' : ` of ${total}`} left`
+}
+
+/** Returns text such as `n4 (files: 415 of 1500 left), n5 (not compared yet)`. */
+export function formatReports(reports: readonly BacklogReport[]): string {
+  return reports
+    .map(({ node, backlogs }) => `${node} (${backlogs?.map(formatBacklog).join('; ') ?? 'not compared yet'})`)
+    .join(', ')
+}
+
+/** Returns the members that are behind, each with only its lagging backlogs. */
+export function findBehind(reports: readonly BacklogReport[]): BacklogReport[] {
+  return reports
+    .map(({ node, backlogs }) => ({ node, backlogs: backlogs?.filter(({ isBehind }) => isBehind) ?? null }))
+    .filter(({ backlogs }) => backlogs?.length !== 0)
+}
+
+/** Returns the members that may still need data which only another member holds. */
+export function findPulling(reports: readonly BacklogReport[]): BacklogReport[] {
+  const isPulled = ({ handOff }: DataKind): boolean => handOff === 'pull'
+  return findBehind(
+    reports.map(({ node, backlogs }) => ({ node, backlogs: backlogs?.filter(isPulled) ?? null })),
+  )
+}
+
+/** Counts, by label, the items that none of these members can get. Takes the minimum, because one member may be cut off. */
+export function countUnavailable(reports: readonly BacklogReport[]): Map<string, number> {
+  const labels = new Set(reports.flatMap(({ backlogs }) => backlogs?.map(({ label }) => label) ?? []))
+  const countAt = ({ backlogs }: BacklogReport, label: string): number =>
+    backlogs?.find((backlog) => backlog.label === label)?.unavailable ?? 0
+  const counts = [...labels].map(
+    (label) => [label, Math.min(...reports.map((one) => countAt(one, label)))] as const,
+  )
+  return new Map(counts.filter(([, count]) => count > 0))
+}
+
+/** Returns text such as `files: 3` for the items that none of these members can get, or null if there are none. */
+export function formatUnavailable(reports: readonly BacklogReport[]): string | null {
+  const parts = [...countUnavailable(reports)].map(([label, count]) => `${label}: ${count}`)
+  return parts.length === 0 ? null : parts.join('; ')
+}

@@ -11,11 +11,11 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName, Term } from '../../util/ids.ts'
 import type { LogLevel } from '../../util/log-level.ts'
 import { Emitter } from '../../util/emitter.ts'
-import type { StatusReporter, ClusterView, MemberStatus } from './status.ts'
 import type { FailureDetector } from './failure-detector.ts'
 import { waitUntilDispensable } from './removal-guard.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import { joinRpc, logLevelRpc, membersRpc, transferPrimaryRpc } from './messages.ts'
+import type { Replication } from './replication.ts'
 
 /** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
 const transferTimeoutMs = 4_000
@@ -44,7 +44,7 @@ type ClusterControlOptions = Environment & {
   log: LogClient
   rpc: Pick<RpcRouter, 'handle' | 'request'>
   failureDetector: Pick<FailureDetector, 'alive'>
-  reads: StatusReporter
+  replication: Replication
   raftDriver: RaftDriver
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'voters'>
   admission: Pick<Admission, 'admit'>
@@ -55,6 +55,8 @@ export class ClusterControlService {
   readonly #options: ClusterControlOptions
   /** Emitted when an operator sets this node's log level. */
   readonly logLevelRequested = new Emitter<[level: LogLevel]>()
+  /** A module sets this to return what an operator should do while the quorum is lost, and null otherwise. */
+  explainLostQuorum = (): string | null => null
 
   constructor(options: ClusterControlOptions) {
     this.#options = options
@@ -67,14 +69,6 @@ export class ClusterControlService {
     options.rpc.handle(joinRpc, (from, { member, currency = null }) =>
       this.#withRemedy(() => options.admission.admit(from, member, currency)),
     )
-  }
-
-  view(): ClusterView {
-    return this.#options.reads.view()
-  }
-
-  ready(): { ready: boolean; reason: string } {
-    return this.#options.reads.ready()
   }
 
   /** Transfers the primary role to the voter `to`, or to any other voter if null. Returns the new primary. */
@@ -130,7 +124,7 @@ export class ClusterControlService {
   }
 
   /**
-   * Updates a member and returns its new status. `confirmed` allows leaving a single replica of the orders.
+   * Updates a member. `confirmed` allows leaving a single replica of the log.
    * `acceptsDataLoss` allows replacing a dead member that may hold the only copy of some data.
    * @throws `needs-confirmation` if a needed flag is missing; `conflict` with `awaitedBy` while other members still copy
    * its data.
@@ -140,20 +134,16 @@ export class ClusterControlService {
     patch: MemberPatch,
     confirmed = false,
     acceptsDataLoss = false,
-  ): Promise<MemberStatus> {
+  ): Promise<void> {
     const id = this.#memberId(node)
-    const { reads, members } = this.#options
-    const version = members.version()
+    const version = this.#options.members.version()
     if (patch.replaceable === true) {
       await this.#waitUntilDead(id, node)
       await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     }
-    if (patch.eligible === false) await this.#propose({ kind: 'member.retire', id: id, confirmed: confirmed })
+    if (patch.eligible === false) await this.#propose({ kind: 'member.retire', id, confirmed })
     await this.#propose({ kind: 'member.update', id, ...patch }, { waitLocal: true })
     await this.#refreshMembers(version)
-    const view = reads.member(id)
-    if (view === null) throw new SoukError('not-found', `${node} is not a member any more`)
-    return view
   }
 
   /**
@@ -173,9 +163,9 @@ export class ClusterControlService {
 
   /** Only a dead member may be replaced. The failure detector needs a moment to notice a killed process. */
   async #waitUntilDead(id: MemberId, node: NodeName): Promise<void> {
-    const { clock, reads } = this.#options
+    const { clock, failureDetector } = this.#options
     const deadlineMs = clock.monotonicMs() + failureDetectionMs
-    while (reads.member(id)?.alive === true) {
+    while (failureDetector.alive(id)) {
       if (clock.monotonicMs() >= deadlineMs)
         throw new SoukError('conflict', `${node} is alive; stop it first`)
       await pause(clock, retirementPollMs)
@@ -187,7 +177,7 @@ export class ClusterControlService {
     const id = this.#memberId(node)
     const { members } = this.#options
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
-    await this.#propose({ kind: 'member.retire', id: id, confirmed: confirmed })
+    await this.#propose({ kind: 'member.retire', id, confirmed })
     await this.#waitUntilReplaced(id)
     // Check again: the member kept accepting uploads while its vote moved.
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
@@ -206,10 +196,8 @@ export class ClusterControlService {
     try {
       return await work()
     } catch (error) {
-      const { troubles, sentence, remedy } = this.#options.reads.health()
-      if (!isSoukError(error) || error.code !== 'no-primary' || troubles[0]?.kind !== 'no-majority')
-        throw error
-      throw new SoukError('no-primary', `${sentence} ${remedy}`)
+      const remedy = isSoukError(error) && error.code === 'no-primary' ? this.explainLostQuorum() : null
+      throw remedy === null ? error : new SoukError('no-primary', remedy)
     }
   }
 
@@ -229,10 +217,10 @@ export class ClusterControlService {
   }
 
   #notReplacedError(): SoukError {
-    const absent = this.#options.reads
-      .view()
-      .members.filter(({ eligible, alive }) => eligible && !alive)
-      .map(({ node }) => node)
+    const { members, failureDetector } = this.#options
+    const absent = members
+      .list()
+      .flatMap(({ id, node, eligible }) => (eligible && !failureDetector.alive(id) ? [node] : []))
     const how = absent.length === 0 ? 'ask again' : `start or remove ${absent.join(' and ')} first`
     return noPrimary(`no other member has taken its place as a voter yet, so it stays one; ${how}`)
   }

@@ -5,7 +5,16 @@ import type { Members } from './members.ts'
 import type { FailureDetector } from './failure-detector.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
-import type { DrainReason } from './monitoring/health.ts'
+
+/** Why a member drains on its own initiative. */
+export type DrainReason =
+  | 'starting'
+  | 'stopping'
+  | 'storage-failed'
+  | 'disk-full'
+  | 'halted'
+  | 'behind'
+  | 'no-route'
 
 /** Drain reasons as logged. For `halted` the Raft driver supplies the text. */
 const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string } = {

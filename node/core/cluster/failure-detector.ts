@@ -10,8 +10,6 @@ import type { MemberId } from '../../util/ids.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
 import type { PeerInfo, Transport } from '../network/port.ts'
 import type { IncarnationTracker } from './incarnations/incarnations.ts'
-import type { Absence } from './monitoring/health.ts'
-import type { SelfReport } from './monitoring/event.ts'
 import { heartbeatSchema, heartbeatTopic } from './messages.ts'
 import type { MessageFields } from './fields.ts'
 
@@ -35,7 +33,12 @@ type OwnHeartbeat = Omit<
 >
 
 /** A member's last heartbeat, and the monotonic time of its arrival. */
-export type Heartbeat = OwnHeartbeat & { readonly report: SelfReport; readonly heardAtMs: number }
+export type Heartbeat = OwnHeartbeat & { readonly heardAtMs: number }
+
+/**
+ * Why a member is down: it shut down gracefully (`stopped`), its port refuses (`dead`), or it is unresponsive (`silent`).
+ */
+export type Absence = 'stopped' | 'dead' | 'silent'
 
 type PeerState = {
   info: Heartbeat | null
@@ -49,14 +52,6 @@ type PeerState = {
   isGone: boolean
 }
 
-const emptyReport: SelfReport = {
-  trouble: null,
-  standstills: 0,
-  lastStandstillMs: 0,
-  repairs: 0,
-  failedBackups: 0,
-  handedOverTerm: 0,
-}
 const defaultHeartbeat: Omit<Heartbeat, 'heardAtMs'> = {
   draining: false,
   users: 0,
@@ -65,8 +60,6 @@ const defaultHeartbeat: Omit<Heartbeat, 'heardAtMs'> = {
   loadPercent: 0,
   catalogVersion: 0,
   catalogDigest: emptyDigest,
-  report: emptyReport,
-  vitals: null,
 }
 
 /** The dependencies of `FailureDetector`. */
@@ -181,8 +174,7 @@ export class FailureDetector {
     const { starts, id: life, age } = stores.log.incarnation()
     this.#sequence += 1
     this.#lastOwn = this.#collect()
-    const { report, heardAtMs: _, ...own } = this.#lastOwn
-    const isEmptyReport = Object.values(report).every((value) => value === null || value === 0)
+    const { heardAtMs: _, ...own } = this.#lastOwn
     const message = {
       member: selfId,
       starts,
@@ -193,7 +185,6 @@ export class FailureDetector {
       ...(isCopy ? { isCopy } : {}),
       membersVersion: this.#options.members.version(),
       ...own,
-      ...(isEmptyReport ? {} : { report }),
     }
     rpc.publish(heartbeatTopic, message, to)
   }
@@ -239,7 +230,6 @@ export class FailureDetector {
       // Hand-off progress survives a restart, but the new incarnation reports 0 until it has checked.
       placedVersion: Math.max(message.placedVersion, seen.info?.placedVersion ?? 0),
       settledVersion: Math.max(message.settledVersion, seen.info?.settledVersion ?? 0),
-      report: message.report ?? emptyReport,
       heardAtMs: seen.heardAtMs,
     }
     this.#setAlive(from, seen, !message.stopping)

@@ -16,7 +16,6 @@ export type ClusterRows = LogRows & {
   readonly timelines: TimelineTable
   readonly versions: { current(): { readonly version: CatalogVersion; readonly digest: Digest } }
   readonly accounts: { newestIndex(): LogIndex; erasedIndex(): LogIndex }
-  readonly orders: { newestIndex(): LogIndex; state(): { readonly count: number; readonly digest: Digest } }
   startFromLog(): void
 }
 /** A member list as used for cart placement, and the list version since which it applies. */

@@ -12,8 +12,6 @@ import { currencyDigitsSchema, currencySchema } from '../../util/money.ts'
 import { backlogsSchema } from './backlog.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
-import { clusterEventSchema, eventsMax, selfReportSchema } from './monitoring/event.ts'
-import { historySchema, memberStatsSchema } from './monitoring/stats.ts'
 import { rpc, topic } from '../network/messages.ts'
 
 const index = z.int().min(0)
@@ -60,15 +58,6 @@ export const backlogsRpc = rpc('backlogs', {
   response: z.object({ backlogs: backlogsSchema.nullable() }),
 })
 
-/** Returns the member's recent events and stats history, for a node that has just started. */
-export const clusterEventsRpc = rpc('events', {
-  request: z.object({}),
-  response: z.object({
-    events: z.array(clusterEventSchema).max(eventsMax),
-    history: historySchema.optional(),
-  }),
-})
-
 /** Requests membership. Any member forwards it to the primary. `currency` is the node's `--currency`. */
 export const joinRpc = rpc('join', {
   request: z.object({ member: memberJoinSchema, currency: currencySchema.optional() }),
@@ -109,7 +98,6 @@ export const snapshotRequestRpc = rpc('snapshot-want', { request: z.object({}), 
 /** The RPCs of this module. */
 export const clusterRpcs = [
   backlogsRpc,
-  clusterEventsRpc,
   joinRpc,
   membersRpc,
   bootstrapRpc,
@@ -159,9 +147,6 @@ export const heartbeatSchema = z.object({
   backlogs: backlogsSchema.optional(),
   /** Nodes of sibling clusters (other live clusters with the same origin). Absent if there are none. */
   siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
-  /** Absent when there is nothing to report. */
-  report: selfReportSchema.optional(),
-  vitals: memberStatsSchema.nullable().optional(),
   /** Members to which the sender's direct link has failed. Absent if there are none. */
   unreachable: z.array(memberIdSchema).max(1_000).optional(),
   /** True in the last heartbeat before a graceful shutdown. */

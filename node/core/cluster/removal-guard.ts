@@ -5,10 +5,11 @@ import { pause } from '../../util/timing.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import type { MemberRecord } from './member.ts'
 import type { Members } from './members.ts'
-import { findPulling, formatReports, formatUnavailable } from './monitoring/replication-rules.ts'
-import type { BacklogReport } from './monitoring/replication-rules.ts'
+import { findPulling, formatReports, formatUnavailable } from './backlog.ts'
+import type { BacklogReport } from './backlog.ts'
 import type { FailureDetector } from './failure-detector.ts'
 import { backlogsRpc } from './messages.ts'
+import type { Replication } from './replication.ts'
 
 /** Longer than failure detection takes. After this the caller gets the progress and must retry. */
 const waitMs = 5_000
@@ -18,19 +19,21 @@ const requestTimeoutMs = 2_500
 /** The dependencies of `waitUntilDispensable`. */
 export type RemovalGuardContext = Environment & {
   readonly members: Pick<Members, 'list'>
+  readonly replication: Replication
   readonly rpc: Pick<RpcRouter, 'request'>
   readonly failureDetector: Pick<FailureDetector, 'alive'>
 }
 
 /** Fetches fresh backlogs, because heartbeats may be a second old. Returns nothing for a dead member. */
 async function requestReport(
-  { rpc, failureDetector }: RemovalGuardContext,
+  { rpc, failureDetector, replication }: RemovalGuardContext,
   { id, node }: MemberRecord,
   comparedWith: MemberId | null,
 ): Promise<BacklogReport[]> {
   try {
     const options = { timeoutMs: requestTimeoutMs }
-    return [{ node, ...(await rpc.request(id, backlogsRpc, { comparedWith }, options)) }]
+    const { backlogs } = await rpc.request(id, backlogsRpc, { comparedWith }, options)
+    return [{ node, backlogs: backlogs && replication.describe(backlogs) }]
   } catch (error) {
     if (!isSoukError(error)) throw error
     return failureDetector.alive(id) ? [{ node, backlogs: null }] : []

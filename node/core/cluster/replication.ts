@@ -1,7 +1,6 @@
 import { assert } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { RpcRouter } from '../network/rpc.ts'
-import { dataKinds, describeDataKind } from './backlog.ts'
 import type { Backlog, DataKind } from './backlog.ts'
 import type { DrainTracker } from './draining.ts'
 import type { Members } from './members.ts'
@@ -37,38 +36,40 @@ function isEmpty({ pending, unavailable = 0, isBehind }: Backlog): boolean {
  */
 export class Replication {
   readonly #options: ReplicationOptions
-  readonly #sources = new Map<DataKind, BacklogSource>()
+  readonly #kinds = new Map<string, { readonly data: DataKind; readonly source: BacklogSource }>()
 
   constructor(options: ReplicationOptions) {
     this.#options = options
     options.failureDetector.report(() => ({ backlogs: this.#report() }))
     options.rpc.handle(backlogsRpc, async (_from, { comparedWith }) => {
       if (comparedWith !== null)
-        for (const source of this.#sources.values()) await source.compareWith?.(comparedWith)
+        for (const { source } of this.#kinds.values()) await source.compareWith?.(comparedWith)
       return { backlogs: options.draining.ownTrouble() === 'starting' ? null : this.#report() }
     })
   }
 
-  /** Registers the source of one kind of data. */
-  register(kind: DataKind, source: BacklogSource): void {
-    assert(!this.#sources.has(kind), `one module reports on ${kind}`)
-    assert(dataKinds[kind].handOff !== 'pull' || source.compareWith !== undefined, `${kind} can be compared`)
-    this.#sources.set(kind, source)
+  /** Declares a kind of replicated data, and registers the source of its backlog. */
+  register(data: DataKind, source: BacklogSource): void {
+    assert(!this.#kinds.has(data.kind), `only one module reports on ${data.kind}`)
+    assert(data.handOff !== 'pull' || source.compareWith !== undefined, `${data.kind} can be compared`)
+    this.#kinds.set(data.kind, { data, source })
   }
 
-  /** Asserts that every kind of data has a source. */
-  checkComplete(): void {
-    for (const kind of Object.keys(dataKinds) as DataKind[])
-      assert(this.#sources.has(kind), `a module reports on ${kind}`)
+  /** Adds the description of its kind to each of a peer's backlogs. Kinds from a later release count as `pull`. */
+  describe(backlogs: readonly Backlog[]): (Backlog & DataKind)[] {
+    return backlogs.map((backlog) => ({
+      ...backlog,
+      ...(this.#kinds.get(backlog.kind)?.data ?? { label: backlog.kind, handOff: 'pull' }),
+    }))
   }
 
   /** Returns the current backlog of every kind. A removed member needs no more data, so it has only `push` kinds. */
   backlogs(): Backlog[] {
     const { members, selfId } = this.#options
     const isRemoved = members.isRemoved(selfId)
-    return [...this.#sources]
-      .filter(([kind]) => !isRemoved || describeDataKind(kind).handOff === 'push')
-      .map(([kind, source]) => ({ kind, ...source.backlog() }))
+    return [...this.#kinds.values()]
+      .filter(({ data }) => !isRemoved || data.handOff === 'push')
+      .map(({ data, source }) => ({ kind: data.kind, ...source.backlog() }))
   }
 
   /** Returns true if this node lacks nothing that it can get, and has nothing left to hand off. */

@@ -38,7 +38,10 @@ export class RevocationPuller {
         context.rpc.request(member, revocationsRpc, { afterIndex }, options),
       storePage: (page) => this.#applyPage(page),
     })
-    context.replication.register('revocations', this.#puller)
+    context.replication.register(
+      { kind: 'revocations', label: 'revoked sessions', handOff: 'log' },
+      this.#puller,
+    )
     const { raftDriver, announcer, members, readiness, clock } = context
     raftDriver.applied.on((batch) => {
       const { accounts } = context.stores.shop

@@ -95,7 +95,8 @@ export class CartService {
       const { held, undelivered, underReplicated, ...ages } = this.counts()
       return { carts: held, undeliveredCarts: undelivered, underReplicatedCarts: underReplicated, ...ages }
     })
-    context.replication.register('carts', {
+    const data = { kind: 'carts', label: 'carts', handOff: 'push' } as const
+    context.replication.register(data, {
       backlog: () => {
         const counts = this.counts()
         return {

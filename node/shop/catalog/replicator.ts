@@ -98,7 +98,8 @@ export class CatalogReplicator {
     })
     options.draining.because(() => (this.#isBehind() ? 'behind' : null))
     const lag = new LagTracker(options.clock)
-    options.replication.register('catalog', {
+    const data = { kind: 'catalog', label: 'the catalog', handOff: 'log' } as const
+    options.replication.register(data, {
       backlog: () => lag.measure(this.#state.version, this.highestKnownVersion()),
     })
     options.rpc.subscribe(catalogTopic, (record, from) => this.#onBroadcast(record, from))

@@ -71,7 +71,8 @@ export class ImageSync {
       const imageCursor = inventory.cursor()
       return imageCursor === null ? {} : { imageCursor }
     })
-    context.replication.register('images', {
+    const data = { kind: 'images', label: 'images', handOff: 'pull' } as const
+    context.replication.register(data, {
       backlog: () => this.#backlog(),
       compareWith: (member) => this.#compareWith(member),
     })

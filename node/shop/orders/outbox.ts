@@ -57,7 +57,8 @@ export class Outbox {
     this.#carts = carts
     this.#commit = commit
     this.#hooks = hooks
-    context.replication.register('order-intents', {
+    const data = { kind: 'order-intents', label: 'undecided orders', handOff: 'push' } as const
+    context.replication.register(data, {
       backlog: () => {
         const { count, oldestAtMs } = context.stores.local.outbox.summary()
         return {

@@ -55,7 +55,10 @@ export class OrderOutcomePuller {
         context.rpc.request(member, orderOutcomesRpc, { afterIndex, limit: noticesPerPageMax }, options),
       storePage: (page) => this.#applyPage(page),
     })
-    context.replication.register('order-outcomes', this.#puller)
+    context.replication.register(
+      { kind: 'order-outcomes', label: 'order outcomes', handOff: 'log' },
+      this.#puller,
+    )
   }
 
   /** Starts pulling if this node is behind the announced index of the latest order change. */

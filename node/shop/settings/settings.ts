@@ -45,7 +45,10 @@ export class SettingsService {
       fetchPage: (member, afterIndex, options) => rpc.request(member, settingsRpc, { afterIndex }, options),
       storePage: async (page) => this.#storePage(page),
     })
-    context.replication.register('settings', this.#puller)
+    context.replication.register(
+      { kind: 'settings', label: 'settings and API keys', handOff: 'log' },
+      this.#puller,
+    )
     raftDriver.applied.on((batch) => {
       if (!batch.some(({ outcome }) => outcome?.settingChanged === true)) return
       this.#refresh()

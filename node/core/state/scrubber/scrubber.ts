@@ -47,7 +47,6 @@ type ScrubberOptions = Environment & {
   raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
   /** Replaces the rows of a non-voter. */
   catalogHooks: CatalogHooks
-  selfReporter: { watchDamage(isDamaged: () => boolean): void }
   fatal: (error: unknown) => void
 }
 
@@ -67,11 +66,15 @@ export class Scrubber {
   constructor(options: ScrubberOptions) {
     this.#options = options
     this.#dueAtMs = options.clock.monotonicMs() + retryDelayMs
-    options.selfReporter.watchDamage(() => this.#unrepaired.size > 0)
     options.rpc.handle(scrubRangeRpc, async (_from, request) => ({ sample: this.#sample(request) }))
     options.rpc.handle(scrubVerifyRpc, async (_from, { withinMs }) => ({
       isVerified: this.#isVerified(withinMs),
     }))
+  }
+
+  /** Returns whether the scrubber has found damage that it could not repair. */
+  hasUnrepairedDamage(): boolean {
+    return this.#unrepaired.size > 0
   }
 
   start(): void {

@@ -1,7 +1,6 @@
 /** Every kind of data reports its backlog, and the status derives from the reports. */
 import { expect, test } from 'vitest'
-import { dataKinds } from '../../../../node/core/cluster/backlog.ts'
-import { findReplicationIssues } from '../../../../node/core/cluster/monitoring/replication-rules.ts'
+import { findReplicationIssues } from '../../../../node/shop/monitoring/replication-issues.ts'
 import { LagTracker } from '../../../../node/util/lag.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -27,7 +26,17 @@ test('a replica is behind until it has caught up once, and when it stalls, but n
 })
 
 test('an item that only one member cannot get makes that member behind, and is not reported as lost', () => {
-  const backlogs = [{ kind: 'images', pending: 0, total: 9, unavailable: 2, isBehind: false }]
+  const backlogs = [
+    {
+      kind: 'images',
+      label: 'images',
+      handOff: 'pull',
+      pending: 0,
+      total: 9,
+      unavailable: 2,
+      isBehind: false,
+    },
+  ] as const
   const troubles = findReplicationIssues([
     { node: 'n1', backlogs: [] },
     { node: 'n2', backlogs },
@@ -54,7 +63,16 @@ test('a voter that cannot store the log reports a log backlog, and every kind of
   await cluster.waitFor('it shows', () => findBehind().join() === `${voter.name} log,${voter.name} catalog`)
   const metric = voter.api.metrics.all().find(({ name }) => name === 'souk_replication_behind')
   expect(new Set(metric?.samples.map(({ labels }) => labels?.['kind']))).toEqual(
-    new Set(Object.keys(dataKinds)),
+    new Set([
+      'log',
+      'catalog',
+      'settings',
+      'revocations',
+      'order-outcomes',
+      'order-intents',
+      'carts',
+      'images',
+    ]),
   )
   voter.running.disk.fill([])
   await cluster.waitFor('all is well', () => primary.api.cluster.view().condition.state === 'well')

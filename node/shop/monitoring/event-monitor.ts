@@ -1,10 +1,6 @@
-import type { Environment } from '../../../util/environment.ts'
-import { isSoukError } from '../../../util/errors.ts'
-import type { MemberId, Term } from '../../../util/ids.ts'
-import { every, repeatingTask } from '../../../util/timing.ts'
-import type { RpcRouter } from '../../network/rpc.ts'
-import type { Members } from '../members.ts'
-import type { FailureDetector } from '../failure-detector.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { every, repeatingTask } from '../../util/timing.ts'
 import type { SelfReport } from './event.ts'
 import {
   describeReturn,
@@ -16,7 +12,10 @@ import {
 import type { FormerPrimary } from './event-messages.ts'
 import type { ClusterEvents } from './events.ts'
 import type { StatsHistory } from './stats-history.ts'
-import { clusterEventsRpc } from '../messages.ts'
+import { clusterEventsRpc } from './messages.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { Primary } from '../../core/cluster/primary-tracker.ts'
+import { readSelfReport } from './self-report.ts'
 
 const pollIntervalMs = 500
 /** How long to wait for the former primary to report why it stepped down. Longer than a typical stall. */
@@ -26,17 +25,9 @@ const stallRelevanceMs = 10_000
 const backfillTimeoutMs = 2_000
 const backfillAttemptsMax = 10
 
-type PrimaryAt = { readonly id: MemberId; readonly term: Term }
-
-type EventMonitorOptions = Environment & {
-  readonly events: ClusterEvents
-  readonly history: StatsHistory
-  readonly members: Pick<Members, 'changed' | 'get' | 'list' | 'selfIsMember'>
-  readonly failureDetector: Pick<
-    FailureDetector,
-    'absence' | 'alive' | 'changed' | 'heard' | 'hasHeardAll' | 'lastSaid'
-  >
-  readonly rpc: Pick<RpcRouter, 'handle' | 'request'>
+type EventMonitorOptions = Core & {
+  readonly clusterEvents: ClusterEvents
+  readonly statsHistory: StatsHistory
 }
 
 /** Records what happens to members as cluster events, with causes. Runs on every node and needs no primary. */
@@ -45,31 +36,32 @@ export class EventMonitor {
   readonly #awaySinceMs = new Map<MemberId, number>()
   readonly #reports = new Map<MemberId, SelfReport>()
   readonly #stalledAtMs = new Map<MemberId, number>()
-  #primary: PrimaryAt | null = null
+  #primary: Primary | null = null
   /** A change of primary whose cause is not known yet. */
   #pendingChange: {
-    readonly primary: PrimaryAt
-    readonly former: PrimaryAt
+    readonly primary: Primary
+    readonly former: Primary
     readonly sinceMs: number
   } | null = null
   #backfillsLeft = backfillAttemptsMax
 
   constructor(options: EventMonitorOptions) {
     this.#options = options
-    const { members, failureDetector, rpc, events, history } = options
+    const { members, failureDetector, rpc, clusterEvents, statsHistory } = options
     let before = members.list()
     members.changed.on(() => {
-      for (const event of describeMemberChanges(before, members.list())) events.record(event)
+      for (const event of describeMemberChanges(before, members.list())) clusterEvents.record(event)
       before = members.list()
     })
     failureDetector.changed.on((member, isAlive) =>
       isAlive ? this.#onMemberUp(member) : this.#onMemberDown(member),
     )
+    options.primaryTracker.changed.on((primary) => this.#onPrimaryChanged(primary))
     failureDetector.heard.on((_message, from) => this.#checkReport(from))
-    rpc.handle(
-      clusterEventsRpc,
-      async () => await Promise.resolve({ events: [...events.after()], history: history.read() }),
-    )
+    rpc.handle(clusterEventsRpc, async () => ({
+      events: [...clusterEvents.after()],
+      history: statsHistory.read(),
+    }))
   }
 
   start(): void {
@@ -86,8 +78,15 @@ export class EventMonitor {
     )
   }
 
-  /** Called when this node learns of a new primary. */
-  succeeded(primary: PrimaryAt): void {
+  #onPrimaryChanged(primary: Primary | null): void {
+    const { selfId, primaryTracker, counters, logger } = this.#options
+    if (primary?.id === selfId) counters.add('terms_won_total')
+    if (primary !== null) this.#onNewPrimary(primary)
+    else if (primaryTracker.newestTerm() > 0)
+      logger.info({ term: primaryTracker.newestTerm() }, 'no primary is known')
+  }
+
+  #onNewPrimary(primary: Primary): void {
     const former = this.#primary
     this.#primary = primary
     this.#flushPendingChange(true)
@@ -109,7 +108,7 @@ export class EventMonitor {
     this.#recordPrimary(primary, reason)
   }
 
-  #describe({ id, term }: PrimaryAt): FormerPrimary {
+  #describe({ id, term }: Primary): FormerPrimary {
     const { clock, members, failureDetector } = this.#options
     const member = members.get(id)
     const stalledAtMs = this.#stalledAtMs.get(id) ?? Number.NEGATIVE_INFINITY
@@ -117,37 +116,37 @@ export class EventMonitor {
       node: member?.node ?? id,
       term,
       absence: failureDetector.absence(id),
-      report: failureDetector.lastSaid(id)?.report ?? null,
+      report: readSelfReport(failureDetector.lastSaid(id)),
       hasStalled: clock.monotonicMs() - stalledAtMs < stallRelevanceMs,
       isDraining: member?.draining === true,
       isEligible: member?.eligible === true,
     }
   }
 
-  #recordPrimary({ id }: PrimaryAt, reason: string | null): void {
-    const { members, selfId, nodeConfig, events } = this.#options
+  #recordPrimary({ id }: Primary, reason: string | null): void {
+    const { members, selfId, nodeConfig, clusterEvents } = this.#options
     // The first primary of a cluster is not in the member list yet.
     const node = members.get(id)?.node ?? (id === selfId ? nodeConfig.node : id)
     const why = reason === null ? '' : `: ${reason}`
-    events.record({ kind: 'primary', node, sentence: `${node} is the primary${why}.` })
+    clusterEvents.record({ kind: 'primary', node, sentence: `${node} is the primary${why}.` })
   }
 
   #onMemberDown(member: MemberId): void {
-    const { clock, events, members, failureDetector } = this.#options
+    const { clock, clusterEvents, members, failureDetector } = this.#options
     const node = members.get(member)?.node
     if (node === undefined) return
     this.#awaySinceMs.set(member, clock.monotonicMs())
-    events.record(describeDeparture(node, failureDetector.absence(member) ?? 'silent'))
+    clusterEvents.record(describeDeparture(node, failureDetector.absence(member) ?? 'silent'))
     this.#flushPendingChange()
   }
 
   #onMemberUp(member: MemberId): void {
-    const { clock, events, members } = this.#options
+    const { clock, clusterEvents, members } = this.#options
     const sinceMs = this.#awaySinceMs.get(member)
     const node = members.get(member)?.node
     this.#awaySinceMs.delete(member)
     if (sinceMs !== undefined && node !== undefined)
-      events.record(describeReturn(node, clock.monotonicMs() - sinceMs))
+      clusterEvents.record(describeReturn(node, clock.monotonicMs() - sinceMs))
   }
 
   /** Starts the downtime of members that were already down when this node started. */
@@ -160,21 +159,22 @@ export class EventMonitor {
   }
 
   #checkReport(member: MemberId): void {
-    const { clock, events, members, failureDetector } = this.#options
-    const report = failureDetector.lastSaid(member)?.report
+    const { clock, clusterEvents, members, failureDetector } = this.#options
+    const report = readSelfReport(failureDetector.lastSaid(member))
     const node = members.get(member)?.node
-    if (report === undefined || node === undefined) return
+    if (report === null || node === undefined) return
     const before = this.#reports.get(member)
     this.#reports.set(member, report)
     if (before === undefined) return
     if (report.standstills > before.standstills) this.#stalledAtMs.set(member, clock.monotonicMs())
-    for (const event of describeReportChanges(node, before, report)) events.record(event)
+    for (const event of describeReportChanges(node, before, report)) clusterEvents.record(event)
     this.#flushPendingChange()
   }
 
   /** Fetches the events and stats from before this node's start from one live member. */
   async #backfill(): Promise<void> {
-    const { members, failureDetector, rpc, events, history, selfId, clock, logger } = this.#options
+    const { members, failureDetector, rpc, clusterEvents, statsHistory, selfId, clock, logger } =
+      this.#options
     const other = members.list().find(({ id }) => id !== selfId && failureDetector.alive(id))
     if (this.#backfillsLeft === 0 || other === undefined || !members.selfIsMember()) return
     this.#backfillsLeft -= 1
@@ -182,8 +182,8 @@ export class EventMonitor {
       const response = await rpc.request(other.id, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
       if (clock.isStopped) return
       this.#backfillsLeft = 0
-      events.backfill(response.events)
-      if (response.history !== undefined) history.backfill(response.history)
+      clusterEvents.backfill(response.events)
+      if (response.history !== undefined) statsHistory.backfill(response.history)
     } catch (error) {
       if (!isSoukError(error)) throw error
       logger.debug({ from: other.node, reason: error.message }, 'a member did not say what happened lately')

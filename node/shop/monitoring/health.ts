@@ -1,8 +1,8 @@
-import { quorumSize } from '../../raft/quorum.ts'
-import type { Backlog } from '../backlog.ts'
-import { targetVoterCount } from '../voters.ts'
-import { findLagIssue, findReplicationIssues } from './replication-rules.ts'
-import type { BacklogReport } from './replication-rules.ts'
+import { quorumSize } from '../../core/raft/quorum.ts'
+import type { BacklogReport } from '../../core/cluster/backlog.ts'
+import { targetVoterCount } from '../../core/cluster/voters.ts'
+import { findLagIssue, findReplicationIssues } from './replication-issues.ts'
+import type { Absence } from '../../core/cluster/failure-detector.ts'
 
 /** Issues that block orders. */
 const blockingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
@@ -47,20 +47,6 @@ export type Health = {
   readonly troubles: readonly HealthIssue[]
 }
 
-/**
- * Why a member is down: it shut down gracefully (`stopped`), its port refuses (`dead`), or it is unresponsive (`silent`).
- */
-export type Absence = 'stopped' | 'dead' | 'silent'
-/** Why a member drains on its own initiative. */
-export type DrainReason =
-  | 'starting'
-  | 'stopping'
-  | 'storage-failed'
-  | 'disk-full'
-  | 'halted'
-  | 'behind'
-  | 'no-route'
-
 /** A voter and its liveness. `node` is null for a replaced voter, which can't be started again. */
 export type Voter = { readonly node: string | null; readonly alive: boolean }
 
@@ -72,12 +58,12 @@ export type MemberState = {
   /** As reported by the member. A later release may send unknown values. */
   readonly trouble: string | null
   /** The number of the member's under-replicated carts, and the age of the oldest. */
-  readonly thinCarts: number
-  readonly oldestThinMs: number
+  readonly underReplicatedCarts: number
+  readonly oldestUnderReplicatedMs: number
   /** True while the member's weight is reduced. */
   readonly isOverloaded: boolean
-  /** Null until the member has compared its data with its peers. Undefined for older releases, which report none. */
-  readonly backlogs?: readonly Backlog[] | null | undefined
+  /** Null until the member has compared its data with its peers. */
+  readonly backlogs: BacklogReport['backlogs']
 }
 
 /** The input of `computeHealth`: what one node knows from the log or from announcements. */
@@ -227,13 +213,14 @@ const issueTexts: {
 
 function hasIssue(
   kind: MemberIssueKind,
-  { absence, trouble, thinCarts, oldestThinMs, isOverloaded }: MemberState,
+  { absence, trouble, underReplicatedCarts, oldestUnderReplicatedMs, isOverloaded }: MemberState,
 ): boolean {
   // Such a member reports the failure in its last heartbeat. Show that instead of its absence.
   if (trouble === 'storage-failed' && absence !== null) return kind === trouble
   if (kind === 'dead' || kind === 'silent' || kind === 'stopped') return absence === kind
   if (absence !== null) return false
-  if (kind === 'few-disks') return thinCarts > 0 && oldestThinMs > underReplicatedThresholdMs
+  if (kind === 'few-disks')
+    return underReplicatedCarts > 0 && oldestUnderReplicatedMs > underReplicatedThresholdMs
   return kind === 'overloaded' ? isOverloaded : trouble === kind
 }
 
@@ -246,11 +233,9 @@ export function findMemberIssues(member: MemberState): HealthIssue[] {
   ]
 }
 
-/** Returns the backlogs of all live members that report them. */
+/** Returns the backlogs of all live members. */
 export function collectReports(members: readonly MemberState[]): BacklogReport[] {
-  return members.flatMap(({ node, absence, backlogs }) =>
-    absence !== null || backlogs === undefined ? [] : [{ node, backlogs }],
-  )
+  return members.flatMap(({ node, absence, backlogs }) => (absence !== null ? [] : [{ node, backlogs }]))
 }
 
 function groupMemberIssues(input: MemberIssueInput): HealthIssue[] {

@@ -1,13 +1,10 @@
-import type { DiskSpace } from '../../../util/clock.ts'
-import type { Environment } from '../../../util/environment.ts'
-import { LatencyHistogram } from '../../../util/metric.ts'
-import { every } from '../../../util/timing.ts'
-import type { ClusterRows } from '../members-table.ts'
-import type { Members } from '../members.ts'
-import type { FailureDetector } from '../failure-detector.ts'
-import type { PrimaryTracker } from '../primary-tracker.ts'
+import { LatencyHistogram } from '../../util/metric.ts'
+import { every } from '../../util/timing.ts'
 import { measures, sampleIntervalMs, samplesMax } from './stats.ts'
 import type { Measure, Series, MemberStats, StatsSeries } from './stats.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { OrderTable } from '../orders/orders-table.ts'
+import { statsHeartbeat } from './messages.ts'
 
 const latencyQuantile = 0.95
 
@@ -40,13 +37,7 @@ type Rings = { readonly [Name in Measure]: RingBuffer }
 /** Latencies and the 5xx count of shopper requests since the node started. */
 export type RequestStats = { readonly durations: LatencyHistogram; readonly failures: number }
 
-type StatsHistoryOptions = Environment & {
-  readonly shop: ClusterRows
-  readonly members: Pick<Members, 'list'>
-  readonly failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'report'>
-  readonly primaryTracker: Pick<PrimaryTracker, 'voters'>
-  readonly diskSpace: () => DiskSpace
-}
+type StatsHistoryOptions = Core<{ readonly orders: OrderTable }>
 
 /** The last hour of all members' stats, sampled from their heartbeats, so it survives a member's death. */
 export class StatsHistory {
@@ -59,11 +50,11 @@ export class StatsHistory {
   #ordersCount: number | null = null
   #requestStats: RequestStats = { durations: new LatencyHistogram(), failures: 0 }
   #lastBucketCounts: readonly number[] = []
-  #own: MemberStats | undefined
+  #own: MemberStats | null = null
 
   constructor(options: StatsHistoryOptions) {
     this.#options = options
-    options.failureDetector.report(() => (this.#own === undefined ? {} : { vitals: this.#own }))
+    options.fields.provide(statsHeartbeat, () => ({ vitals: this.#own }))
   }
 
   /** Sets the source of request stats, which the HTTP app updates. */
@@ -101,14 +92,14 @@ export class StatsHistory {
   }
 
   #measureSelf(): MemberStats {
-    const { selfId, shop, primaryTracker, diskSpace } = this.#options
+    const { selfId, stores, primaryTracker, diskSpace } = this.#options
     const { durations, failures } = this.#requestStats
     const slowMs = durations.quantileMs(latencyQuantile, this.#lastBucketCounts)
     this.#lastBucketCounts = durations.counts()
     const { freeBytes, sizeBytes } = diskSpace()
     const isVoter = primaryTracker.voters().includes(selfId)
     return {
-      orders: isVoter ? shop.orders.state().count : null,
+      orders: isVoter ? stores.shop.orders.state().count : null,
       failures,
       slowMs,
       diskPercent: sizeBytes === 0 ? 0 : Math.round(1_000 * (1 - freeBytes / sizeBytes)) / 10,
@@ -118,19 +109,18 @@ export class StatsHistory {
   #sample(): void {
     const { members, failureDetector } = this.#options
     const list = members.list()
-    const heartbeats = list.map(({ id, node }) => ({
-      node,
-      info: failureDetector.alive(id) ? failureDetector.get(id) : null,
-    }))
-    const counts = heartbeats.flatMap(({ info }) => info?.vitals?.orders ?? [])
+    const heartbeats = list.map(({ id, node }) => {
+      const info = failureDetector.alive(id) ? failureDetector.get(id) : null
+      return { node, info, vitals: statsHeartbeat.read(info ?? {}).vitals ?? null }
+    })
+    const counts = heartbeats.flatMap(({ vitals }) => vitals?.orders ?? [])
     const count = counts.length === 0 ? null : Math.max(...counts)
     this.#orders.add(
       count === null || this.#ordersCount === null ? null : Math.max(0, count - this.#ordersCount),
     )
     this.#ordersCount = count ?? this.#ordersCount
-    for (const { node, info } of heartbeats) {
+    for (const { node, info, vitals } of heartbeats) {
       const rings = this.#getRings(node)
-      const vitals = info?.vitals ?? null
       rings.loadPercent.add(info?.loadPercent ?? null)
       rings.slowMs.add(vitals?.slowMs ?? null)
       rings.diskPercent.add(vitals?.diskPercent ?? null)

@@ -1,7 +1,7 @@
 /** The health summary for each situation. */
 import { describe, expect, test } from 'vitest'
-import { computeHealth } from '../../../../../node/core/cluster/monitoring/health.ts'
-import type { MemberState, HealthInput, Voter } from '../../../../../node/core/cluster/monitoring/health.ts'
+import { computeHealth } from '../../../../node/shop/monitoring/health.ts'
+import type { MemberState, HealthInput, Voter } from '../../../../node/shop/monitoring/health.ts'
 
 const known = {
   self: 'n1',
@@ -68,10 +68,11 @@ describe('while orders are blocked', () => {
 })
 
 const fine = {
+  backlogs: [],
   absence: null,
   trouble: null,
-  thinCarts: 0,
-  oldestThinMs: 0,
+  underReplicatedCarts: 0,
+  oldestUnderReplicatedMs: 0,
   isOverloaded: false,
 }
 
@@ -100,8 +101,11 @@ describe('while orders are accepted', () => {
     [{ n3: { trouble: 'behind' } }, 'The catalog of n3 is behind.'],
     [{ n3: { trouble: 'starting' } }, 'All is well.'],
     [{ n3: { trouble: 'unknown to this version' } }, 'All is well.'],
-    [{ n1: { thinCarts: 7, oldestThinMs: 61_000 } }, 'Some carts of n1 are on too few disks.'],
-    [{ n1: { thinCarts: 7, oldestThinMs: 5_000 } }, 'All is well.'],
+    [
+      { n1: { underReplicatedCarts: 7, oldestUnderReplicatedMs: 61_000 } },
+      'Some carts of n1 are on too few disks.',
+    ],
+    [{ n1: { underReplicatedCarts: 7, oldestUnderReplicatedMs: 5_000 } }, 'All is well.'],
     [{ n2: { isOverloaded: true } }, 'n2 is overloaded.'],
   ] satisfies [Parameters<typeof with4>[0], string][])('%j', (troubled, said) => {
     expect(computeHealth(with4(troubled)).sentence).toBe(said)

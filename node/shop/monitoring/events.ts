@@ -1,10 +1,10 @@
-/** The in-memory list of recent cluster events, as observed by this node. */
-import type { Environment } from '../../../util/environment.ts'
-import { formatInstant } from '../../log/outcome.ts'
+import type { Environment } from '../../util/environment.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
 import { eventsMax } from './event.ts'
 import type { ClusterEvent } from './event.ts'
 import type { EventMessage } from './event-messages.ts'
 
+/** The in-memory list of recent cluster events, as observed by this node. */
 export class ClusterEvents {
   readonly #options: Pick<Environment, 'clock' | 'logger'>
   /** Oldest first. */

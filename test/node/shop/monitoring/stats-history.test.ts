@@ -1,8 +1,8 @@
 /** Every node keeps the last hour of all members' stats. */
 import { expect, test } from 'vitest'
-import { LatencyHistogram } from '../../../../../node/util/metric.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
-import { startCluster } from '../../../../fixtures/simulated-cluster.ts'
+import { LatencyHistogram } from '../../../../node/util/metric.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const minuteMs = 60_000
 

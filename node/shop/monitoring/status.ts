@@ -1,21 +1,15 @@
-import type { Environment } from '../../util/environment.ts'
-import type { RaftDriver } from '../log/driver.ts'
-import type { LinkMonitor } from './links.ts'
-import type { PrimaryTracker } from './primary-tracker.ts'
-import type { Readiness } from './readiness.ts'
-import type { ClusterRows } from './members-table.ts'
-import type { Members } from './members.ts'
-import type { FailureDetector, Heartbeat } from './failure-detector.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
-import type { MemberRecord, NodeAddress } from './member.ts'
-import type { SiblingDetector } from './timelines/siblings.ts'
-import { effectiveCapacity } from './capacity/overload.ts'
-import type { Backlog } from './backlog.ts'
-import type { Replication } from './replication.ts'
-import { findPulling } from './monitoring/replication-rules.ts'
-import { collectReports, computeHealth, findMemberIssues } from './monitoring/health.ts'
-import type { Health, MemberState, HealthIssue, Voter } from './monitoring/health.ts'
-import { cartsHeartbeat } from '../../shop/carts/messages.ts'
+import type { MemberRecord, NodeAddress } from '../../core/cluster/member.ts'
+import { effectiveCapacity } from '../../core/cluster/capacity/overload.ts'
+import type { Backlog } from '../../core/cluster/backlog.ts'
+import { findPulling } from '../../core/cluster/backlog.ts'
+import { collectReports, computeHealth, findMemberIssues } from './health.ts'
+import type { Health, MemberState, HealthIssue, Voter } from './health.ts'
+import { cartsHeartbeat } from '../carts/messages.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { OrderTable } from '../orders/orders-table.ts'
+import { readSelfReport } from './self-report.ts'
+import { SoukError } from '../../util/errors.ts'
 
 /** The `lastSeenMs` of a member that has sent nothing since this node started. */
 export const neverSeenMs = 2_147_483_647
@@ -76,18 +70,7 @@ export type ClusterView = {
   members: MemberStatus[]
 }
 
-type StatusReporterOptions = Environment & {
-  shop: ClusterRows
-  members: Members
-  failureDetector: FailureDetector
-  links: Pick<LinkMonitor, 'cutLinks'>
-  primaryTracker: PrimaryTracker
-  raftDriver: RaftDriver
-  readiness: Readiness
-  replication: Pick<Replication, 'isSettled'>
-  siblings: Pick<SiblingDetector, 'nodes'>
-  halted: () => string | null
-}
+type StatusReporterOptions = Core<{ readonly orders: OrderTable }>
 
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
 export class StatusReporter {
@@ -98,14 +81,14 @@ export class StatusReporter {
   }
 
   view(): ClusterView {
-    const { nodeConfig, selfId, shop, members, counters, primaryTracker, raftDriver } = this.#options
+    const { nodeConfig, selfId, members, counters, primaryTracker, raftDriver } = this.#options
+    const { shop } = this.#options.stores
     const voters = primaryTracker.voters()
-    const primary = primaryTracker.primaryForClients()
     const { count, digest } = shop.orders.state()
     return {
       node: nodeConfig.node,
       term: primaryTracker.primary()?.term ?? primaryTracker.newestTerm(),
-      primary: primary === null ? null : members.address(primary),
+      primary: this.#primaryAddress(),
       leaseRemainingMs: Math.round(raftDriver.leaseRemainingMs()),
       condition: this.health(),
       commitIndex: raftDriver.raft.commitIndex,
@@ -121,20 +104,25 @@ export class StatusReporter {
         migrations: counters.value('migrations_total'),
         merges: counters.value('cart_merges_total'),
       },
-      halted: this.#options.halted(),
+      halted: raftDriver.halted ?? this.#options.catalogHooks.hooks.problem(),
       members: members
         .list()
-        .map((member) => this.member(member.id) as MemberStatus)
+        .map((member) => this.#describe(member))
         .sort((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true })),
     }
   }
 
-  /** Returns the status of one member, or null if `id` is not a member. */
-  member(id: MemberId): MemberStatus | null {
-    const { members, failureDetector } = this.#options
-    const member = members.get(id)
-    if (member === null) return null
-    const info: Heartbeat | null = failureDetector.get(id)
+  /** Returns the status of one member. @throws `not-found` */
+  member(node: NodeName): MemberStatus {
+    const member = this.#options.members.byName(node)
+    if (member === null) throw new SoukError('not-found', `${node} is no longer a member`)
+    return this.#describe(member)
+  }
+
+  #describe(member: MemberRecord): MemberStatus {
+    const { failureDetector } = this.#options
+    const { id } = member
+    const info = failureDetector.get(id)
     const carts = info && cartsHeartbeat.read(info)
     const lastSeenMs = failureDetector.lastSeenMs(id)
     const view = {
@@ -178,7 +166,7 @@ export class StatusReporter {
       isRemoved: members.isRemoved(selfId),
       isHandingOver: members.isRemoved(selfId) && !this.#options.replication.isSettled(),
       refusal: members.refusal(),
-      primary: this.primaryAddress()?.node ?? null,
+      primary: this.#primaryAddress()?.node ?? null,
       voters: primaryTracker.voters().map(toVoter),
       eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [toVoter(id)] : [])),
       fault: raftDriver.unfitReason,
@@ -189,17 +177,19 @@ export class StatusReporter {
   }
 
   #toMemberState(member: MemberRecord): MemberState {
-    const { failureDetector } = this.#options
+    const { failureDetector, replication } = this.#options
     const heartbeat = failureDetector.lastSaid(member.id)
+    const trouble = readSelfReport(heartbeat)?.trouble ?? null
     const carts = heartbeat && cartsHeartbeat.read(heartbeat)
     return {
       node: member.node,
       absence: failureDetector.absence(member.id),
-      trouble: heartbeat?.report.trouble ?? null,
-      thinCarts: carts?.underReplicatedCarts ?? 0,
-      oldestThinMs: carts?.oldestUnderReplicatedMs ?? 0,
+      trouble,
+      underReplicatedCarts: carts?.underReplicatedCarts ?? 0,
+      oldestUnderReplicatedMs: carts?.oldestUnderReplicatedMs ?? 0,
       isOverloaded: effectiveCapacity(member) < member.capacity,
-      backlogs: heartbeat === null || heartbeat.report.trouble === 'starting' ? null : heartbeat.backlogs,
+      backlogs:
+        heartbeat === null || trouble === 'starting' ? null : replication.describe(heartbeat.backlogs ?? []),
     }
   }
 
@@ -209,7 +199,7 @@ export class StatusReporter {
     return { ready: reason === null, reason: reason ?? 'ready' }
   }
 
-  primaryAddress(): NodeAddress | null {
+  #primaryAddress(): NodeAddress | null {
     const primary = this.#options.primaryTracker.primaryForClients()
     return primary === null ? null : this.#options.members.address(primary)
   }

@@ -1,13 +1,13 @@
 /** Every node lists cluster events with their causes, including events from while it was down. */
 import { expect, test } from 'vitest'
-import type { MemberRecord } from '../../../../../node/core/cluster/member.ts'
+import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import {
   describeMemberChanges,
   describeReportChanges,
-} from '../../../../../node/core/cluster/monitoring/event-messages.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
-import { startCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
+} from '../../../../node/shop/monitoring/event-messages.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const getEventSentences = (host: Host): string[] =>
   host.api.clusterEvents.after().map(({ sentence }) => sentence)

@@ -1,10 +1,8 @@
-import { formatDuration } from '../../../util/format-duration.ts'
-import type { Environment } from '../../../util/environment.ts'
-import { every } from '../../../util/timing.ts'
-import type { Primary, PrimaryTracker } from '../primary-tracker.ts'
-import type { StatusReporter } from '../status.ts'
+import { formatDuration } from '../../util/format-duration.ts'
+import type { Environment } from '../../util/environment.ts'
+import { every } from '../../util/timing.ts'
+import type { StatusReporter } from './status.ts'
 import type { Health } from './health.ts'
-import type { EventMonitor } from './event-monitor.ts'
 import type { ClusterEvents } from './events.ts'
 
 const pollIntervalMs = 500
@@ -14,10 +12,8 @@ const stallThresholdMs = 4 * pollIntervalMs
 const incidentAfterMs = 10_000
 
 type HealthMonitorOptions = Environment & {
-  readonly primaryTracker: PrimaryTracker
   readonly clusterEvents: ClusterEvents
-  readonly eventMonitor: Pick<EventMonitor, 'succeeded'>
-  readonly reads: StatusReporter
+  readonly status: StatusReporter
 }
 
 /** Returns a key that stays the same as long as the remedy does. */
@@ -25,7 +21,7 @@ function toIncidentKey({ state, troubles: [worst] }: Health): string {
   return state === 'troubled' ? `${worst?.kind} ${worst?.nodes.join(' ')}` : state
 }
 
-/** Logs changes of the primary and lasting changes of the cluster's health. */
+/** Logs lasting changes of the cluster's health. */
 export class HealthMonitor {
   readonly #options: HealthMonitorOptions
   #polledAtMs = 0
@@ -36,24 +32,15 @@ export class HealthMonitor {
 
   constructor(options: HealthMonitorOptions) {
     this.#options = options
-    options.primaryTracker.changed.on((primary) => this.#onPrimaryChanged(primary))
   }
 
   start(): void {
     every(this.#options.clock, pollIntervalMs, () => this.#poll())
   }
 
-  #onPrimaryChanged(primary: Primary | null): void {
-    const { selfId, primaryTracker, eventMonitor, counters, logger } = this.#options
-    if (primary?.id === selfId) counters.add('terms_won_total')
-    if (primary !== null) eventMonitor.succeeded(primary)
-    else if (primaryTracker.newestTerm() > 0)
-      logger.info({ term: primaryTracker.newestTerm() }, 'no primary is known')
-  }
-
   /** Logs each incident once after it has lasted, and its end immediately. */
   #poll(): void {
-    const condition = this.#options.reads.health()
+    const condition = this.#options.status.health()
     const nowMs = this.#options.clock.monotonicMs()
     const hasStalled = nowMs - this.#polledAtMs > stallThresholdMs
     this.#polledAtMs = nowMs

@@ -1,0 +1,37 @@
+import { countUnavailable, findBehind, formatReports, formatUnavailable } from '../../core/cluster/backlog.ts'
+import type { Backlog, BacklogReport, DataKind } from '../../core/cluster/backlog.ts'
+import type { HealthIssue } from './health.ts'
+
+/** Returns the health issue for members that are behind, or null if none is. */
+export function findLagIssue(reports: readonly BacklogReport[]): HealthIssue | null {
+  const behind = findBehind(reports)
+  if (behind.length === 0) return null
+  return {
+    kind: 'replicating',
+    nodes: behind.map(({ node }) => node),
+    sentence: `Data is still being copied: ${formatReports(behind)}.`,
+    remedy: 'Stop no node until this is done; souk status --wait waits for it.',
+  }
+}
+
+/** Returns the replication issues of the whole cluster, most severe first. */
+export function findReplicationIssues(reports: readonly BacklogReport[]): HealthIssue[] {
+  const everywhere = countUnavailable(reports)
+  // An item that only some members can't get does exist, so those members count as behind.
+  const adjust = (backlog: Backlog & DataKind): Backlog & DataKind => {
+    const excess = (backlog.unavailable ?? 0) - (everywhere.get(backlog.label) ?? 0)
+    return excess > 0 ? { ...backlog, pending: backlog.pending + excess, isBehind: true } : backlog
+  }
+  const replicating = findLagIssue(
+    reports.map(({ node, backlogs }) => ({ node, backlogs: backlogs?.map(adjust) ?? null })),
+  )
+  const missing = formatUnavailable(reports)
+  const unavailable: HealthIssue = {
+    kind: 'unavailable',
+    nodes: [],
+    sentence: `Some data is on no live member (${missing}).`,
+    remedy:
+      'Start the members that are down. If none is, upload the images again or take them out of their products; the log of each node names the products.',
+  }
+  return [...(missing === null ? [] : [unavailable]), ...(replicating === null ? [] : [replicating])]
+}

@@ -1,0 +1,43 @@
+import type { Heartbeat } from '../../core/cluster/failure-detector.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { SelfReport } from './event.ts'
+import { reportHeartbeat } from './messages.ts'
+
+const emptyReport: SelfReport = {
+  trouble: null,
+  standstills: 0,
+  lastStandstillMs: 0,
+  repairs: 0,
+  failedBackups: 0,
+  handedOverTerm: 0,
+}
+
+/** Returns the self-report in a member's heartbeat, or null without a heartbeat. */
+export function readSelfReport(heartbeat: Heartbeat | null): SelfReport | null {
+  return heartbeat && (reportHeartbeat.read(heartbeat).report ?? emptyReport)
+}
+
+/** Adds this node's self-report to its heartbeats, so that other members can explain events to operators. */
+export function provideSelfReport(core: Core): void {
+  const { counters, draining, failureDetector, raftDriver, scrubber } = core
+  const observed = { ...emptyReport }
+  raftDriver.stoodStill.on((lastedMs) => {
+    observed.standstills += 1
+    observed.lastStandstillMs = Math.round(lastedMs)
+    failureDetector.announce()
+  })
+  raftDriver.handedOver.on((term) => {
+    observed.handedOverTerm = term
+    failureDetector.announce()
+  })
+  core.fields.provide(reportHeartbeat, () => {
+    const report = {
+      ...observed,
+      // A damaged node stays in service, because no other node can replace it.
+      trouble: draining.ownTrouble() ?? (scrubber.hasUnrepairedDamage() ? 'damaged' : null),
+      repairs: counters.value('catalog_repairs_total'),
+      failedBackups: counters.value('backups_failed_total'),
+    }
+    return Object.values(report).every((value) => value === null || value === 0) ? {} : { report }
+  })
+}

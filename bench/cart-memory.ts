@@ -119,11 +119,13 @@ export const cartMemory = benchmark({
       const [warm, last] = [memory[warmUpRounds - 1] as number[], memory.at(-1) as number[]]
       const growth = last.map((each) => (each / median(warm) - 1) * 100)
       const additions = (load.rounds - warmUpRounds) * load.requests
-      report.add('from the start of a process until it is ready', 'ms', startsMs, { aim: { below: 3_000 } })
+      report.add('from the start of a process until it is ready', 'ms', startsMs, {
+        target: { below: 3_000 },
+      })
       report.add('memory of a node after warm-up', 'MB', warm)
       report.add('memory of a node at the end', 'MB', last)
       // Below the normal variation between two garbage collections.
-      report.add(`growth by ${additions} more additions`, '%', growth, { aim: { below: 10 } })
+      report.add(`growth by ${additions} more additions`, '%', growth, { target: { below: 10 } })
       report.note(`Megabytes by round: ${memory.map((each) => Math.round(median(each))).join(', ')}.`)
     })
   },

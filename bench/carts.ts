@@ -69,12 +69,12 @@ function add(report: Report, disks: string, rounds: readonly Round[]): void {
   const costsMs = (loads: typeof home): number[] => loads.map(({ costMs }) => costMs)
   const p99Ms = home.map((one) => one.p99Ms)
   const more = rounds.map((round) => round.other.costMs - round.home.costMs)
-  report.addLoads(`on ${disks}`, home, { aim: { least: baseline }, baseline })
-  report.add('their 99th percentile', 'ms', p99Ms, { aim: { below: 25 } })
-  report.addLoads(`passed on by another node, on ${disks}`, other, { baseline })
-  report.add(`processor time of all nodes for one on ${disks}, at home`, 'ms', costsMs(home))
-  report.add(`processor time of all nodes for one on ${disks}, passed on`, 'ms', costsMs(other))
-  report.add(`more for one that is passed on, on ${disks}`, 'ms', more, { aim: forwardingTarget })
+  report.addLoads(`on ${disks}`, home, { target: { least: baseline }, baseline })
+  report.add('p99 latency', 'ms', p99Ms, { target: { below: 25 } })
+  report.addLoads(`forwarded by another node, on ${disks}`, other, { baseline })
+  report.add(`cluster CPU time per addition on ${disks}, at the home server`, 'ms', costsMs(home))
+  report.add(`cluster CPU time per addition on ${disks}, forwarded`, 'ms', costsMs(other))
+  report.add(`forwarding overhead, on ${disks}`, 'ms', more, { target: forwardingTarget })
 }
 
 export const carts = benchmark({
@@ -91,7 +91,7 @@ export const carts = benchmark({
       bareLoads.push(...rounds.map((round) => round.bare))
       add(report, acks === 1 ? 'one disk' : `${acks} disks`, rounds)
     }
-    report.addLoads('bare server, one row on one disk', bareLoads, { aim: baselineTarget })
+    report.addLoads('bare server, one row on one disk', bareLoads, { target: baselineTarget })
     bare.stop()
     rmSync(directory, { recursive: true, force: true })
   },

@@ -13,7 +13,7 @@ const giveUpMs = 20_000
 export type Signal = 'SIGKILL' | 'SIGSTOP'
 
 /** A killed primary is detected at once by its closed port, a stopped one only by timeout. */
-const aims = {
+const targets = {
   SIGKILL: { medianBelowMs: 150, worstBelowMs: 500 },
   SIGSTOP: { medianBelowMs: 1_300, worstBelowMs: 2_000 },
 }
@@ -73,9 +73,9 @@ export function failoverAfter(signal: Signal): Benchmark {
           return await withNodeDown(cluster, primary, signal, () => timeToOrder(shopper, others[0] as string))
         })
       })
-      const { medianBelowMs, worstBelowMs } = aims[signal]
-      report.add(`median of ${runs}`, 'ms', tookMs, { aim: { below: medianBelowMs } })
-      report.add('longest', 'ms', [Math.max(...tookMs)], { aim: { below: worstBelowMs } })
+      const { medianBelowMs, worstBelowMs } = targets[signal]
+      report.add(`median of ${runs}`, 'ms', tookMs, { target: { below: medianBelowMs } })
+      report.add('longest', 'ms', [Math.max(...tookMs)], { target: { below: worstBelowMs } })
     },
   })
 }

@@ -41,7 +41,7 @@ export const feed = benchmark({
         if (count !== orders) throw new Error(`${count} events of ${orders} orders`)
         return count / ((performance.now() - startedMs) / 1_000)
       })
-      report.add('events of orders a second, one reader', '', perSecond, { aim: { least: 10_000 } })
+      report.add('events of orders a second, one reader', '', perSecond, { target: { least: 10_000 } })
     })
   },
 })

@@ -166,7 +166,7 @@ class Connection {
     const head = this.#received.slice(0, end)
     const length = Number(/\r\ncontent-length: (\d+)/i.exec(head)?.[1])
     const settle = this.#settle
-    if (Number.isNaN(length)) settle?.reject(new Error('an answer without a Content-Length'))
+    if (Number.isNaN(length)) settle?.reject(new Error('a response without a Content-Length'))
     const from = end + headEnd.length
     if (this.#received.length < from + length) return
     const body = this.#received.slice(from)

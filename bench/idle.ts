@@ -40,8 +40,8 @@ async function measureIdle(
   }
   const nodes = await Promise.all([...pids].map(watchNode))
   const all = (name: keyof (typeof nodes)[number]): number[] => nodes.map((node) => node[name])
-  report.add(`${when}: processor`, '% of a core', all('percent'), { aim: { below: 1 } })
-  report.add(`${when}: resident memory`, 'MiB', all('mebibytes'), { aim: { below: memoryMibMax } })
+  report.add(`${when}: processor`, '% of a core', all('percent'), { target: { below: 1 } })
+  report.add(`${when}: resident memory`, 'MiB', all('mebibytes'), { target: { below: memoryMibMax } })
   report.add(`${when}: sent and written`, 'kB a second', all('kilobytes'))
 }
 

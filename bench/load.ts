@@ -99,7 +99,7 @@ export const fullLoad = benchmark({
       await visit(cluster, options, (sample) => samples.push(sample))
       await look()
       const elections = (terms.at(-1) ?? 0) - (terms[0] ?? 0)
-      report.add('elections', '', [elections], { aim: { below: 1 } })
+      report.add('elections', '', [elections], { target: { below: 1 } })
       for (const [kind, of] of Map.groupBy(samples, (sample) => sample.kind)) {
         const perSecond = of.length / (minutes * 60)
         const tookMs = of.map((sample) => sample.tookMs)

@@ -14,7 +14,7 @@ const warmUps: readonly Workload[] = [
   { inFlight: 128, seconds: 3 },
   { inFlight: 1, seconds: 3 },
 ]
-const aims: { readonly [inFlight: number]: Target } = { 32: { least: 20_000 }, 128: { least: 30_000 } }
+const targets: { readonly [inFlight: number]: Target } = { 32: { least: 20_000 }, 128: { least: 30_000 } }
 
 /** Starts three processes and runs the workloads in sequence. */
 async function measure(isBare: boolean, works: readonly Workload[]): Promise<WorkloadResult[]> {
@@ -51,8 +51,11 @@ function add(report: Report, isBare: boolean, { inFlight }: Workload, runs: read
   const p50Ms = runs.map((done) => done.p50Ms)
   const costUs = Math.round(median(runs.map((done) => done.costUs)))
   const batch = median(runs.map(({ entriesPerFlush }) => entriesPerFlush)).toFixed(1)
-  report.addLoads(what, runs, { aim: isBare ? aims[inFlight] : undefined })
-  report.add(`${what}, p50`, 'ms', p50Ms, { p99Ms, aim: isBare && inFlight === 1 ? { below: 1 } : undefined })
+  report.addLoads(what, runs, { target: isBare ? targets[inFlight] : undefined })
+  report.add(`${what}, p50`, 'ms', p50Ms, {
+    p99Ms,
+    target: isBare && inFlight === 1 ? { below: 1 } : undefined,
+  })
   report.note(`${what}: ${costUs} µs CPU a command at the primary, ${batch} entries a transaction.`)
 }
 

@@ -21,9 +21,9 @@ const usage = `npm run bench -- [NAME…] [--quick] [--out DIR] [--profile DIR] 
 --quick    runs them for seconds, which shows that they work
 --out      where to write (default docs/bench; bench/results for anything but a whole run)
 --profile  where nodes write CPU profiles
---continue goes on with the table of a run that was cut off: runs what is missing in it, or NAME… again
+--continue resumes an interrupted run with its missing benchmarks, or reruns NAME…
 
-benchmarks, and what their options are without you:
+benchmarks, with their default options:
 ${Object.entries(plan)
   .map(([name, { options }]) => `  ${name} ${formatOptions(options)}`)
   .join('\n')}`

@@ -41,8 +41,8 @@ export const orders = benchmark({
     const loads = measured.slice(1)
     const p99Ms = loads.map((one) => one.p99Ms)
     const costsMs = loads.map(({ costMs }) => costMs)
-    report.addLoads(`orders, ${connections} connections`, loads, { aim: { least: 2_000 } })
-    report.add('their 99th percentile', 'ms', p99Ms, { aim: { below: 60 } })
-    report.add('processor time of all nodes for one', 'ms', costsMs)
+    report.addLoads(`orders, ${connections} connections`, loads, { target: { least: 2_000 } })
+    report.add('p99 latency', 'ms', p99Ms, { target: { below: 60 } })
+    report.add('cluster CPU time per order', 'ms', costsMs)
   },
 })

@@ -115,13 +115,13 @@ const computePeak = (rounds: readonly Round[], kind?: Kind): number =>
 
 /** Reports goodput in total and per kind, so that serving only cheap requests cannot pass. `best` sets the targets. */
 function addWork(report: Report, what: string, rounds: readonly Round[], best?: readonly Round[]): void {
-  const aim = (kind?: Kind) =>
+  const target = (kind?: Kind) =>
     best === undefined ? undefined : { least: goodputShareMin * computePeak(best, kind) }
   const work = rounds.map((round) => computeLoad(round, 'done'))
-  report.addLoads(what, work, { aim: aim() })
+  report.addLoads(what, work, { target: target() })
   for (const kind of kinds) {
     const runs = rounds.map((round) => computeLoad(round, 'done', kind).perSecond)
-    report.add(`of it: ${kind}`, 'a second', runs, { aim: aim(kind) })
+    report.add(`of it: ${kind}`, 'a second', runs, { target: target(kind) })
   }
 }
 
@@ -161,20 +161,20 @@ function startMonitoring(cluster: TestCluster): () => Promise<number[]> {
 function addOverload(report: Report, times: number, loaded: readonly Round[], best: readonly Round[]): void {
   const offered = loaded.map(({ samples, seconds }) => samples.length / seconds)
   const least = offeredShareMin * times * computePeak(best)
-  report.add(`asked for, at ${times} times that`, 'a second', offered, { aim: { least } })
-  addWork(report, 'work done meanwhile', loaded, best)
+  report.add(`offered load, at ${times} times that`, 'a second', offered, { target: { least } })
+  addWork(report, 'goodput under overload', loaded, best)
   // A slower response is useless, because the shopper has left.
   const waitsMs = loaded.map((round) => computeLoad(round, 'done').p99Ms)
-  report.add('wait for what is done, 99th percentile', 'ms', waitsMs, { aim: { below: 1_000 } })
+  report.add('latency of successful requests, 99th percentile', 'ms', waitsMs, { target: { below: 1_000 } })
   const refused = loaded.map((round) => computeLoad(round, 'refused'))
   report.addLoads('refused: 503 with Retry-After', refused)
   const others = loaded.map((round) => selectSamples(round, 'other').length)
-  report.add('answered in another way, or not at all', '', others, { aim: { below: 1 } })
+  report.add('other responses and timeouts', '', others, { target: { below: 1 } })
 }
 
 /** Measures load shedding on one node. The clients use the other core. */
 export const overload = benchmark({
-  title: 'One node, asked for several times what it can do',
+  title: 'One node at several times its capacity',
   options: { times: 5, seconds: 10, runs: 5, connections: [8, 16, 32, 64, 128, 256], shoppers: 2_000 },
   quick: { seconds: 1, runs: 1, connections: [32, 128], shoppers: 100 },
   minutesMax: 20,
@@ -193,13 +193,13 @@ export const overload = benchmark({
         const loaded = await shoppers.runOpenLoop(times * computePeak(best), seconds)
         return { loaded, healthMs: await stop() }
       })
-      addWork(report, `best work, at ${connections} connections`, best)
+      addWork(report, `peak goodput, at ${connections} connections`, best)
       const loaded = rounds.map((round) => round.loaded)
       addOverload(report, times, loaded, best)
       const longestMs = rounds.map(({ healthMs }) => Math.max(...healthMs))
       const p99Ms = rounds.map(({ healthMs }) => quantile(healthMs, 0.99))
-      const what = 'health and the view of the cluster meanwhile, longest wait'
-      report.add(what, 'ms', longestMs, { p99Ms, aim: { below: 1_000 } })
+      const what = 'health and status checks meanwhile, longest wait'
+      report.add(what, 'ms', longestMs, { p99Ms, target: { below: 1_000 } })
     })
   },
 })

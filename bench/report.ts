@@ -15,7 +15,7 @@ export type Target = { readonly least: number } | { readonly below: number }
 type Extras = {
   /** The 99th percentile of each run's latencies, in milliseconds. */
   readonly p99Ms?: readonly number[]
-  readonly aim?: Target | undefined
+  readonly target?: Target | undefined
   /** The baseline server's figure from the same session, reported as a ratio. */
   readonly baseline?: number
 }
@@ -82,10 +82,10 @@ export type Run = {
 }
 
 /** Returns whether the median meets the target, or undefined if there is none. */
-export function isMet({ aim, runs }: Measure): boolean | undefined {
-  if (aim === undefined) return undefined
+export function isMet({ target, runs }: Measure): boolean | undefined {
+  if (target === undefined) return undefined
   const value = median(runs)
-  return 'least' in aim ? value >= aim.least : value < aim.below
+  return 'least' in target ? value >= target.least : value < target.below
 }
 
 function formatFigure(value: number | null): string {
@@ -95,11 +95,11 @@ function formatFigure(value: number | null): string {
   return value >= 100 ? Math.round(value).toLocaleString('en') : value.toFixed(2)
 }
 
-const columns = ['benchmark', 'what', 'median', 'p99', 'runs', 'aim', 'met', 'to the bare server']
+const columns = ['benchmark', 'what', 'median', 'p99', 'runs', 'target', 'met', 'vs. baseline']
 const runsColumn = columns.indexOf('runs')
 
 function toCells(bench: string, measure: Measure): string[] {
-  const { what, unit, runs, p99Ms, aim, baseline } = measure
+  const { what, unit, runs, p99Ms, target, baseline } = measure
   const met = isMet(measure)
   return [
     bench,
@@ -107,7 +107,11 @@ function toCells(bench: string, measure: Measure): string[] {
     `${formatFigure(median(runs))} ${unit}`.trimEnd(),
     p99Ms === undefined ? '' : `${formatFigure(median(p99Ms))} ms`,
     `${formatFigure(Math.min(...runs))} – ${formatFigure(Math.max(...runs))}`,
-    aim === undefined ? '' : 'least' in aim ? `≥ ${formatFigure(aim.least)}` : `< ${formatFigure(aim.below)}`,
+    target === undefined
+      ? ''
+      : 'least' in target
+        ? `≥ ${formatFigure(target.least)}`
+        : `< ${formatFigure(target.below)}`,
     met === undefined ? '' : met ? 'yes' : '**no**',
     baseline === undefined ? '' : `${(median(runs) / baseline).toFixed(2)} × of ${formatFigure(baseline)}`,
   ]
@@ -152,9 +156,7 @@ export function renderMarkdown(run: Run): string {
     .map((result) => `- ${result.bench} (${result.title}): ${result.notes.join(' ')}`)
   const paragraphs = [
     ['# Benchmarks'],
-    [
-      `\`npm run bench\`, ${formatDateRange(run)}. Medians of several runs, with the least and the greatest of them beside.`,
-    ],
+    [`\`npm run bench\`, ${formatDateRange(run)}. Medians of several runs, with their minimum and maximum.`],
     isQuick
       ? ['**A quick pass, which shows that everything works: none of these figures can be quoted.**']
       : [],
@@ -163,7 +165,7 @@ export function renderMarkdown(run: Run): string {
       ? [`**The machine was not idle for: ${busy.map(({ bench }) => bench).join(', ')}.**`]
       : [],
     renderTable([columns, ...rows, ...failed]),
-    ['![Share of each aim that was reached](bench.svg)'],
+    ['![Share of each target that was reached](bench.svg)'],
     notes,
   ]
   const written = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'))
@@ -176,8 +178,8 @@ const headlines: readonly (readonly [bench: string, starts: readonly string[]])[
     'catalog',
     ['detail, distinct, 2,465', 'list of 24, distinct, 2,465', 'list of 24, hottest thousand, 2,465'],
   ],
-  ['carts', ['on 2 disks', 'their 99th percentile', 'more for one that is passed on, on 2']],
-  ['orders', ['orders,', 'their 99th percentile']],
+  ['carts', ['on 2 disks', 'p99 latency', 'forwarding overhead, on 2']],
+  ['orders', ['orders,', 'p99 latency']],
   ['search', ['home page']],
   ['feed', ['events of orders']],
   ['log', ['committed, 1 in flight, p50', 'committed, 128 in flight']],
@@ -188,7 +190,7 @@ const headlines: readonly (readonly [bench: string, starts: readonly string[]])[
   ['takeover', ['median', '99th percentile']],
   ['snapshot', ['a fourth node: ready after']],
   ['cart-memory', ['from the start of a process', 'growth']],
-  ['overload', ['best work', 'work done meanwhile', 'wait for what is done']],
+  ['overload', ['peak goodput', 'goodput under overload', 'latency of successful requests']],
   ['rest', ['new: processor', 'new: resident', 'after use: resident']],
   ['scaling', ['25 nodes: processor', '25 nodes: from nothing']],
   ['load', ['elections']],
@@ -207,18 +209,18 @@ export function withHeadlines(measurements: string, results: readonly Result[]):
     return shown.filter((measure) => measure !== undefined).map((measure) => toCells(bench, measure))
   })
   const verdicts = results.flatMap(({ measures }) => measures.map(isMet)).filter((met) => met !== undefined)
-  const summary = `${verdicts.filter(Boolean).length} of ${verdicts.length} aims were met; of the table:`
+  const summary = `${verdicts.filter(Boolean).length} of ${verdicts.length} targets were met; of the table:`
   const table = renderTable([columns, ...rows].map((cells) => cells.toSpliced(runsColumn, 1)))
   return `${measurements.slice(0, from)}${begin}\n\n${summary}\n\n${table.join('\n')}\n\n${measurements.slice(to)}`
 }
 
 /** Returns the result relative to its target: 1 meets it, more is better. Null without a target or a figure. */
-export function computeTargetRatio({ aim, runs }: Pick<Measure, 'aim' | 'runs'>): number | null {
+export function computeTargetRatio({ target, runs }: Pick<Measure, 'target' | 'runs'>): number | null {
   const value: number | null = median(runs)
-  if (aim === undefined || value === null || Number.isNaN(value)) return null
-  if ('least' in aim) return aim.least === 0 ? Infinity : value / aim.least
+  if (target === undefined || value === null || Number.isNaN(value)) return null
+  if ('least' in target) return target.least === 0 ? Infinity : value / target.least
   // Zero or negative values meet any upper bound.
-  return value <= 0 ? Infinity : aim.below / value
+  return value <= 0 ? Infinity : target.below / value
 }
 
 const rowPx = 20
@@ -250,12 +252,12 @@ export function renderChart({ isQuick, results }: Run): string {
     .flatMap(({ label, share }) => (share === null ? [] : [{ label, share }]))
     .map(({ label, share }, row) => bar(label, share, row))
   const heightPx = topPx + bars.length * rowPx + 16
-  const title = `Share of each aim that was reached${isQuick ? ' (a quick pass: not to be quoted)' : ''}`
+  const title = `Share of each target that was reached${isQuick ? ' (a quick pass: not to be quoted)' : ''}`
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${widthPx} ${heightPx}" font-family="system-ui, sans-serif" font-size="11" fill="#222">`,
     `<rect width="100%" height="100%" fill="#fff"/>`,
     `<text x="12" y="20" font-size="14" font-weight="bold">${title}</text>`,
-    `<text x="${linePx}" y="${topPx - 10}" text-anchor="middle">aim</text>`,
+    `<text x="${linePx}" y="${topPx - 10}" text-anchor="middle">target</text>`,
     `<line x1="${linePx}" y1="${topPx - 6}" x2="${linePx}" y2="${heightPx - 10}" stroke="#333"/>`,
     ...bars,
     '</svg>\n',

@@ -109,7 +109,7 @@ function add(report: Report, nodes: number, rounds: readonly Round[]): void {
     `${of}: from nothing to ready and settled`,
     's',
     all(({ startS }) => startS),
-    { aim: { below: 30 } },
+    { target: { below: 30 } },
   )
   report.add(
     `${of}: processor of an idle node`,

@@ -59,7 +59,7 @@ function add(report: Report, what: string, rounds: readonly Round[]): void {
   const of = (name: keyof Round): number[] => rounds.map((one) => one[name])
   report.add(`${what}: ready after`, 's', of('readyS'))
   report.add(`${what}: longest wait for a list elsewhere`, 'ms', of('longestListMs'))
-  report.add(`${what}: elections`, '', of('elections'), { aim: { below: 1 } })
+  report.add(`${what}: elections`, '', of('elections'), { target: { below: 1 } })
 }
 
 export const snapshot = benchmark({

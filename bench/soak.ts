@@ -88,10 +88,10 @@ function addSizes(report: Report, moments: readonly Moment[], nodes: readonly st
   const means = trends.map(({ mean }) => mean)
   const slopes = trends.map(({ slope }) => slope)
   const most = Math.max(...trends.map(({ growthPercent }) => growthPercent))
-  const aim = what === 'heap in use' ? noisy : flat
+  const target = what === 'heap in use' ? noisy : flat
   report.add(`${what}, mean`, 'MiB', means)
   report.add(`${what}: growth`, 'MiB an hour', slopes)
-  report.add(`${what}: growth in this time, at the most`, '%', [most], { aim })
+  report.add(`${what}: growth in this time, at the most`, '%', [most], { target })
 }
 
 /** Reports disk usage per order, which must not grow during the run. */
@@ -112,7 +112,7 @@ function addBytesPerOrder(
   const bytes = nodes.map((node) => bytesIn(moments, node))
   report.add(`${file}: growth with each order`, 'bytes', bytes)
   const what = `${file}: growth with each order, second half against the first`
-  report.add(what, 'times', [Math.max(...ratios)], { aim: halves })
+  report.add(what, 'times', [Math.max(...ratios)], { target: halves })
 }
 
 function addLatencies(report: Report, moments: readonly Moment[], kind: Kind): void {
@@ -125,8 +125,8 @@ function addLatencies(report: Report, moments: readonly Moment[], kind: Kind): v
   const p99Ms = seen.map((latency) => latency.p99Ms)
   const p50Ms = seen.map((latency) => latency.p50Ms)
   report.add(`${kind}, each minute's median`, 'ms', p50Ms, { p99Ms })
-  report.add(`${kind}, median: growth in this time`, '%', growth('p50Ms'), { aim: noisy })
-  report.add(`${kind}, p99: growth in this time`, '%', growth('p99Ms'), { aim: tail })
+  report.add(`${kind}, median: growth in this time`, '%', growth('p50Ms'), { target: noisy })
+  report.add(`${kind}, p99: growth in this time`, '%', growth('p99Ms'), { target: tail })
 }
 
 /** Samples the cluster periodically until the time is up, and writes the series to `bench/results/soak.jsonl`. */
@@ -153,7 +153,7 @@ async function watchNodes(
 }
 
 export const soak = benchmark({
-  title: 'A shop in use: whether anything grows that should not',
+  title: 'Soak test: unbounded growth under steady load',
   options: { minutes: 30, every: 60, nodes: 3, shoppers: 12 },
   quick: { minutes: 0.5, every: 5 },
   minutesMax: 60,

@@ -22,7 +22,7 @@ export const streams = benchmark({
       )
       const costsUs = loads.map(({ costUs }) => costUs)
       report.addLoads(`${inFlight} in flight`, loads)
-      report.add(`${inFlight} in flight: processor time of both ends for one`, 'µs', costsUs)
+      report.add(`${inFlight} in flight: CPU time per RPC, both ends`, 'µs', costsUs)
     }
     await world.close()
   },

@@ -11,7 +11,7 @@ import { quantile } from './report.ts'
 
 const quantity = 3
 /** A killed home server is detected at once by its closed port, a stopped one only by timeout. */
-const aims = { SIGKILL: [{ below: 100 }, { below: 300 }], SIGSTOP: [undefined, { below: 1_500 }] } as const
+const targets = { SIGKILL: [{ below: 100 }, { below: 300 }], SIGSTOP: [undefined, { below: 1_500 }] } as const
 
 /** Returns the milliseconds until a single request returns the cart from a new home server. */
 async function timeToCart(shopper: ApiShopper, node: string, before: string): Promise<number> {
@@ -44,9 +44,9 @@ export function takeoverAfter(signal: Signal): Benchmark {
           return await withNodeDown(cluster, home.node, signal, () => timeToCart(shopper, other, home.node))
         })
       })
-      const [halfAim, mostAim] = aims[signal]
-      report.add(`median of ${runs}`, 'ms', tookMs, { aim: halfAim })
-      report.add('99th percentile', 'ms', [quantile(tookMs, 0.99)], { aim: mostAim })
+      const [halfTarget, mostTarget] = targets[signal]
+      report.add(`median of ${runs}`, 'ms', tookMs, { target: halfTarget })
+      report.add('99th percentile', 'ms', [quantile(tookMs, 0.99)], { target: mostTarget })
     },
   })
 }

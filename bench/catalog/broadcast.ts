@@ -6,7 +6,7 @@ import { quantile } from '../report.ts'
 export const warmUpChanges = 10
 const pauseMs = 50
 /** Targets for p50 and p99 in milliseconds, by cluster size. */
-const aims: { readonly [nodes: number]: readonly [number, number] } = { 3: [15, 60], 10: [40, 200] }
+const targets: { readonly [nodes: number]: readonly [number, number] } = { 3: [15, 60], 10: [40, 200] }
 
 let amount = 1_000
 
@@ -46,10 +46,10 @@ export const broadcast = benchmark({
         await changeProduct(cluster, warmUpChanges)
         return await changeProduct(cluster, changes)
       })
-      const [half, most] = aims[nodes] ?? [Infinity, Infinity]
+      const [half, most] = targets[nodes] ?? [Infinity, Infinity]
       const what = `one change on all of ${nodes} nodes after its acknowledgement`
-      report.add(`${what}, p50`, 'ms', [quantile(tookMs, 0.5)], { aim: { below: half } })
-      report.add(`${what}, p99`, 'ms', [quantile(tookMs, 0.99)], { aim: { below: most } })
+      report.add(`${what}, p50`, 'ms', [quantile(tookMs, 0.5)], { target: { below: half } })
+      report.add(`${what}, p99`, 'ms', [quantile(tookMs, 0.99)], { target: { below: most } })
     }
   },
 })

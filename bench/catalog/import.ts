@@ -66,10 +66,12 @@ export const importing = benchmark({
       if (new Set((await views()).map(({ catalog }) => catalog.digest)).size !== 1)
         throw new Error('the nodes have different catalogs')
       const perSecond = products / (tookMs / 1_000)
-      report.add('products a second, until every node has them', '', [perSecond], { aim: { least: 3_000 } })
-      report.add('until it was answered', 's', [answeredMs / 1_000])
+      report.add('products a second, until every node has them', '', [perSecond], {
+        target: { least: 3_000 },
+      })
+      report.add('until the response', 's', [answeredMs / 1_000])
       report.add('reads meanwhile, p50', 'ms', [quantile(waitsMs, 0.5)])
-      report.add('reads meanwhile, p99', 'ms', [quantile(waitsMs, 0.99)], { aim: { below: 50 } })
+      report.add('reads meanwhile, p99', 'ms', [quantile(waitsMs, 0.99)], { target: { below: 50 } })
       report.add('resident memory of a node, at the most', 'MiB', [mostMib])
       report.note(`The file has ${(body.length / 2 ** 20).toFixed(0)} MiB; ${waitsMs.length} reads.`)
     })

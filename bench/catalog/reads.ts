@@ -94,9 +94,9 @@ export const catalog = benchmark({
           // The first run warms both up.
           const [ours, theirs] = [0, 1].map((server) => rounds.slice(1).map((round) => round[server] as Load))
           const baseline = median((theirs as Load[]).map(({ perSecond }) => perSecond))
-          const aim = { least: share * baseline }
+          const target = { least: share * baseline }
           const name = `${what}, ${products.toLocaleString('en')} products`
-          report.addLoads(name, ours as Load[], { aim, baseline })
+          report.addLoads(name, ours as Load[], { target, baseline })
         }
         bare.stop()
       })

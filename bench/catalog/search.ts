@@ -21,7 +21,7 @@ const restMs = 3_000
 
 /** Measures the CPU time per page for one shopper on one node with a large catalog. */
 export const search = benchmark({
-  title: 'Processor time of pages and searches, one node',
+  title: 'CPU time of pages and searches, one node',
   options: { products: 100_000, runs: 5, requests: 300 },
   quick: { products: 2_465, runs: 1, requests: 20 },
   minutesMax: 20,
@@ -44,9 +44,11 @@ export const search = benchmark({
 
       await costMs(['/'])
       const homes = await repeat(runs, async () => await costMs(Array<string>(requests).fill('/')))
-      report.add(`home page, ${products.toLocaleString('en')} products`, 'ms', homes, { aim: { below: 5 } })
+      report.add(`home page, ${products.toLocaleString('en')} products`, 'ms', homes, {
+        target: { below: 5 },
+      })
       const first = await costMs(searches(common))
-      report.add('first search for a word that all products have', 'ms', [first], { aim: { below: 50 } })
+      report.add('first search for a word that all products have', 'ms', [first], { target: { below: 50 } })
       report.add('first search for a mistyped word', 'ms', [await costMs(searches(mistyped))])
       const suggested = await costMs(prefixes.map((word) => `/suggestions?q=${word}`))
       report.add('first suggestions for three letters', 'ms', [suggested])

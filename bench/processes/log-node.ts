@@ -124,7 +124,7 @@ raftDriver.changed.on(() => {
   const was = isPrimary
   isPrimary = raftDriver.raft.role === 'primary'
   if (isPrimary && !was) process.send?.('primary')
-  if (was && !isPrimary) throw new Error('the primary changed meanwhile: these figures say nothing')
+  if (was && !isPrimary) throw new Error('the primary changed meanwhile: these figures are invalid')
 })
 raftDriver.snapshotWanted.on((member) => base.logger.error({ member }, 'nobody falls behind here'))
 raftDriver.stateWanted.on(() => base.logger.error({}, 'nobody lacks its state here'))

@@ -26,10 +26,10 @@ const orders: Measure = {
   unit: 'a second',
   runs: [900, 1_000, 1_100],
   p99Ms: [3, 4, 5],
-  aim: { least: 500 },
+  target: { least: 500 },
   baseline: 2_000,
 }
-const wait: Measure = { what: 'a <wait>', unit: 'ms', runs: [20], aim: { below: 10 } }
+const wait: Measure = { what: 'a <wait>', unit: 'ms', runs: [20], target: { below: 10 } }
 const run = {
   date: '2026-01-01T00:00:00Z',
   isQuick: false,
@@ -41,7 +41,7 @@ const rows = (markdown: string): string[] => markdown.split('\n').filter((line) 
 describe('the table', () => {
   test('has a row for each measurement, with its target and baseline', () => {
     expect(rows(renderMarkdown(run))).toEqual([
-      '| benchmark | what | median | p99 | runs | aim | met | to the bare server |',
+      '| benchmark | what | median | p99 | runs | target | met | vs. baseline |',
       '| one | orders | 1,000 a second | 4.00 ms | 900 – 1,100 | ≥ 500 | yes | 0.50 × of 2,000 |',
       '| one | a <wait> | 20.00 ms |  | 20.00 – 20.00 | < 10.00 | **no** |  |',
     ])
@@ -59,7 +59,7 @@ describe('the table', () => {
   test('can be written when nothing succeeded, and from what was read back from JSON', () => {
     const nothing = { ...run, results: [], failures: [{ bench: 'two', reason: 'ended with 1' }] }
     expect(rows(renderMarkdown(nothing))).toHaveLength(2)
-    const unknown: Measure = { what: 'unknown', unit: 'ms', runs: [Number.NaN], aim: { below: 1 } }
+    const unknown: Measure = { what: 'unknown', unit: 'ms', runs: [Number.NaN], target: { below: 1 } }
     const readBack = JSON.parse(JSON.stringify(createResult('one', [unknown]))) as Result
     expect(rows(renderMarkdown({ ...run, results: [readBack] })).at(-1)).toContain('| — ms |')
     expect(renderChart({ ...run, results: [readBack] })).not.toContain('unknown')
@@ -102,10 +102,10 @@ describe('the rows in docs/measurements.md', () => {
   })
 
   test('count the targets met, and replace only the earlier rows', () => {
-    const load = { ...orders, what: 'elections', aim: { least: 5_000 } }
+    const load = { ...orders, what: 'elections', target: { least: 5_000 } }
     const results = [createResult('load', [orders, load])]
     const changed = withHeadlines(page, results)
-    expect(changed).toContain('1 of 2 aims were met')
+    expect(changed).toContain('1 of 2 targets were met')
     expect(changed).toContain(
       '| load | elections | 1,000 a second | 4.00 ms | ≥ 5,000 | **no** | 0.50 × of 2,000 |',
     )
@@ -119,11 +119,11 @@ describe('the rows in docs/measurements.md', () => {
 
 describe('the chart', () => {
   test.each([
-    [{ runs: [1_000], aim: { least: 500 } }, 2],
-    [{ runs: [20], aim: { below: 10 } }, 0.5],
-    [{ runs: [0], aim: { below: 1 } }, Infinity],
-    [{ runs: [-5], aim: { below: 10 } }, Infinity],
-    [{ runs: [0], aim: { least: 10 } }, 0],
+    [{ runs: [1_000], target: { least: 500 } }, 2],
+    [{ runs: [20], target: { below: 10 } }, 0.5],
+    [{ runs: [0], target: { below: 1 } }, Infinity],
+    [{ runs: [-5], target: { below: 10 } }, Infinity],
+    [{ runs: [0], target: { least: 10 } }, 0],
     [{ runs: [20] }, null],
   ])('%j reaches %s times its target', (measure, share) => {
     expect(computeTargetRatio(measure)).toBe(share)

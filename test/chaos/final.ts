@@ -16,7 +16,7 @@ const cartTimeoutMs = 30_000
 /** Describes how the nodes differ, or returns null if they agree. */
 function disagreement(cluster: ChaosCluster, views: readonly (View | null)[]): string | null {
   const missing = cluster.hosts.find((_, index) => !views[index])
-  if (missing !== undefined) return `${missing.name} does not answer`
+  if (missing !== undefined) return `${missing.name} does not respond`
   const all = views.filter((view) => view !== null)
   const restless = all.filter(({ settled }) => !settled).map(({ node }) => node)
   if (restless.length > 0) return `${restless.join()} not settled`
@@ -38,7 +38,7 @@ async function allPages<T>(cluster: ChaosCluster, host: Host, path: string): Pro
     const answer = await sendRequest(`${host.url}${path}&limit=${pageSize}${more}`, {
       token: cluster.adminToken,
     })
-    if (answer.status !== 200) throw new Error(`${path} at ${host.name} came to ${answer.status}`)
+    if (answer.status !== 200) throw new Error(`${path} at ${host.name} returned ${answer.status}`)
     const page = answer.json as { items: T[]; next: string | null }
     found.push(...page.items)
     cursor = page.next

@@ -331,7 +331,7 @@ export class History {
   constructor(lines: readonly HistoryLine[]) {
     this.lines = lines
     const [run] = ofType(lines, 'run')
-    if (run === undefined) throw new Error('the history does not say which run it is of')
+    if (run === undefined) throw new Error('the history has no run line')
     this.run = run
     this.attempts = ofType(lines, 'attempt')
     this.faults = ofType(lines, 'fault')

@@ -15,14 +15,14 @@ import { formatMissing } from '../harness/requirements.ts'
 
 const usage = `npm run chaos -- [--nodes N] [--minutes M] [--seed S] [--shoppers N]
   --nodes N       nodes of the cluster (default 5, at least 3)
-  --minutes M     how long things go wrong (default 10; 0.5 is half a minute)
-  --seed S        what goes wrong and when; drawn, and told, when it is not given
-  --shoppers N    who are busy meanwhile (default 18)
-  --patience F    time limits are multiplied by F, for a machine that has other work (default 1)
+  --minutes M     duration of the fault phase (default 10; 0.5 is half a minute)
+  --seed S        seed of the faults (default: random, and printed)
+  --shoppers N    concurrent shoppers (default 18)
+  --patience F    multiplies the latency limits by F, for a busy machine (default 1)
   --only KINDS    only these kinds of faults, separated by commas
-  --without WHAT  not what needs: ${abilityNames.join(', ')}; separated by commas
+  --without WHAT  no faults that need: ${abilityNames.join(', ')}; separated by commas
   --keep          keep history, logs and summary of a clean run, too
-  --check FILE    check a history again that an earlier run left`
+  --check FILE    check the history of an earlier run`
 
 /** The minimums for a ten-minute run, scaled for other lengths. */
 const faultsInTenMinutes = 200
@@ -102,7 +102,7 @@ async function run(): Promise<number> {
     rmSync(directory, { recursive: true, force: true })
     return 0
   }
-  console.error(`chaos: history, logs and summary are in ${directory}\nchaos: again: ${command}`)
+  console.error(`chaos: history, logs and summary are in ${directory}\nchaos: replay: ${command}`)
   return hasPassed ? 0 : 1
 }
 

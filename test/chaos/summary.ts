@@ -49,7 +49,7 @@ function kindRows(history: History): Row[] {
     const { median, p99, most } = computeSpread(operations.map(tookMs))
     const attempts = operations.reduce((sum, one) => sum + one.attempts.length, 0)
     const counts = { operations: operations.length, ok: count('ok'), refused: count('fail') }
-    const times = { 'median ms': median, 'p99 ms': p99, 'most ms': most }
+    const times = { 'median ms': median, 'p99 ms': p99, 'max ms': most }
     return { kind, ...counts, unknown: count('unknown'), attempts, ...times }
   })
 }
@@ -148,8 +148,8 @@ export function renderMarkdown(summary: Summary): string {
     `\`${command}\``,
     '',
     `${faults} faults, ${operations} operations (${attempts} requests) in ${seconds} s.`,
-    `${late} of ${counted} cart changes that count took longer than they may, and ${summary.lateOrders} orders.`,
-    `For ${stalledSeconds} s the machine had no processor for a node or the clients; that time is not counted.`,
+    `${late} of ${counted} covered cart changes missed their deadline, and ${summary.lateOrders} orders.`,
+    `For ${stalledSeconds} s a node or the clients were starved of CPU; that time is not counted.`,
     '',
     '## What this machine allowed',
     '',

@@ -10,9 +10,9 @@ import { runSeed } from './run-seed.ts'
 import type { SeedReport } from './run-seed.ts'
 import type { SimulationResult } from './simulation.ts'
 
-const usage = `npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N worlds from seed S on, J at a time
-npm run sim -- --seed S [--trace]                         runs one, and says what happened
-SIM_NODES=2 npm run sim …                                 worlds that begin with two nodes, not as many as they draw`
+const usage = `npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N seeds starting at S, J at a time
+npm run sim -- --seed S [--trace]                         runs one seed; --trace prints its events
+SIM_NODES=2 npm run sim …                                 starts every run with two nodes`
 
 type Totals = { [name: string]: number }
 
@@ -35,7 +35,7 @@ function printReport({ seed, result, failures }: SeedReport, trace: boolean): vo
   for (const failure of failures) console.log(`  ${failure}`)
   const nodes = process.env['SIM_NODES']
   console.log(
-    `  again: ${nodes === undefined ? '' : `SIM_NODES=${nodes} `}npm run sim -- --seed ${seed} --trace`,
+    `  replay: ${nodes === undefined ? '' : `SIM_NODES=${nodes} `}npm run sim -- --seed ${seed} --trace`,
   )
 }
 
@@ -89,10 +89,10 @@ async function main(): Promise<number> {
   else take(await runSeed(from, values.trace))
   const seconds = (performance.now() - startedMs) / 1_000
   if (!values.quiet) {
-    report('what went wrong', faults)
-    report('what clients met', tally)
-    report('what consensus, disks and machines did', seen)
-    report('what nodes counted', totals)
+    report('faults injected', faults)
+    report('client outcomes', tally)
+    report('consensus, disk and host events', seen)
+    report('node metrics', totals)
   }
   console.log(
     `${finished} seeds from ${from}: ${failed.length} failed${failed.length > 0 ? ` (${failed.join(', ')})` : ''}; ` +
@@ -100,7 +100,7 @@ async function main(): Promise<number> {
       `${sums.operations} operations, ${sums.messages} messages, ${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / count).toFixed(2)} s each)`,
   )
   const missing = findMissedCoverage({ faults, tally, totals, seen }, faultNames, count)
-  if (missing.length > 0) console.log(`FAILED: in ${count} worlds never happened: ${missing.join(', ')}`)
+  if (missing.length > 0) console.log(`FAILED: coverage marks missed in ${count} runs: ${missing.join(', ')}`)
   return failed.length > 0 || missing.length > 0 ? 1 : 0
 }
 

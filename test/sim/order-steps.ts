@@ -155,7 +155,7 @@ class CrashSweep {
         client.callAnyNode((api) => api.users.createGuest()),
         settleLimitMs,
       )
-      if (made.outcome.kind !== 'done') throw new Error('nobody makes a guest')
+      if (made.outcome.kind !== 'done') throw new Error('no guest could be created')
       const { user, assignment } = made.outcome.value
       const home = cluster.host(assignment.home.node)
       if ((home === primary) !== (victim === 'home and primary in one')) continue
@@ -217,7 +217,7 @@ class CrashSweep {
     const order = stored[0] ?? null
     if (texts.size !== 1) cluster.violation(`P2: voters differ about ${key}: ${[...texts].join(' | ')}`)
     if (order === null && (comesBack || answered.answer !== null))
-      cluster.violation(`P3: ${key} was answered ${answered.answer?.order.status}, and there is no order`)
+      cluster.violation(`P3: ${key} got the response ${answered.answer?.order.status}, and there is no order`)
     if (order !== null) this.#checkPlaced(round, order, answered)
     const lamps = cluster
       .incarnations()
@@ -243,7 +243,7 @@ class CrashSweep {
     if (order.status !== 'placed' || order.total !== 5)
       cluster.violation(`P2: ${key} is ${order.status} ${order.reason ?? ''} of ${order.total}`)
     if (answer !== null && answer.order.number !== null && answer.order.number !== order.number)
-      cluster.violation(`P2: ${key} was answered ${answer.order.number}, and is ${order.number}`)
+      cluster.violation(`P2: ${key} got the response ${answer.order.number}, and is ${order.number}`)
     const { life } = voters(cluster.incarnations())[0] as { life: SimIncarnation }
     const all = life.stores.shop.orders.page({ user, limit: 10 }).items
     if (all.length !== 1) cluster.violation(`P4: ${user} has ${all.length} orders`)
@@ -261,7 +261,7 @@ async function sweep(run: CrashSweep, victim: Victim, after: Moment, only: numbe
     for (const violation of [...run.cluster.violations.splice(0), ...unhandled.splice(0).map(String)]) {
       console.log(`${run.way}, ${victim}, after ${after} ${at} FAILED: ${violation}`)
       const again = `--seed ${run.cluster.options.seed} --way ${run.way} --victim '${victim}' --after ${after} --at ${at}`
-      console.log(`  again: scripts/with-node node test/sim/order-steps.ts ${again}`)
+      console.log(`  replay: scripts/with-node node test/sim/order-steps.ts ${again}`)
       process.exitCode = 1
     }
     if (!goesOn || only !== null) return at

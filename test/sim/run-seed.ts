@@ -24,7 +24,7 @@ export async function runSeed(seed: number, trace: boolean): Promise<SeedReport>
   const result = await runSimulation({ seed, trace })
   const rejections = unhandled.splice(0).map((error) => {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    return `P9: a rejection that nobody handles: ${text}`
+    return `P9: unhandled rejection: ${text}`
   })
   return { seed, result, failures: [...result.violations, ...rejections] }
 }

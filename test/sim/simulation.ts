@@ -160,7 +160,7 @@ class Simulation {
           settleLimitMs,
         ))
       )
-        cluster.violation(`progress: the orders of ${shopper.name} don't come to an end`)
+        cluster.violation(`progress: the orders of ${shopper.name} stay undecided`)
     if (!(await this.#awaitConvergence())) return
     await checkCarts(cluster, this.shoppers, settleLimitMs)
     await checkSessions(cluster, this.owner, settleLimitMs)
@@ -190,7 +190,7 @@ class Simulation {
     }
     for (const name of ['virtualMs', 'operations', 'faults'] as const)
       if (done[name] < runMin[name])
-        this.cluster.violation(`the world is too small: ${name} ${done[name]} of ${runMin[name]}`)
+        this.cluster.violation(`the run is too small: ${name} ${done[name]} of ${runMin[name]}`)
   }
 
   async #runFaultPhase(): Promise<boolean> {
@@ -218,7 +218,7 @@ class Simulation {
     await cluster.until(() => !shouldContinue(), faultPhaseMaxMs)
     const allEnd = await this.#checkWithOneNodeDown()
     const allAnswered = await cluster.until(() => over, settleLimitMs)
-    if (!allAnswered) cluster.violation('progress: the clients don’t get their last answers')
+    if (!allAnswered) cluster.violation('progress: the clients’ last requests get no response')
     return allEnd && allAnswered
   }
 
@@ -228,9 +228,9 @@ class Simulation {
     const { operators } = this.nemesis
     if (operators.pending > 0) {
       this.nemesis.heal()
-      cluster.note('operators finish what they began')
+      cluster.note('operators finish their pending actions')
       if (!(await cluster.until(() => operators.pending === 0, settleLimitMs)))
-        cluster.violation(`progress: a removal has no end within ${settleLimitMs} ms of good weather`)
+        cluster.violation(`progress: a removal does not finish within ${settleLimitMs} ms without faults`)
     }
     const dead = cluster.random.pick(cluster.inService)
     const withoutOne = this.#canDoWithout(dead)
@@ -245,7 +245,9 @@ class Simulation {
       return why === null
     }, settleLimitMs)
     if (!ended)
-      cluster.violation(`P3: without ${dead.name} not all orders end within ${settleLimitMs} ms: ${why}`)
+      cluster.violation(
+        `P3: without ${dead.name} not all orders are decided within ${settleLimitMs} ms: ${why}`,
+      )
     else if (withoutOne) await checkTakeover(cluster, dead.name, this.shoppers, settleLimitMs)
     return ended
   }
@@ -264,7 +266,7 @@ class Simulation {
   /** Waits until all replicas converge. Reports a violation and returns false on timeout. */
   async #awaitConvergence(): Promise<boolean> {
     const { cluster } = this
-    let why: string | null = 'nobody looked'
+    let why: string | null = 'not checked yet'
     let dueMs = 0
     const settled = await cluster.until(() => {
       if (cluster.nowMs < dueMs) return false
@@ -290,7 +292,7 @@ class Simulation {
     if (!(await cluster.until(() => programs.missing() === null, webhookLimitMs)))
       cluster.violation(`P11: ${programs.missing()} ${webhookLimitMs} ms after everything healed`)
     if (!(await cluster.finish(programs.readAll(), settleLimitMs)))
-      cluster.violation('progress: the feed can’t be read although all is well')
+      cluster.violation('progress: the feed can’t be read in a healthy cluster')
     programs.check()
   }
 
@@ -305,12 +307,12 @@ class Simulation {
   async #checkNewOrder(): Promise<void> {
     const { cluster } = this
     if (!(await cluster.finish(this.merchant.reopen(), lastOrderLimitMs)))
-      return cluster.violation('progress: the catalog can’t be changed although all is well')
+      return cluster.violation('progress: the catalog can’t be changed in a healthy cluster')
     const shopper = this.#shopper('last', false)
     const order = await cluster.finish(shopper.buySomething(), lastOrderLimitMs)
     if (order?.record?.status !== 'placed')
       cluster.violation(
-        `progress: a new order is ${order?.record?.status ?? 'not answered'} although all is well`,
+        `progress: a new order is ${order?.record?.status ?? 'without a response'} in a healthy cluster`,
       )
   }
 

@@ -13,9 +13,9 @@ function checkRejections({ attempts }: History): Violation[] {
   return attempts.flatMap(({ kind, status, node, asked, returnedMs }) => {
     if (status === null || status === 503 || status === 429) return []
     if (kind === 'malformed' && (status < 400 || status >= 500))
-      return [{ promise: 'P9', text: `${asked.what} was answered ${status} by ${node}`, atMs: returnedMs }]
+      return [{ promise: 'P9', text: `${asked.what} got ${status} by ${node}`, atMs: returnedMs }]
     if (kind === 'intrusion' && ![401, 403, 404].includes(status))
-      return [{ promise: 'P10', text: `${asked.what} was answered ${status} by ${node}`, atMs: returnedMs }]
+      return [{ promise: 'P10', text: `${asked.what} got ${status} by ${node}`, atMs: returnedMs }]
     return []
   })
 }
@@ -28,7 +28,7 @@ function checkUserIsolation({ attempts }: History): Violation[] {
     const seen = [cart?.user, order?.user, ...(list ?? []).map(({ user }) => user)]
     const other = seen.find((user) => user !== undefined && user !== asked.user)
     if (other === undefined) return []
-    return [{ promise: 'P10', text: `${node} showed ${asked.user} what is of ${other}`, atMs: returnedMs }]
+    return [{ promise: 'P10', text: `${node} showed ${asked.user} the data of ${other}`, atMs: returnedMs }]
   })
 }
 
@@ -49,7 +49,7 @@ function checkRevocations(history: History, timeline: Timeline): Violation[] {
   }
   return history.attempts.filter(isLate).map(({ node, asked, returnedMs }) => ({
     promise: 'P10',
-    text: `${node} took a session of ${asked.user} that was logged off`,
+    text: `${node} accepted a revoked session of ${asked.user}`,
     atMs: returnedMs,
   }))
 }
@@ -61,7 +61,7 @@ function internalErrors({ attempts }: History): Violation[] {
       ? [
           {
             promise: 'P9',
-            text: `${kind} was answered 500 by ${node}: ${answered.detail}`,
+            text: `${kind} got 500 by ${node}: ${answered.detail}`,
             atMs: returnedMs,
           },
         ]

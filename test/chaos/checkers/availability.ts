@@ -38,7 +38,7 @@ function checkCatalogReads(history: History, timeline: Timeline): Violation[] {
   }
   return history.attempts.filter(isFailure).map((attempt) => ({
     promise: 'progress',
-    text: `a read of the catalog at live ${attempt.node} came to ${attempt.status} ${attempt.problem ?? attempt.answered.detail ?? ''}`,
+    text: `a read of the catalog at live ${attempt.node} returned ${attempt.status} ${attempt.problem ?? attempt.answered.detail ?? ''}`,
     atMs: attempt.returnedMs,
   }))
 }
@@ -110,7 +110,7 @@ function checkCartLatency(history: History, timeline: Timeline): Violation[] {
   const told = worst.map(
     ({ number, calledMs, returnedMs }) => `${number} (${Math.round(returnedMs - calledMs)} ms)`,
   )
-  const text = `${late.length} of ${counted} cart changes took too long, ${allowed} may: operations ${told.join(', ')}`
+  const text = `${late.length} of ${counted} cart changes took too long, ${allowed} allowed: operations ${told.join(', ')}`
   return [{ promise: 'progress', text, atMs: late[0]?.returnedMs ?? 0 }]
 }
 
@@ -155,7 +155,7 @@ export function lateOrders(history: History, timeline: Timeline): { operation: O
 function checkOrderLatency(history: History, timeline: Timeline): Violation[] {
   return lateOrders(history, timeline).map(({ operation, tookMs }) => ({
     promise: 'progress',
-    text: `order (operation ${operation.number} of ${operation.process}) was not accepted for ${Math.round(tookMs)} ms with a majority in touch: ${operation.last.status} ${operation.last.problem ?? ''}`,
+    text: `order (operation ${operation.number} of ${operation.process}) was not accepted for ${Math.round(tookMs)} ms although a quorum was connected: ${operation.last.status} ${operation.last.problem ?? ''}`,
     atMs: operation.returnedMs,
   }))
 }

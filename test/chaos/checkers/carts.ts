@@ -298,7 +298,7 @@ function unequalReplicas(history: History): Violation[] {
   return history.final('replicas').flatMap(({ user, copies, atMs }) => {
     if (new Set(Object.values(copies)).size <= 1) return []
     const told = Object.entries(copies).map(([node, content]) => `${node}: ${content}`)
-    return [{ promise: 'P6', text: `copies of the cart of ${user} differ: ${told.join('; ')}`, atMs }]
+    return [{ promise: 'P6', text: `replicas of the cart of ${user} differ: ${told.join('; ')}`, atMs }]
   })
 }
 

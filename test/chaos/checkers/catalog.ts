@@ -70,9 +70,9 @@ class CatalogCheck {
       const write = byAmount.get(product.amount)
       const what = `${product.handle} at ${product.amount}, read at ${attempt.node}`
       if (write === undefined || write.asked.handle !== product.handle)
-        this.#violation('P7', `nobody ever asked for ${what}`, attempt.returnedMs)
+        this.#violation('P7', `no client sent ${what}`, attempt.returnedMs)
       else if (write.calledMs > attempt.returnedMs)
-        this.#violation('P7', `${what}, was asked for only later`, attempt.returnedMs)
+        this.#violation('P7', `${what}, was sent only later`, attempt.returnedMs)
       else if (write.outcome === 'fail')
         this.#violation(
           'P1',
@@ -103,7 +103,7 @@ class CatalogCheck {
           other.write.outcome === 'ok' && other.write.returnedMs < write.calledMs && other.version > version,
       )
       if (earlier !== undefined) {
-        const text = `version ${version} of ${handle} was asked for after ${earlier.version} was acknowledged`
+        const text = `version ${version} of ${handle} was sent after ${earlier.version} was acknowledged`
         this.#violation('P1', text, write.returnedMs)
       }
     }
@@ -115,7 +115,7 @@ class CatalogCheck {
       const { seenVersion } = asked
       if (seenVersion === undefined || outcome !== 'ok') continue
       if ((answered.version ?? 0) < seenVersion) {
-        const text = `${node} answered from version ${answered.version} who had seen ${seenVersion}`
+        const text = `${node} served version ${answered.version} to a client that had seen ${seenVersion}`
         this.#violation('P7', text, returnedMs)
       }
       for (const { handle, version } of answered.products ?? []) {
@@ -124,7 +124,7 @@ class CatalogCheck {
             change.write.asked.handle === handle && change.version > version && change.version <= seenVersion,
         )
         if (missed === undefined) continue
-        const text = `${node} showed ${handle} of version ${version} to who had seen ${missed.version}`
+        const text = `${node} showed ${handle} of version ${version} to a client that had seen ${missed.version}`
         this.#violation('P7', text, returnedMs)
       }
     }
@@ -192,7 +192,7 @@ class CatalogCheck {
         }
         const write = this.#writes.find(({ asked }) => asked.amount === amount)
         if (write === undefined || write.outcome === 'fail')
-          this.#violation('P7', `${handle} at ${node} costs ${amount}, which was not asked for`, atMs)
+          this.#violation('P7', `${handle} at ${node} costs ${amount}, which no client sent`, atMs)
       }
     }
     const beyond = applied.findLast(({ version }) => version > highest)

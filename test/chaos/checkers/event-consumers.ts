@@ -10,7 +10,7 @@ function findReorderings(program: string, heard: readonly ReceivedEvent[]): stri
     const line = program === 'reader' ? 'all' : order
     const before = newest.get(line) ?? 0
     newest.set(line, id)
-    return id > before ? [] : [`the ${program} heard of event ${id} after ${before}`]
+    return id > before ? [] : [`the ${program} received event ${id} after ${before}`]
   })
 }
 
@@ -21,7 +21,7 @@ function checkConsumer(history: History, program: string, heard: readonly Receiv
   const unlike = [...orders.values()].filter(({ id, status }) => known.get(id) !== status)
   return [
     ...findReorderings(program, heard),
-    ...strangers.map((id) => `the ${program} heard of order ${id}, which is not there`),
+    ...strangers.map((id) => `the ${program} received order ${id}, which does not exist`),
     ...unlike.map(
       ({ id, status }) => `order ${id} is ${status}, and the ${program} knows it as ${known.get(id)}`,
     ),

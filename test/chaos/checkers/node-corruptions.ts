@@ -91,7 +91,7 @@ export const catalogCorruptions: CorruptionCase[] = [
   {
     what: 'a client that saw a version is shown an older one',
     promise: 'P7',
-    words: /who had seen/,
+    words: /served version .* had seen/,
     spoil: replaceOne(isBrowse, (line) => ({
       ...line,
       asked: { seenVersion: (line.answered.version ?? 0) + 1 },
@@ -163,9 +163,9 @@ export const nodeCorruptions: CorruptionCase[] = [
     ),
   },
   {
-    what: 'a node ends by itself',
+    what: 'a node exits unexpectedly',
     promise: 'P9',
-    words: /ended by itself/,
+    words: /exited unexpectedly/,
     spoil: (lines) => {
       lines.push({ type: 'exit', node: 'n1', code: 1, signal: null, expected: false, atMs: 100 })
       return true
@@ -183,9 +183,9 @@ export const nodeCorruptions: CorruptionCase[] = [
     })),
   },
   {
-    what: 'books of orders differ in the end',
+    what: 'order tables differ in the end',
     promise: 'P2',
-    words: /books/,
+    words: /order tables/,
     spoil: replaceOne(isFinal<FinalViews>('views'), (line) => ({
       ...line,
       views: line.views.map((view, index) =>
@@ -220,15 +220,15 @@ const malformed = (status: number): Partial<Attempt> => ({
 
 export const accessCorruptions: CorruptionCase[] = [
   {
-    what: 'a malformed request is taken',
+    what: 'a malformed request is accepted',
     promise: 'P9',
-    words: /was answered 200/,
+    words: /got 200/,
     spoil: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200) })),
   },
   {
     what: 'a request makes a node fail',
     promise: 'P9',
-    words: /was answered 500/,
+    words: /got 500/,
     spoil: replaceOne(isBrowse, (line) => ({
       ...line,
       status: 500,
@@ -237,24 +237,24 @@ export const accessCorruptions: CorruptionCase[] = [
     })),
   },
   {
-    what: 'a stranger gets in',
+    what: 'an unauthorized request is accepted',
     promise: 'P10',
-    words: /was answered 200/,
+    words: /got 200/,
     spoil: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200), kind: 'intrusion' })),
   },
   {
-    what: 'somebody sees the cart of another',
+    what: 'a user sees the cart of another',
     promise: 'P10',
-    words: /what is of/,
+    words: /the data of/,
     spoil: replaceOne(isAttempt(isFullView), (line) => ({
       ...line,
       asked: { ...line.asked, user: 'somebody else' },
     })),
   },
   {
-    what: 'a session goes on after it was logged off',
+    what: 'a revoked session is accepted',
     promise: 'P10',
-    words: /logged off/,
+    words: /revoked session/,
     spoil: (lines) => {
       const like = lines.find(isBrowse)
       if (like === undefined) return false
@@ -333,21 +333,21 @@ const corruptEvents =
 
 export const eventCorruptions: CorruptionCase[] = [
   {
-    what: 'a program never hears of an order',
+    what: 'a consumer misses an order',
     promise: 'P11',
     words: /knows it as undefined/,
     spoil: corruptEvents((heard) => heard.slice(1)),
   },
   {
-    what: 'a program hears of an order that is not there',
+    what: 'a consumer receives an order that does not exist',
     promise: 'P11',
-    words: /which is not there/,
+    words: /which does not exist/,
     spoil: corruptEvents((heard) => [...heard, { id: 1_000, order: 'o1', status: 'placed' }]),
   },
   {
-    what: 'a program hears of an earlier event of an order later',
+    what: 'a consumer receives the events of an order out of order',
     promise: 'P11',
-    words: /heard of event 0 after/,
+    words: /received event 0 after/,
     spoil: corruptEvents((heard) => heard.flatMap((event) => [event, { ...event, id: 0 }])),
   },
 ]

@@ -18,7 +18,7 @@ function exits(history: History): Violation[] {
     .filter(({ expected }) => !expected)
     .map(({ node, code, signal, atMs }) => ({
       promise: 'P9',
-      text: `${node} ended by itself (exit code ${code}, signal ${signal})`,
+      text: `${node} exited unexpectedly (exit code ${code}, signal ${signal})`,
       atMs,
     }))
 }
@@ -35,7 +35,7 @@ function agreement(history: History): Violation[] {
     if (books.size > 1)
       found.push({
         promise: 'P2',
-        text: `in the end voters have ${books.size} different books of orders`,
+        text: `in the end voters have ${books.size} different order tables`,
         atMs,
       })
     for (const { node, halted, settled } of views) {

@@ -16,15 +16,15 @@ import type { CorruptionCase, FinalCart, FinalOrders, FinalReplicas, Corruption 
 
 export const orderCorruptions: CorruptionCase[] = [
   {
-    what: 'an order that was answered 201 is lost',
+    what: 'an order that got 201 is lost',
     promise: 'P2',
     words: /is lost/,
     spoil: corruptPlacedOrder((id) => (orders) => orders.filter((order) => order.id !== id)),
   },
   {
-    what: 'an order that was answered 201 is refused in the end',
+    what: 'an order that got 201 is refused in the end',
     promise: 'P2',
-    words: /answered 201, and is refused/,
+    words: /got 201, and is refused/,
     spoil: corruptPlacedOrder(
       (id) => (orders) =>
         orders.map((order) => (order.id === id ? { ...order, status: 'refused', number: null } : order)),
@@ -62,7 +62,7 @@ export const orderCorruptions: CorruptionCase[] = [
     ),
   },
   {
-    what: 'an order is pending for ever',
+    what: 'an order is pending forever',
     promise: 'P3',
     words: /is pending in the end/,
     spoil: (lines, random) => {
@@ -80,9 +80,9 @@ export const orderCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'nobody asked for an order',
+    what: 'an order exists without a request',
     promise: 'P4',
-    words: /nobody asked/,
+    words: /no client sent/,
     spoil: corruptFinalOrders((orders) =>
       orders.map((order, index) => (index === 0 ? { ...order, id: 'o0' } : order)),
     ),
@@ -100,7 +100,7 @@ export const orderCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'an order that was always answered 503 is placed',
+    what: 'an order that always got 503 is placed',
     promise: 'P2',
     words: /always refused/,
     spoil: (lines) => {
@@ -127,7 +127,7 @@ export const orderCorruptions: CorruptionCase[] = [
   {
     what: 'one key is two orders',
     promise: 'P4',
-    words: /was answered with order/,
+    words: /returned order/,
     spoil: replaceOne(isAttempt(isPlaced), (line) => ({
       ...line,
       answered: { order: { ...(line.answered.order as never as { id: string }), id: 'o1' } as never },
@@ -186,7 +186,7 @@ export const cartCorruptions: CorruptionCase[] = [
     spoil: corruptRemoval((removal) => removal),
   },
   {
-    what: 'what was removed is back at the next look',
+    what: 'what was removed is back at the next read',
     promise: 'P6',
     words: /at most \d+ can be there/,
     spoil: corruptRemoval((removal, attempts) =>
@@ -197,7 +197,7 @@ export const cartCorruptions: CorruptionCase[] = [
     ),
   },
   {
-    what: 'an acknowledged addition is missing at the next look',
+    what: 'an acknowledged addition is missing at the next read',
     promise: 'P5',
     words: /at least \d+ were acknowledged/,
     spoil: replaceOne(
@@ -268,9 +268,9 @@ export const cartCorruptions: CorruptionCase[] = [
     ),
   },
   {
-    what: 'copies of a cart differ',
+    what: 'replicas of a cart differ',
     promise: 'P6',
-    words: /copies/,
+    words: /replicas/,
     spoil: replaceOne(isFinal<FinalReplicas>('replicas'), (line) => ({
       ...line,
       copies: { ...line.copies, n3: '' },

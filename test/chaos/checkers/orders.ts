@@ -106,17 +106,17 @@ class OrderCheck {
     const { outcome, status, problem, answered, returnedMs } = attempt
     const told = answered.order
     if (outcome === 'ok' && told?.id !== id)
-      this.#violation('P4', `the key of order ${id} was answered with order ${told?.id}`, returnedMs)
+      this.#violation('P4', `the key of order ${id} returned order ${told?.id}`, returnedMs)
     if (outcome === 'ok' && kept === undefined)
-      this.#violation('P2', `order ${id} was answered ${status}, and is lost`)
+      this.#violation('P2', `order ${id} got ${status}, and is lost`)
     if (outcome === 'ok' && status === 201 && kept !== undefined && !wasPlaced(kept))
-      this.#violation('P2', `order ${id} was answered 201, and is ${kept.status} in the end`)
+      this.#violation('P2', `order ${id} got 201, and is ${kept.status} in the end`)
     if (outcome === 'ok' && status === 202 && kept?.status === 'pending')
-      this.#violation('P3', `order ${id} was answered 202, and is pending in the end`)
+      this.#violation('P3', `order ${id} got 202, and is pending in the end`)
     if (status === 409 && kept !== undefined && wasPlaced(kept))
       this.#violation('P4', `order ${id} was refused (${problem}), and is placed as ${kept.number}`)
     if (problem === 'key-reused')
-      this.#violation('P4', `the same request with the key of ${id} was answered key-reused`, returnedMs)
+      this.#violation('P4', `the same request with the key of ${id} got key-reused`, returnedMs)
   }
 
   /** Checks that the order charges the prices that the shopper saw (P7). */
@@ -130,7 +130,7 @@ class OrderCheck {
   #checkStrangers(placing: readonly Operation[]): void {
     const asked = new Set(placing.map(orderOf))
     for (const { id, number } of this.#kept.values())
-      if (!asked.has(id)) this.#violation('P4', `nobody asked for order ${id} (${number})`)
+      if (!asked.has(id)) this.#violation('P4', `no client sent order ${id} (${number})`)
   }
 
   /** Checks that every read of a decided order matches its final state (P2). */

@@ -48,7 +48,7 @@ export async function until(
     const why = await check()
     if (why === null) return
     if (performance.now() > deadlineMs)
-      throw new Error(`waited ${timeoutMs} ms in vain until ${what}: ${why}`)
+      throw new Error(`timed out after ${timeoutMs} ms waiting until ${what}: ${why}`)
     await sleep(waitPollMs)
   }
 }
@@ -178,7 +178,7 @@ export class ChaosCluster {
     const views = await this.views()
     for (const [index, view] of views.entries()) {
       const name = this.hosts[index]?.name
-      if (view === null) return `${name} does not answer`
+      if (view === null) return `${name} does not respond`
       if (view.members.toSorted().join() !== names)
         return `${name} lists ${view.members.join()}, not ${names}`
       if (view.primary === null) return `${name} knows no primary`
@@ -190,7 +190,7 @@ export class ChaosCluster {
   }
 
   async whole(): Promise<void> {
-    await until('the cluster is whole', () => this.#findProblem())
+    await until('the cluster is healthy', () => this.#findProblem())
   }
 
   /**
@@ -235,7 +235,7 @@ export class ChaosCluster {
       if (request.method === 'DELETE' && status === 404) return null
       return status !== null && status < 300 ? null : `${status} ${problem ?? ''} ${detail ?? ''}`
     })
-    if (answer === null) throw new Error('nothing was asked')
+    if (answer === null) throw new Error('no request was sent')
     return answer
   }
 

@@ -142,7 +142,7 @@ export class Host {
     while (!(await this.isReady())) {
       if (this.#child === null) throw new Error(`${this.name} ended while starting:\n${this.logTail()}`)
       if (performance.now() > deadlineMs)
-        throw new Error(`${this.name} does not get ready:\n${this.logTail()}`)
+        throw new Error(`${this.name} does not become ready:\n${this.logTail()}`)
       await sleep(readyPollMs)
     }
     this.set('live')
@@ -230,7 +230,7 @@ export class Host {
     this.#strace = null
     if (!isOver) {
       await this.kill()
-      throw new Error(`${this.name} goes on although no fsync succeeds`)
+      throw new Error(`${this.name} keeps running although no fsync succeeds`)
     }
     this.set('dead')
   }
@@ -243,7 +243,7 @@ export class Host {
     const deadlineMs = performance.now() + failTimeoutMs
     while ((await sendRequest(`${this.url}/healthz`, {})).status !== 503) {
       if (performance.now() > deadlineMs)
-        throw new Error(`${this.name} goes on although its files are deleted`)
+        throw new Error(`${this.name} keeps running although its files are deleted`)
       await sleep(readyPollMs)
     }
   }

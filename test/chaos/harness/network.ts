@@ -40,7 +40,7 @@ export async function loopback(): Promise<Network> {
         p2pPort: base.port + p2pPortsBeyond + index,
         prefix: [],
       }),
-    cut: () => Promise.reject(new Error('nothing can be cut on one address')),
+    cut: () => Promise.reject(new Error('partitions need network namespaces')),
     close: () => base.release(),
   }
 }

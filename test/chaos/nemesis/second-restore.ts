@@ -34,7 +34,7 @@ function probeHost({ name, url }: Host, token: string): TimelineProbe {
         },
       )
       if (problem === 'other-timeline') return { fork: (json as { fork: string | null }).fork }
-      if (status !== 200) throw new Error(`the feed of ${name} after ${after} came to ${status} ${problem}`)
+      if (status !== 200) throw new Error(`the feed of ${name} after ${after} returned ${status} ${problem}`)
       const page = json as { items: EventDocument[]; next: string; more: boolean }
       events.push(...page.items.map(toEntry))
       if (!page.more) return { events }

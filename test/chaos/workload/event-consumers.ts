@@ -130,7 +130,7 @@ export class EventConsumers {
         : `${missing.length} events are missing, the first is ${missing[0]?.id}`
     }
     try {
-      await until('the webhook has told everything', async () => late(), settleTimeoutMs)
+      await until('the webhook has delivered every event', async () => late(), settleTimeoutMs)
     } finally {
       const final = { type: 'final', of: 'program', atMs: recorder.nowMs() } as const
       recorder.add({ ...final, program: 'reader', heard: this.#read })

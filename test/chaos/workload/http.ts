@@ -86,7 +86,7 @@ export async function sendRequest(url: string, request: Request): Promise<HttpRe
     return await read(response)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
-    const detail = signal.aborted ? `no answer in ${timeoutMs} ms` : (code ?? message)
+    const detail = signal.aborted ? `no response in ${timeoutMs} ms` : (code ?? message)
     return {
       status: null,
       headers: {},

@@ -41,14 +41,14 @@ function intrusions(token: string, order: string): Attack[] {
       path: '/api/cart',
       request: { token: `${token.slice(0, -6)}AAAAAA` },
     },
-    { what: 'a cart with a session in its address', path: `/api/cart?souk_session=${token}`, request: {} },
+    { what: 'a cart with a session in its URL', path: `/api/cart?souk_session=${token}`, request: {} },
     {
-      what: 'a hand-over by a shopper',
+      what: 'a primary transfer by a shopper',
       path: '/api/admin/cluster/primary',
       request: { method: 'POST', json: {}, token },
     },
     {
-      what: 'the removal of a member by nobody',
+      what: 'the removal of a member without a token',
       path: '/api/admin/cluster/members/n1',
       request: { method: 'DELETE' },
     },
@@ -76,7 +76,7 @@ function malformedRequests(token: string, adminToken: string): Attack[] {
     },
     { what: 'an order without a key', path: '/api/orders', request: { ...cart, json: { hash: '*' } } },
     { what: 'a list of a million', path: '/api/products?limit=1000000', request: {} },
-    { what: 'a cursor that nobody gave', path: '/api/products?cursor=%00%ff', request: {} },
+    { what: 'a forged cursor', path: '/api/products?cursor=%00%ff', request: {} },
     {
       what: 'an absurd catalog version',
       path: '/api/products',

@@ -25,7 +25,7 @@ class PriceHistory {
   constructor(life: SimIncarnation) {
     const owned = new Map<string, Sku[]>()
     const versions = life.stores.shop.versions.after(0, historySizeBytesMax)
-    if (versions === null) throw new Error('a world has more versions than a store keeps')
+    if (versions === null) throw new Error('the run has more catalog versions than a store retains')
     for (const { version, changes } of versions) {
       for (const { handle, product } of changes) {
         for (const sku of owned.get(handle) ?? []) this.#record(sku, version, null)

@@ -88,10 +88,10 @@ export class InvariantChecker implements Observer {
         this.#checkPrimary(host, raft.term)
         // A primary must drop its lease before it sends TimeoutNow to its successor.
         if (raft.isTransferring && raftDriver.isPrimary())
-          this.#cluster.violation(`P1: ${host.name} keeps its lease while it hands it over`)
+          this.#cluster.violation(`P1: ${host.name} keeps its lease during a primary transfer`)
         if (raftDriver.isPrimary()) {
           if (holder !== null)
-            this.#cluster.violation(`P1: ${holder.name} and ${host.name} hold the lease at one moment`)
+            this.#cluster.violation(`P1: ${holder.name} and ${host.name} hold the lease at the same time`)
           holder = host
         }
       }
@@ -117,10 +117,10 @@ export class InvariantChecker implements Observer {
     this.#count('power cuts')
     const { version } = host.stores.shop.versions.current()
     const seen = this.#getState(host)
-    if (version < seen.version) this.#count('power cuts that took versions back')
+    if (version < seen.version) this.#count('power cuts that lost catalog versions')
     seen.version = version
     if (seen.unflushed === null) return
-    this.#count('power cuts that took writes of the log back')
+    this.#count('power cuts that lost log writes')
     const { hardState, write, dropped } = seen.unflushed
     seen.hardState = hardState
     for (const { index } of write.append) seen.log.delete(index)
@@ -156,7 +156,7 @@ export class InvariantChecker implements Observer {
   }
 
   logCut(host: Host): void {
-    this.#count('logs cut')
+    this.#count('log compactions')
     this.#checkFlushed(host)
   }
 
@@ -170,7 +170,7 @@ export class InvariantChecker implements Observer {
     if (!isVoter && this.#committed.get(cutIndex)?.entry.term === log.snapshotTerm()) return
     if (cutIndex > life.disk.flushedIndex)
       this.#cluster.violation(
-        `P2: ${name} cut its log through ${cutIndex}, but its rows are on disk through ${life.disk.flushedIndex}`,
+        `P2: ${name} compacted its log through ${cutIndex}, but its rows are durable only through ${life.disk.flushedIndex}`,
       )
   }
 
@@ -210,10 +210,10 @@ export class InvariantChecker implements Observer {
     const { hardState, log } = this.#getState(host)
     const found = stores.log.hardState()
     if (hardState !== null && (found.term !== hardState.term || found.vote !== hardState.vote))
-      this.#cluster.violation(`P1: the disk of ${host.name} forgot its vote in term ${hardState.term}`)
+      this.#cluster.violation(`P1: the disk of ${host.name} lost its vote in term ${hardState.term}`)
     for (const [index, entry] of log)
       if (index > stores.log.snapshotIndex() && entry.term !== stores.log.termAt(index))
-        this.#cluster.violation(`P1: the disk of ${host.name} forgot entry ${index}`)
+        this.#cluster.violation(`P1: the disk of ${host.name} lost entry ${index}`)
   }
 
   #truncate(host: Host, log: Map<number, LogEntry>, truncateFrom: number): LogEntry[] {

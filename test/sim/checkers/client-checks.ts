@@ -19,7 +19,7 @@ export async function checkTakeover(
   for (const shopper of shoppers) {
     if (shopper.user === null) continue
     const seen = await cluster.finish(readUntilServed(shopper), limitMs)
-    if (seen === null) cluster.violation(`P5: without ${dead} ${shopper.name} finds no home`)
+    if (seen === null) cluster.violation(`P5: without ${dead} ${shopper.name} has no home server`)
   }
 }
 
@@ -33,7 +33,7 @@ export async function checkCarts(
     if (shopper.user === null) continue
     const seen = await cluster.finish(readUntilComplete(cluster, shopper), limitMs)
     if (seen === null) {
-      cluster.violation(`progress: ${shopper.name} can't see the cart although all is well`)
+      cluster.violation(`progress: ${shopper.name} can't see the cart in a healthy cluster`)
       continue
     }
     if (!seen.cart.complete) cluster.violation(`progress: the cart of ${shopper.name} stays incomplete`)
@@ -45,7 +45,7 @@ export async function checkCarts(
 /** Checks that every node of a healed cluster rejects the owner's revoked sessions and accepts a new one (P10). */
 export async function checkSessions(cluster: Cluster, owner: AccountOwner, limitMs: number): Promise<void> {
   if (!(await cluster.until(() => owner.findAcceptedRevokedSession() === null, limitMs)))
-    cluster.violation(`P10: ${owner.findAcceptedRevokedSession()}, which is over`)
+    cluster.violation(`P10: ${owner.findAcceptedRevokedSession()}, which is revoked`)
   await cluster.finish(owner.checkNewLogin(), limitMs)
 }
 

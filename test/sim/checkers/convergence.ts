@@ -30,8 +30,8 @@ export function findDivergence(cluster: Cluster): string | null {
     const view = life.api.cluster.view()
     const listed = view.members.map(({ node }) => node).sort()
     if (listed.join() !== names.join()) return `${host.name} lists the members ${listed.join()}`
-    if (!view.settled) return `${host.name} says that it is not settled`
-    if (view.condition.state !== 'well') return `${host.name} says: ${view.condition.sentence}`
+    if (!view.settled) return `${host.name} reports that it is not settled`
+    if (view.condition.state !== 'well') return `${host.name} reports: ${view.condition.sentence}`
   }
   const primaryProblem = findPrimaryProblem(cluster)
   if (primaryProblem !== null) return primaryProblem
@@ -60,7 +60,7 @@ function findVoterDivergence(all: readonly RunningHost[]): string | null {
     return { name: host.name, index: life.replica.appliedIndex(), orders: `${count} ${digest}` }
   })
   const first = states[0]
-  if (first === undefined) return 'nobody votes'
+  if (first === undefined) return 'there are no voters'
   const other = states.find(({ index, orders }) => index !== first.index || orders !== first.orders)
   return other === undefined
     ? null
@@ -88,7 +88,7 @@ export function findCartDivergence(cluster: Cluster, users: readonly UserId[]): 
       return [{ name: host.name, hash: document?.contentHash() ?? 'nothing' }]
     })
     if (new Set(copies.map(({ hash }) => hash)).size > 1)
-      return `copies of the cart of ${user} differ: ${copies.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`).join(', ')}`
+      return `replicas of the cart of ${user} differ: ${copies.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`).join(', ')}`
   }
   return null
 }
@@ -114,11 +114,13 @@ export function checkOrders(cluster: Cluster, shoppers: readonly SimShopper[]): 
     for (const { id, record, decided, promised, request } of shopper.orders.all) {
       if (!promised || id === null || record === null) continue
       const stored = reference.get(id)
-      if (!decided) cluster.violation(`P3: ${request.key} was answered 202 and is still ${record.status}`)
+      if (!decided) cluster.violation(`P3: ${request.key} got the response 202 and is still ${record.status}`)
       else if (stored === undefined)
-        cluster.violation(`P2: ${request.key} (${id}) was answered ${record.status} and is lost`)
+        cluster.violation(`P2: ${request.key} (${id}) got the response ${record.status} and is lost`)
       else if (wasPlaced(record) !== wasPlaced(stored))
-        cluster.violation(`P2: ${request.key} was answered ${record.status}, the log has ${stored.status}`)
+        cluster.violation(
+          `P2: ${request.key} got the response ${record.status}, the log has ${stored.status}`,
+        )
     }
 }
 

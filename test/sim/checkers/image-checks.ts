@@ -16,7 +16,7 @@ export function checkImages(cluster: Cluster, acknowledged: ReadonlySet<ImageNam
     const missing = findMissing(host, acknowledged)
     if (missing.length > 0)
       cluster.violation(
-        `P12: all is well, but ${host.name} lacks ${missing.length} images, such as ${missing[0]}`,
+        `P12: the cluster is healthy, but ${host.name} lacks ${missing.length} images, such as ${missing[0]}`,
       )
   }
 }

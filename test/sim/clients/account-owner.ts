@@ -92,14 +92,14 @@ export class AccountOwner {
       // On a node whose clock is weeks ahead, the session has already expired.
       const isExpired = session.expiresAtMs <= clusterTime.nowMs()
       if (!isExpired && !users.isRevoked(session))
-        this.#cluster.violation(`P10: ${host.name} takes ${session.id}, just logged off`)
+        this.#cluster.violation(`P10: ${host.name} accepts ${session.id} right after its logout`)
       return { host, disk: host.id }
     })
     if (outcome.kind === 'done') {
       session.end = outcome.value
-      this.#cluster.note(`the owner logs off ${session.id} at ${outcome.value.host.name}`)
+      this.#cluster.note(`the owner logs out of ${session.id} at ${outcome.value.host.name}`)
     }
-    this.#client.count(`log-offs ${outcome.kind}`)
+    this.#client.count(`logouts ${outcome.kind}`)
   }
 
   /** Revokes all sessions of the account. */
@@ -107,7 +107,7 @@ export class AccountOwner {
     const before = [...this.#sessions]
     const { outcome } = await this.#client.callAnyNode((api) => api.users.logOutEverywhere(user))
     if (outcome.kind === 'done') this.#revokeAll(before)
-    this.#client.count(`log-offs everywhere ${outcome.kind}`)
+    this.#client.count(`logouts everywhere ${outcome.kind}`)
   }
 
   async #changePassword(user: UserId): Promise<void> {
@@ -128,7 +128,7 @@ export class AccountOwner {
     for (const { host, life } of this.#cluster.incarnations())
       for (const session of this.#sessions)
         if (isDurablyRevoked(session) && !life.api.users.isRevoked(session))
-          return `${host.name} takes ${session.id}`
+          return `${host.name} accepts ${session.id}`
     return null
   }
 
@@ -137,10 +137,10 @@ export class AccountOwner {
     if (this.#user === null) return
     const session = (await this.#logIn()) ?? (await this.#logIn())
     if (session === null)
-      return this.#cluster.violation('progress: the owner can’t log on although all is well')
+      return this.#cluster.violation('progress: the owner can’t log in in a healthy cluster')
     for (const { host, life } of this.#cluster.incarnations())
       if (life.api.users.isRevoked(session))
-        this.#cluster.violation(`progress: ${host.name} refuses ${session.id}, which has just begun`)
+        this.#cluster.violation(`progress: ${host.name} rejects the new ${session.id}`)
   }
 }
 

@@ -38,8 +38,8 @@ export class BackupClient {
       const { host, life } = this.#random.pick(incarnations)
       const decided = this.#shoppers.flatMap(({ orders }) => orders.all.filter((order) => order.decided))
       const file = await this.#take(life)
-      this.#cluster.count(file === null ? 'back-ups that failed' : 'back-ups taken')
-      this.#cluster.note(`a back-up at ${host.name} ${file === null ? 'fails' : `has ${file.length} bytes`}`)
+      this.#cluster.count(file === null ? 'backups that failed' : 'backups taken')
+      this.#cluster.note(`a backup at ${host.name} ${file === null ? 'fails' : `has ${file.length} bytes`}`)
       if (file === null) continue
       this.files.push(file)
       this.#check(file, decided)
@@ -53,7 +53,7 @@ export class BackupClient {
       life.clock.run(() => {
         takeBackup(life).then(resolve, (error: unknown) => {
           if (!isSoukError(error) && life.alive)
-            this.#cluster.violation(`P9: a back-up failed: ${String(error)}`)
+            this.#cluster.violation(`P9: a backup failed: ${String(error)}`)
           resolve(null)
         })
       })
@@ -73,7 +73,7 @@ export class BackupClient {
     for (const { id, record, request } of decided) {
       const stored = id === null ? null : stores.shop.orders.get(id)
       if (stored === null || record === null || wasPlaced(stored) !== wasPlaced(record))
-        this.#cluster.violation(`P2: a back-up has ${request.key} as ${stored?.status ?? 'nothing'}`)
+        this.#cluster.violation(`P2: a backup has ${request.key} as ${stored?.status ?? 'nothing'}`)
     }
     this.#checkCarts(stores)
     stores.close(true)
@@ -88,7 +88,7 @@ export class BackupClient {
       const sold = document.ordered().flatMap(({ tags }) => tags)
       const lost = sold.find((tag) => shop.orders.soldTo(tag) === null)
       if (lost !== undefined)
-        this.#cluster.violation(`P4: in a back-up ${lost} of ${user} is sold, and no order has it`)
+        this.#cluster.violation(`P4: in a backup ${lost} of ${user} is sold, and no order has it`)
     }
   }
 }

@@ -66,6 +66,6 @@ export class Cashier {
     for (const { id, history } of orders.values())
       for (const { status, reference } of history)
         if ((status === 'paid' || status === 'refunded') && !references.has(reference ?? ''))
-          this.#cluster.violation(`P2: nobody told that ${id} is ${status}`)
+          this.#cluster.violation(`P2: ${id} is ${status} without a request`)
   }
 }

@@ -97,11 +97,11 @@ export class Client {
       last = outcomes.find(({ kind }) => kind === 'done') ?? outcomes.at(-1) ?? last
       if (last.kind === 'done') break
       if (last.kind === 'refused' && !retriedCodes.has(last.fault.code)) break
-      this.count(last.kind === 'refused' ? last.fault.code : 'lost answers')
+      this.count(last.kind === 'refused' ? last.fault.code : 'lost responses')
     }
     // A refusal does not rule out that an earlier attempt with an unknown outcome took effect.
     if (last.kind === 'refused' && isUnknown)
-      last = { kind: 'unknown', reason: 'an earlier attempt was not answered' }
+      last = { kind: 'unknown', reason: 'an earlier attempt got no response' }
     return { outcome: last, ended: () => attempts.every(({ running }) => !running), sole: sent === 1 }
   }
 
@@ -160,7 +160,7 @@ export class Client {
     this.count('requests')
     return new Promise((resolve) => {
       const lost = (reason: string): void => resolve({ kind: 'lost', reason })
-      scheduler.after(requestTimeoutMs, () => lost('no answer in time'))
+      scheduler.after(requestTimeoutMs, () => lost('timed out'))
       scheduler.after(this.#random.between(1, 20), () => {
         const { life } = host
         if (life === null) {
@@ -190,7 +190,7 @@ export class Client {
   #classifyError(host: Host, life: SimIncarnation, error: unknown): AttemptResult<never> {
     if (isSoukError(error)) return { kind: 'fault', fault: error }
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    if (life.alive) this.#cluster.violation(`P9: ${host.name} answered a request with a bug: ${text}`)
+    if (life.alive) this.#cluster.violation(`P9: ${host.name} threw an unexpected error: ${text}`)
     return { kind: 'lost', reason: text }
   }
 }
@@ -207,7 +207,7 @@ function toOutcome<T>(result: AttemptResult<T>): Outcome<T> {
       return { kind: 'unknown', reason: result.reason }
     default: {
       const never: never = result
-      throw new Error(`unknown answer ${String(never)}`)
+      throw new Error(`unknown result ${String(never)}`)
     }
   }
 }

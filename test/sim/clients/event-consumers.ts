@@ -117,9 +117,9 @@ export class EventConsumers {
     for (const id of this.#receiver.received.keys()) {
       const subject = subjects.get(id)
       if (subject === undefined)
-        cluster.violation(`P11: a webhook told event ${id}, which the shop doesn't have`)
+        cluster.violation(`P11: a webhook delivered event ${id}, which the shop doesn't have`)
       else if ((newest.get(subject) ?? 0) > Number(id))
-        cluster.violation(`P11: a webhook told event ${id} of ${subject} after ${newest.get(subject)}`)
+        cluster.violation(`P11: a webhook delivered event ${id} of ${subject} after ${newest.get(subject)}`)
       newest.set(subject ?? '', Number(id))
     }
   }

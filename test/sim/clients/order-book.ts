@@ -130,7 +130,7 @@ export class OrderBook {
     if (outcome.kind === 'done') this.#recordResponse(order, outcome.value.order, model, null)
     else if (outcome.kind === 'refused' && outcome.fault.code === 'not-found' && order.promised) {
       // A pending order may be unknown to the node. A decided one must be found, or the read must fail with another code.
-      const text = `P2: ${order.request.key} was answered ${order.record?.status}, and is not found later`
+      const text = `P2: ${order.request.key} got the response ${order.record?.status}, and is not found later`
       if (order.decided) cluster.violation(text)
       else client.count('pending orders not found')
     }
@@ -151,7 +151,7 @@ export class OrderBook {
     order.id = record.id
     order.record = record
     order.promised = true
-    if (record.status === 'pending') return client.count('orders answered pending')
+    if (record.status === 'pending') return client.count('orders reported pending')
     order.decided = true
     if (wasDecided) return
     client.count(`orders decided ${record.status} ${record.reason ?? ''}`.trim())
@@ -190,7 +190,7 @@ export class OrderBook {
     const { key, hash } = order.request
     for (const { sku, unitPrice } of record.lines)
       if (shop.prices.get(sku as Sku)?.has(unitPrice) !== true)
-        cluster.violation(`P7: ${key} charges ${unitPrice} for ${sku}, which nobody ever asked for`)
+        cluster.violation(`P7: ${key} charges ${unitPrice} for ${sku}, a price that was never set`)
     if (hash === '*') return
     const lines = (items: readonly { sku: string; quantity: number; unitPrice: number }[]): string =>
       JSON.stringify(

@@ -152,7 +152,7 @@ export class SimShopper {
       return
     }
     const { acks, wanted, cart } = outcome.value
-    if (acks < wanted) client.count('under-replicated answers')
+    if (acks < wanted) client.count('under-replicated responses')
     const stamp = this.#stamp(cart, acks >= 2)
     // A retry may return the result of an earlier attempt, whose home server had not seen every cart entry.
     const sawAll = cart.complete && operation.sole
@@ -188,7 +188,7 @@ export class SimShopper {
     const user = this.user as UserId
     const askedAtMs = cluster.nowMs
     const { outcome } = await client.callHome(user, (api) => api.carts.view(user))
-    client.count(`looks ${outcome.kind}`)
+    client.count(`cart reads ${outcome.kind}`)
     if (outcome.kind !== 'done') return null
     const { value: cart } = outcome
     const { epoch } = cart
@@ -206,7 +206,7 @@ export class SimShopper {
     const shown = new Map(cart.items.map(({ sku, quantity }) => [sku, quantity]))
     for (const { sku, unitPrice } of cart.items) {
       const isKnown = unitPrice === 0 || shop.prices.get(sku)?.has(unitPrice) === true
-      if (!isKnown) cluster.violation(`P7: ${what}: ${sku} costs ${unitPrice}, which nobody ever asked for`)
+      if (!isKnown) cluster.violation(`P7: ${what}: ${sku} costs ${unitPrice}, a price that was never set`)
     }
     for (const sku of new Set([...this.model.skus(), ...shown.keys()])) {
       const quantity = shown.get(sku) ?? 0

@@ -17,8 +17,8 @@ export function networkFaults(scene: Scene): Action[] {
     perform: () => disturb(scene, nodeConfig),
   })
   return [
-    { name: 'split in two', weight: 2, perform: () => split(scene) },
-    { name: 'cut one off', weight: 2, perform: () => cutOff(scene, scene.pickTarget()) },
+    { name: 'partition', weight: 2, perform: () => split(scene) },
+    { name: 'isolate a node', weight: 2, perform: () => cutOff(scene, scene.pickTarget()) },
     { name: 'cut one way', weight: 2, perform: () => cutBetween(scene, false) },
     { name: 'cut a pair', weight: 1.5, perform: () => cutBetween(scene, true) },
     { name: 'one cut link', weight: 2, perform: () => cutLinkForAWhile(scene) },
@@ -32,7 +32,7 @@ function partition(scene: Scene, groups: MemberId[][]): void {
   const { network } = scene.cluster
   network.partition(groups)
   scene.later(cutMinMs, cutMaxMs, () => {
-    scene.note('mends the network')
+    scene.note('heals the network')
     network.heal()
   })
 }

@@ -46,20 +46,20 @@ export class Operators {
 
   actions(): Action[] {
     return [
-      { name: 'hand over', weight: 0.7, perform: () => this.#transferPrimary() },
+      { name: 'primary transfer', weight: 0.7, perform: () => this.#transferPrimary() },
       { name: 'drain', weight: 0.7, perform: () => this.#drain() },
       { name: 'change eligibility', weight: 0.7, perform: () => this.#changeEligibility() },
       { name: 'a machine joins', weight: 0.7, perform: () => this.#join() },
       { name: 'a member is removed', weight: 0.8, perform: () => this.#remove() },
       { name: 'a move with images', weight: 1, perform: () => this.#move() },
       { name: 'a disk is wiped', weight: 1.2, perform: () => this.#wipe() },
-      { name: 'a restored copy', weight: 1.2, perform: () => this.#copyDisk() },
+      { name: 'a disk is rolled back', weight: 1.2, perform: () => this.#copyDisk() },
     ]
   }
 
   #transferPrimary(): boolean {
     const primary = this.#scene.primary()
-    this.#scene.note(`hands over the lease of ${primary?.name ?? 'nobody'}`)
+    this.#scene.note(`transfers the primary role from ${primary?.name ?? 'nobody'}`)
     // The transfer may be refused. The checkers catch any other problem.
     primary?.life?.api.cluster.handOver(null).catch(() => undefined)
     return primary !== null
@@ -182,7 +182,7 @@ export class Operators {
     this.#scene.later(500, 1_500, () => {
       if (host.id !== copy.id || host.isRemoved || host.isRetired || attemptsLeft === 0) return
       if (!this.#willBeRefused(copy) || !this.#canLose(host)) return this.#rollBack(copy, attemptsLeft - 1)
-      this.#scene.note(`puts the copy back at ${host.name}`)
+      this.#scene.note(`rolls back the disk of ${host.name}`)
       this.#scene.quietUntilMs = this.#scene.cluster.nowMs + rollbackQuietMs
       host.kill()
       // The kill revealed an earlier rollback, and the host was wiped.
@@ -212,7 +212,7 @@ export class Operators {
   /** Wipes and restarts a node that found its data directory stale, as its error message instructs. */
   #wipeStale(host: Host): void {
     const { cluster } = this.#scene
-    this.#scene.note(`empties ${host.name}`)
+    this.#scene.note(`wipes the stale ${host.name}`)
     this.#replaceDisk(host)
     cluster.scheduler.after(retryDelayMs, () => void host.start())
   }
@@ -270,7 +270,7 @@ export class Operators {
     // Waits until the host has handed off its carts. While partitioned it may have acknowledged changes together with
     // another removed member, and guarantee P5 covers those.
     while (findSoleReplicas(cluster, host, this.#users()).length > 0) await cluster.sleep(retryDelayMs)
-    this.#scene.note(`shuts ${host.name} down for good`)
+    this.#scene.note(`shuts ${host.name} down permanently`)
     host.kill()
     host.isRetired = true
     if (random.chance(0.6)) this.#setUpAgain(host)

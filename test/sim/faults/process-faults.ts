@@ -19,11 +19,11 @@ export function processFaults(scene: Scene): Action[] {
     },
   })
   return [
-    kills('kill anybody', 2, () => [scene.pickHost()]),
+    kills('kill any node', 2, () => [scene.pickHost()]),
     kills('kill the primary', 2, () => [scene.primary()]),
-    kills('kill a home', 2, () => [scene.home()]),
+    kills('kill a home server', 2, () => [scene.home()]),
     kills('kill home and primary', 1, () => [scene.home(), scene.primary()]),
-    kills('kill everybody', 0.4, () => scene.cluster.inService),
+    kills('kill all nodes', 0.4, () => scene.cluster.inService),
     { name: 'kill at a write', weight: 3, perform: () => failAtWrite(scene, 'kill') },
     { name: 'power cut in a flush', weight: 1.5, perform: () => failAtWrite(scene, 'cut') },
     { name: 'disk fails', weight: 1.5, perform: () => failAtWrite(scene, 'fail') },
@@ -36,9 +36,9 @@ export function processFaults(scene: Scene): Action[] {
     { name: 'disk full', weight: 1.5, perform: () => fill(scene) },
     { name: 'disk slow', weight: 1, perform: () => slowDown(scene) },
     { name: 'pause', weight: 2, perform: () => pause(scene) },
-    { name: 'restart in order', weight: 1, perform: () => restartGracefully(scene) },
-    { name: 'set a clock wrong', weight: 0.5, perform: () => setClocks(scene, [scene.pickTarget()]) },
-    { name: 'set all clocks wrong', weight: 0.5, perform: () => setClocks(scene, scene.cluster.hosts) },
+    { name: 'graceful restart', weight: 1, perform: () => restartGracefully(scene) },
+    { name: 'skew one clock', weight: 0.5, perform: () => setClocks(scene, [scene.pickTarget()]) },
+    { name: 'skew all clocks', weight: 0.5, perform: () => setClocks(scene, scene.cluster.hosts) },
   ]
 }
 
@@ -112,7 +112,7 @@ function slowDown(scene: Scene): boolean {
   life.disk.isSlow = true
   scene.later(1_000, 10_000, () => {
     if (host.life !== life) return
-    scene.note(`the disk of ${host.name} is as quick as before`)
+    scene.note(`the disk of ${host.name} is fast again`)
     life.disk.isSlow = false
   })
   return true
@@ -142,7 +142,7 @@ function restartGracefully(scene: Scene): boolean {
   const host = scene.pickHost()
   if (host === null || host.isPaused) return false
   const { life } = host
-  scene.note(`stops ${host.name} in order`)
+  scene.note(`stops ${host.name} gracefully`)
   void host.stop()
   life?.onEnd(() => {
     if (!scene.isOver) scene.restartLater(host)

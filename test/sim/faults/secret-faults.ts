@@ -13,14 +13,14 @@ export function secretFaults(scene: Scene): Action[] {
   let intruders = 0
   return [
     { name: 'rotate the secret', weight: 1, perform: () => rotation.begin() },
-    { name: 'a stranger has the secret', weight: 1, perform: () => intrude(scene, (intruders += 1)) },
+    { name: 'an intruder has the secret', weight: 1, perform: () => intrude(scene, (intruders += 1)) },
   ]
 }
 
 function intrude(scene: Scene, number: number): boolean {
   const { cluster } = scene
   if (cluster.incarnations().every(({ life }) => life.stores.log.identity().clusterId === null)) return false
-  scene.note('lets a stranger in who has the secret')
+  scene.note('starts an intruder that has the secret')
   const intruder = new Intruder(cluster, number)
   void intruder.connect()
   let left = 1 + scene.random.below(attacksMax)

@@ -102,7 +102,7 @@ export class Cluster {
   violation(text: string): void {
     this.note(`VIOLATION ${text}`)
     if (this.violations.length < 20) this.violations.push(`at ${(this.nowMs / 1_000).toFixed(3)} s: ${text}`)
-    if (this.options.endsAtViolation === true) this.scheduler.fail(new Error('a promise was broken'))
+    if (this.options.endsAtViolation === true) this.scheduler.fail(new Error('a guarantee was violated'))
   }
 
   host(name: string): Host {
@@ -252,11 +252,11 @@ export class Cluster {
       shopWritten: () => this.observer?.shopWritten?.(host()),
       snapshotInstalled: (kind) => this.observer?.snapshotInstalled?.(host(), kind),
       sessionWritten: (row) => this.#recordAssignment(row),
-      refused: () => this.count('writes refused for want of space'),
-      diskFailed: () => this.count('nodes ended by a failed disk'),
+      refused: () => this.count('writes to a full disk'),
+      diskFailed: () => this.count('exits after a disk failure'),
       superseded: (reason) => {
-        this.note(`${host().name} must not be used any more: ${reason}`)
-        this.count('directories given up')
+        this.note(`${host().name} has a stale data directory: ${reason}`)
+        this.count('stale data directories detected')
         this.onStaleDirectory(host())
       },
       lostPower: () => this.observer?.lostPower?.(host()),

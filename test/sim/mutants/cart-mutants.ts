@@ -202,7 +202,7 @@ export const cartMutants: readonly Mutant[] = [
   {
     name: 'the home server with the lower epoch wins',
     scenario: takeoverByStaleReplica,
-    violation: /P5: without n\d shopper finds no home/,
+    violation: /P5: without n\d shopper has no home server/,
     apply: () =>
       mutate(
         homeSelection,

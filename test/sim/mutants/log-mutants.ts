@@ -70,7 +70,7 @@ export const logMutants: readonly Mutant[] = [
   {
     name: 'the vote is not persisted',
     scenario: restartAfterElection,
-    violation: /P1: the disk of n\d forgot its vote/,
+    violation: /P1: the disk of n\d lost its vote/,
     apply: () =>
       mutate(LogStore.prototype, 'persist', (persist, write, durability) => {
         const hardState = write.hardState === null ? null : { ...write.hardState, vote: null }
@@ -80,13 +80,13 @@ export const logMutants: readonly Mutant[] = [
   {
     name: 'log entries are acknowledged before they are flushed',
     scenario: powerCutAfterCommit,
-    violation: /P1: (the disk of n\d forgot (entry|its vote)|n\d, primary .* lacks the committed entry)/,
+    violation: /P1: (the disk of n\d lost (entry|its vote)|n\d, primary .* lacks the committed entry)/,
     apply: () => mutate(LogStore.prototype, 'flushed', async () => undefined),
   },
   {
     name: 'the log is compacted before the applied rows are flushed',
     scenario: logCompaction,
-    violation: /P2: n\d cut its log through \d+, but its rows are on disk through/,
+    violation: /P2: n\d compacted its log through \d+, but its rows are durable only through/,
     apply: () => mutate(LogRows.prototype, 'flush', () => undefined),
   },
   {
@@ -101,7 +101,7 @@ export const logMutants: readonly Mutant[] = [
   {
     name: 'a linearizable read is not confirmed by a quorum',
     scenario: readAtStaleVoter,
-    violation: /P2: key was answered placed, and is not found later/,
+    violation: /P2: key got the response placed, and is not found later/,
     apply: () =>
       mutate(VoterReads.prototype, 'queryHere', (queryHere, query, _current, timeoutMs) =>
         queryHere(query, false, timeoutMs),

@@ -152,7 +152,7 @@ export const orderMutants: readonly Mutant[] = [
   {
     name: 'the outbox gives up an order after one failed attempt',
     scenario: outageDuringCheckout,
-    violation: /P3: key was answered 202 and is still pending/,
+    violation: /P3: key got the response 202 and is still pending/,
     apply: () => {
       // The cart also holds the intent, so losing the row alone violates no guarantee. The retries must be disabled too.
       mutate(OutboxTable.prototype, 'put', () => undefined)

@@ -49,7 +49,7 @@ export const securityMutants: readonly Mutant[] = [
   {
     name: 'a node does not store that all sessions of an account are revoked',
     scenario: logOutEverywhere,
-    violation: /P10: n\d takes session-1, which is over/,
+    violation: /P10: n\d accepts session-1, which is revoked/,
     apply: () => mutate(RevocationTable.prototype, 'revokeBefore', () => undefined),
   },
 ]

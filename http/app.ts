@@ -6,23 +6,13 @@ import type { ProcessLog } from '../node/util/log-level.ts'
 import type { NodeApi } from '../node/api.ts'
 import { accountPages } from './storefront/accounts/pages.ts'
 import type { PasswordLinks } from './security/password-links.ts'
-import { accountRoutes } from './api/store/accounts.ts'
-import { brandPages } from './admin/brand.ts'
-import { adminContentPages, storefrontContentPages, contentPageRoutes } from './admin/content-pages.ts'
-import { brandRoutes } from './api/admin/brand.ts'
 import type { Brand } from './brand/brand.ts'
 import { Branding } from './brand/branding.ts'
 import { ThemePublisher } from './brand/theme.ts'
 import { cartPages } from './storefront/cart/pages.ts'
-import { cartRoutes } from './api/store/cart.ts'
 import { catalogPages } from './storefront/catalog/pages.ts'
-import { catalogRoutes } from './api/store/catalog.ts'
-import { systemRoutes } from './api/cluster/system.ts'
 import { searchEngineRoutes } from './storefront/catalog/sitemap.ts'
 import { clusterPages } from './console/pages.ts'
-import { clusterRoutes } from './api/cluster/routes.ts'
-import type { Endpoint } from './api/endpoint.ts'
-import { feedRoutes } from './api/admin/events.ts'
 import { computeIpLimits } from './security/ip-limits.ts'
 import { Authenticator } from './security/auth.ts'
 import { BodyBuffer } from './security/body-buffer.ts'
@@ -43,29 +33,28 @@ import { ResponseFactory } from './common/responses.ts'
 import { ChannelRegistry, StreamRegistry } from './common/event-streams.ts'
 import { isForOperators } from './common/audience.ts'
 import { toErrorResponse, reportError } from './common/error-responses.ts'
-import { defaultTimeouts as usualPatience } from './common/limits.ts'
+import { defaultTimeouts } from './common/limits.ts'
 import type { Timeouts } from './common/limits.ts'
 import { RequestMetrics } from './common/metrics.ts'
 import { toProblem } from './common/problems.ts'
-import { atVersion } from './common/versions.ts'
-import { adminPages, adminRoutes } from './admin/admin.ts'
+import { adminPages } from './admin/admin.ts'
 import { ImportJobs } from './import-export/jobs.ts'
 import { registerEndpoint } from './api/openapi.ts'
-import { eventRoutes } from './api/store/events.ts'
-import { paymentRoutes } from './api/store/payments.ts'
 import { Payments } from './security/payment-links.ts'
 import { orderPages } from './storefront/orders/pages.ts'
-import { orderRoutes } from './api/store/orders.ts'
 import { assetRoutes } from './ui/asset-routes.ts'
 import { Assets } from './ui/assets.ts'
 import { problemPage, servePage, wantsPage } from './ui/pages.ts'
 import { imageRoutes } from './images/routes.ts'
 import { ImageUploader } from './images/uploads.ts'
-import { createFetchHandler, serve } from './requests.ts'
+import { createFetchHandler } from './requests.ts'
 import type { FetchHandler } from './requests.ts'
 import type { Fence, HttpServer } from './server.ts'
 import { listen } from './server.ts'
 import type { Audience, AppContext } from './context.ts'
+import { storefrontContentPages } from './storefront/content-pages.ts'
+import { serve, atVersion } from './security/serve.ts'
+import { endpoints, storeApiPaths } from './api/routes.ts'
 
 /** The dependencies and configuration of `createHttp`. */
 export type HttpOptions = {
@@ -112,32 +101,13 @@ export type HttpApp = {
   close(): Promise<void>
 }
 
-/** All API endpoints, by OpenAPI tag. */
-const endpoints = {
-  catalog: catalogRoutes,
-  users: accountRoutes,
-  cart: cartRoutes,
-  orders: [...orderRoutes, ...paymentRoutes],
-  events: [...eventRoutes, ...feedRoutes],
-  administration: [...adminRoutes, ...brandRoutes, ...contentPageRoutes],
-  cluster: clusterRoutes,
-  system: systemRoutes,
-} as const satisfies { [tag: string]: readonly Endpoint[] }
-
-const storeApiPaths = Object.values(endpoints)
-  .flat()
-  .filter(({ caller, path }) => caller !== 'administrator' && !isForOperators(path))
-  .map(({ path }) => path)
-
 const pages = [
   ...catalogPages,
   ...cartPages,
   ...orderPages,
   ...accountPages,
   ...adminPages,
-  ...brandPages,
   ...storefrontContentPages,
-  ...adminContentPages,
   ...clusterPages,
 ]
 
@@ -156,23 +126,23 @@ function createUnknownRouteError({ app }: AppContext, context: Context): SoukErr
  * Builds a separate Hono app per audience, so that excluded routes are missing from both the router and the OpenAPI
  * document.
  */
-function createApp(services: Omit<AppContext, 'app' | 'audience' | 'words'>, audience: Audience): AppContext {
-  const { branding: look } = services
+function createApp(services: Omit<AppContext, 'app' | 'audience' | 'i18n'>, audience: Audience): AppContext {
+  const { branding } = services
   const shop: AppContext = {
     ...services,
     app: new OpenAPIHono(),
     audience,
-    get words() {
-      return look.words
+    get i18n() {
+      return branding.i18n
     },
   }
-  const { app, responses: answers } = shop
+  const { app, responses } = shop
   const isServed = ({ path }: { path: string }): boolean => audience === 'everybody' || !isForOperators(path)
   for (const [tag, described] of Object.entries(endpoints)) {
     for (const endpoint of described.filter(isServed)) {
-      const { method, path, answer } = endpoint
+      const { method, path, respond } = endpoint
       registerEndpoint(shop, tag, endpoint)
-      serve(shop, method, path, (context) => answer(shop, context))
+      serve(shop, method, path, (context) => respond(shop, context))
     }
   }
   for (const page of pages.filter(isServed)) servePage(shop, page)
@@ -191,15 +161,15 @@ function createApp(services: Omit<AppContext, 'app' | 'audience' | 'words'>, aud
     atVersion(shop, (context) => {
       const error = createUnknownRouteError(shop, context)
       const isPage = error.code === 'not-found' && isPageWanted(context)
-      return isPage ? problemPage(shop, context, toProblem(error)) : answers.error(error)
+      return isPage ? problemPage(shop, context, toProblem(error)) : responses.error(error)
     }),
   )
   return shop
 }
 
-function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audience' | 'words'> {
+function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audience' | 'i18n'> {
   const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
-  const { timeouts: patience = usualPatience } = options
+  const { timeouts = defaultTimeouts } = options
   const now = (): number => node.clusterTime.nowMs()
   const tokens = new SessionTokens(signer, now, () => node.users.cluster())
   const keys = new ApiKeys(node.settings, { signer, now, logger })
@@ -209,11 +179,11 @@ function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audienc
   node.history.countsAnswers(metrics.toShoppers)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
-  const clients = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)
+  const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)
   const limits = computeIpLimits(options.shoppersPerAddress)
-  const look = new Branding(node)
+  const branding = new Branding(node)
   const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
-  const guarded = { node, metrics, clients, logger }
+  const guarded = { node, metrics, clientIps, logger }
   return {
     node,
     logger,
@@ -223,26 +193,26 @@ function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audienc
     tokens,
     apiKeys: keys,
     payments: new Payments(signer, addresses, now),
-    clientIps: clients,
+    clientIps,
     cors: new Cors(options.corsOrigins, storeApiPaths),
     responses: new ResponseFactory(node),
-    branding: look,
-    assets: new Assets(look),
-    auth: new Authenticator(node, tokens, { adminToken, keys, clients, publicUrl, now, logger }),
+    branding,
+    assets: new Assets(branding),
+    auth: new Authenticator(node, tokens, { adminToken, keys, clientIps, publicUrl, now, logger }),
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
     channels: new ChannelRegistry(() => performance.now()),
     uploads: new ImageUploader(node.images),
     imports: new ImportJobs(node.imports, logger, options.now),
-    connections: new ConnectionLimiter(guarded, limits.connections, patience),
-    bodies: new BodyBuffer(guarded, limits.bodies, patience),
+    connections: new ConnectionLimiter(guarded, limits.connections, timeouts),
+    bodies: new BodyBuffer(guarded, limits.bodies, timeouts),
     attempts: new AttemptLimiter(limits),
     limiter,
     searches: new TimeSlicer(),
     orderLimiter: new OrderLimiter(limiter, node.orders),
     metrics,
     loadShedder: new LoadShedder(node, metrics, logger),
-    timeouts: patience,
+    timeouts,
   }
 }
 

@@ -18,7 +18,7 @@ import type { ResponseFactory } from './common/responses.ts'
 import type { ChannelRegistry, StreamRegistry } from './common/event-streams.ts'
 import type { Timeouts } from './common/limits.ts'
 import type { RequestMetrics } from './common/metrics.ts'
-import type { Words } from './i18n/messages.ts'
+import type { I18n } from './i18n/messages.ts'
 import type { Branding } from './brand/branding.ts'
 import type { Assets } from './ui/assets.ts'
 import type { Payments } from './security/payment-links.ts'
@@ -45,7 +45,7 @@ export type AppContext = {
   /** The merchant's shop name, colors and texts. */
   readonly branding: Branding
   /** The translated messages of the current branding. */
-  readonly words: Words
+  readonly i18n: I18n
   readonly assets: Assets
   readonly clientIps: ClientIpResolver
   readonly cors: Cors

@@ -1,42 +1,13 @@
-import type { Context } from 'hono'
 import { getTraceId } from '../node/util/trace.ts'
 import type { Trace } from '../node/util/trace.ts'
-import type { Incoming } from './security/client-ip.ts'
-import { metered } from './security/metering.ts'
-import { routeCosts } from './security/route-costs.ts'
 import type { Route } from './common/metrics.ts'
 import { inTrace, newTrace, parseTraceparent } from './common/trace.ts'
-import { afterListsPrepared, atVersion } from './common/versions.ts'
 import type { AppContext } from './context.ts'
 import { compressResponse } from './common/compression.ts'
+import type { RequestEnv } from './security/serve.ts'
 
-/** Hono's per-request `env`. */
-type RequestEnv = { readonly incoming?: Incoming; route?: Route }
 /** Handles a Fetch API request. */
 export type FetchHandler = (request: Request, env?: RequestEnv) => Response | Promise<Response>
-
-/**
- * Registers a route, with rate limiting and the wait for a requested catalog version. `path` has parameters as `{name}` or
- * `:name`.
- */
-export function serve(
-  shop: AppContext,
-  method: string,
-  path: string,
-  handler: (context: Context<{ Bindings: RequestEnv }>) => Response | Promise<Response>,
-): void {
-  const { app, metrics } = shop
-  const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
-  const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
-  const charged = cost === 'free' ? handler : metered(shop, cost, handler)
-  // Admin routes have no budget to identify them by, and may list products too.
-  const mayList = cost === 'free' ? route.path.includes('/admin') : cost.budget === 'search'
-  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, charged) : charged)
-  app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: RequestEnv }>) => {
-    context.env.route = route
-    return respond(context)
-  })
-}
 
 /** Logs a response at level debug. It logs the route pattern, never the URL, which may contain personal data. */
 export function logResponse(
@@ -55,7 +26,7 @@ export function logResponse(
 
 /** Returns the app's entry point, which adds tracing, metrics, logging and compression to every request. */
 export function createFetchHandler(shop: AppContext): FetchHandler {
-  const { app, loadShedder: load, logger, metrics } = shop
+  const { app, loadShedder, logger, metrics } = shop
   return (request, env = {}) => {
     const beganMs = performance.now()
     const isLogged = logger.level === 'debug'
@@ -74,6 +45,6 @@ export function createFetchHandler(shop: AppContext): FetchHandler {
       return compressResponse(response, env.incoming?.headers['accept-encoding'])
     }
     const result = inTrace(trace, () => app.fetch(request, env))
-    return result instanceof Promise ? load.count(result).then(measured) : measured(result)
+    return result instanceof Promise ? loadShedder.count(result).then(measured) : measured(result)
   }
 }

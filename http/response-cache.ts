@@ -109,9 +109,9 @@ export class ResponseCache {
 
   /** Handles a cache miss. Also returns null if the client is rate limited or must queue, which the router handles. */
   #load(request: IncomingMessage, url: string): CachedResponse | null {
-    const { limiter, clientIps: clients, searches, node } = this.#shop
+    const { limiter, clientIps, searches, node } = this.#shop
     const budget = url.startsWith(productPath) ? 'shop' : 'search'
-    const client = { address: clients.resolve(request) }
+    const client = { address: clientIps.resolve(request) }
     if (node.catalog.preparingLists() !== null) return null
     if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
     const made = limiter.measure(budget, client, () => searches.runNow(() => this.#build(url)))

@@ -73,26 +73,26 @@ function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): voi
 /**
  * Handles request targets that Hono's adapter cannot convert: `*`, a backslash in the path, or a malformed absolute URL.
  */
-function handleAdapterError({ responses: answers, logger }: AppContext, error: unknown): Response {
+function handleAdapterError({ responses, logger }: AppContext, error: unknown): Response {
   const isTarget = error instanceof RequestError
   const reported = isTarget
     ? new SoukError('invalid-request', 'the address is not a path', {}, { cause: error })
     : error
-  return answers.problem(toProblemOrInternal(logger, reported, {}))
+  return responses.problem(toProblemOrInternal(logger, reported, {}))
 }
 
 function build(shop: AppContext): { server: Server; closing: GracefulShutdown } {
-  const { loadShedder: load, timeouts: patience, bodies, connections, cors } = shop
+  const { loadShedder, timeouts, bodies, connections, cors } = shop
   const serve = getRequestListener(createFetchHandler(shop), {
     errorHandler: (error: unknown) => handleAdapterError(shop, error),
   })
   const closing = new GracefulShutdown(connections)
   const options = {
     ServerResponse: createResponseClass(closing),
-    headersTimeout: patience.headersMs,
+    headersTimeout: timeouts.headersMs,
     // Only an upload may take this long. `BodyBuffer` times out other requests sooner.
-    requestTimeout: patience.importMs,
-    connectionsCheckingInterval: patience.checkIntervalMs,
+    requestTimeout: timeouts.importMs,
+    connectionsCheckingInterval: timeouts.checkIntervalMs,
     keepAliveTimeout: keepAliveTimeoutMs,
     maxHeaderSize: headersSizeBytesMax,
     ...socketOptions,
@@ -100,9 +100,9 @@ function build(shop: AppContext): { server: Server; closing: GracefulShutdown } 
   }
   const cache = new ResponseCache(shop)
   const respond = (request: IncomingMessage, response: ServerResponse): void => {
-    const isOverloaded = load.shouldShed(request.url ?? '')
+    const isOverloaded = loadShedder.shouldShed(request.url ?? '')
     if (rejectBadHost(shop, request, response) || cache.serve(request, response, isOverloaded)) return
-    if (isOverloaded) load.reject(request, response)
+    if (isOverloaded) loadShedder.reject(request, response)
     else void serve(request, response)
   }
   const server = createServer(options, (request, response) => {
@@ -114,7 +114,7 @@ function build(shop: AppContext): { server: Server; closing: GracefulShutdown } 
   const sweepTimer = setInterval(() => {
     bodies.sweep()
     connections.sweep()
-  }, patience.checkIntervalMs).unref()
+  }, timeouts.checkIntervalMs).unref()
   server.once('close', () => clearInterval(sweepTimer))
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) =>
     handleClientError(shop, error, socket),

@@ -193,11 +193,11 @@ async function save(visit: AdminVisit): Promise<View | Response> {
 
 /** The admin pages on which operators create, edit and revoke API keys. */
 export const keyPages: readonly Page[] = [
-  adminPage.get(path, ({ shop }) => keysView(shop)),
-  adminPage.post(path, create),
-  adminPage.get(`${path}/:name`, (visit) => keyView(visit.shop, requireKey(visit))),
-  adminPage.post(`${path}/:name`, save),
-  adminPage.post(`${path}/:name/revoke`, async ({ shop, context }) => {
+  adminPage('system').get(path, ({ shop }) => keysView(shop)),
+  adminPage('system').post(path, create),
+  adminPage('system').get(`${path}/:name`, (visit) => keyView(visit.shop, requireKey(visit))),
+  adminPage('system').post(`${path}/:name`, save),
+  adminPage('system').post(`${path}/:name/revoke`, async ({ shop, context }) => {
     await shop.apiKeys.revoke(context.req.param('name') ?? '')
     return seeOther(shop, path)
   }),

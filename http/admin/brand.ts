@@ -9,8 +9,8 @@ import type { Page } from '../ui/pages.ts'
 import { readMultipart, seeOther } from '../ui/pages.ts'
 import { alert, hidden } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
-import { textsIn } from '../i18n/messages.ts'
-import type { TextName } from '../i18n/messages.ts'
+import { getBuiltInMessages } from '../i18n/messages.ts'
+import type { MessageKey } from '../i18n/messages.ts'
 import {
   brandSetting,
   brandFormSizeBytesMax,
@@ -18,14 +18,14 @@ import {
   logoSizeBytesMax,
   logoTypes,
   themeSetting,
+  checkBrand,
 } from '../brand/brand.ts'
 import type { Brand, ResolvedBrand } from '../brand/brand.ts'
-import { checkBrand } from '../api/admin/brand.ts'
 
 type BrandFormValues = { readonly [name: string]: string }
 
 const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl', 'pl', 'sv', 'da'] as const
-type TextGroup = TextName extends `${infer Beginning}.${string}` ? Beginning : never
+type TextGroup = MessageKey extends `${infer Beginning}.${string}` ? Beginning : never
 /** The heading of each group of texts, by key prefix. */
 const textGroupTitles: { readonly [subject in TextGroup]: string } = {
   frame: 'Around each page',
@@ -161,7 +161,7 @@ function brandView(shop: AppContext, typed: BrandFormValues, message: Html | str
           Say it in your own words. An empty field keeps the text above it. The shop fills in the names in
           {braces}.
         </p>
-        ${textFields(typed, textsIn(inheritedBrand(shop).locale))}
+        ${textFields(typed, getBuiltInMessages(inheritedBrand(shop).locale))}
       </fieldset>
       <div class="toolbar"><button>Save</button> <a href="/">View the shop</a></div>
     </form>`
@@ -242,11 +242,11 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
 
 /** The admin page that edits the branding. */
 export const brandPages: readonly Page[] = [
-  adminPage.get('/admin/shop', ({ shop, context }) => {
+  adminPage('catalog:read').get('/admin/shop', ({ shop, context }) => {
     const { value, revision } = shop.node.settings.read(brandSetting)
     const isSaved = context.req.query('saved') === 'true'
     const message = isSaved ? html`<p class="notice" role="status">Saved. Every page shows it now.</p>` : null
     return brandView(shop, brandToFormValues(shop, revision, value), message)
   }),
-  adminPage.post('/admin/shop', save),
+  adminPage('catalog:write').post('/admin/shop', save),
 ]

@@ -1,11 +1,6 @@
-/** Content pages: their storefront view, their admin editor and their JSON API. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Context } from 'hono'
 import { html } from 'hono/html'
-import { z } from '@hono/zod-openapi'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
-import { administrator } from '../api/endpoint.ts'
-import type { Endpoint } from '../api/endpoint.ts'
 import { check } from '../common/input.ts'
 import { productFormSizeBytesMax } from '../common/limits.ts'
 import { problemKinds } from '../common/problems.ts'
@@ -13,14 +8,11 @@ import type { AdminVisit } from './login.ts'
 import { adminPage } from './login.ts'
 import { slugify } from './products/draft.ts'
 import { plainTextToHtml } from './products/plain-text.ts'
-import { safeDescription } from '../ui/format.ts'
 import type { Html, View } from '../ui/layout.ts'
 import type { Page } from '../ui/pages.ts'
-import { readForm, seeOther, visitors } from '../ui/pages.ts'
+import { readForm, seeOther } from '../ui/pages.ts'
 import { alert, hidden, table } from '../ui/components.ts'
-import { plainText } from '../ui/seo.ts'
 import type { AppContext } from '../context.ts'
-import { brandSizeBytesMax } from '../brand/brand.ts'
 import {
   contentPageHref,
   contentPagesSetting,
@@ -29,63 +21,9 @@ import {
   titleLengthMax,
 } from '../brand/content-page.ts'
 import type { ContentPage } from '../brand/content-page.ts'
-
-const pagesBodySchema = z
-  .strictObject({
-    pages: contentPagesSchema,
-    revision: z
-      .int()
-      .min(0)
-      .openapi({ description: 'The one that was read last; 0 when nobody has set any' }),
-  })
-  .openapi('OwnPages')
-
-/** The endpoints that read and replace all content pages. */
-export const contentPageRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/pages', {
-    summary: 'The merchant’s own pages, such as an imprint',
-    answers: { 200: pagesBodySchema },
-    handler: ({ shop }) => {
-      const { value, revision } = shop.node.settings.read(contentPagesSetting)
-      return shop.responses.json({ pages: value, revision })
-    },
-  }),
-  administrator.put('/api/admin/pages', {
-    summary: 'Replaces them all. They stand in the footer in this order',
-    body: pagesBodySchema,
-    bodySizeBytesMax: brandSizeBytesMax,
-    answers: { 200: pagesBodySchema },
-    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, body: { pages, revision } }) =>
-      shop.responses.json({
-        pages,
-        revision: await shop.node.settings.write(contentPagesSetting, pages, revision),
-      }),
-  }),
-]
+import { findPage, requirePage } from '../storefront/content-pages.ts'
 
 const listPath = '/admin/pages'
-
-type PageRequest = { readonly shop: AppContext; readonly context: Context }
-
-function findPage({ shop, context }: PageRequest): ContentPage | null {
-  return shop.branding.pages.find(({ name }) => name === context.req.param('name')) ?? null
-}
-
-/** @throws `not-found` */
-function requirePage(request: PageRequest): ContentPage {
-  const found = findPage(request)
-  if (found === null) throw new SoukError('not-found', 'there is no such page')
-  return found
-}
-
-function contentPageView(page: ContentPage): View {
-  const body = html`<section class="own-page">
-    <h1>${page.title}</h1>
-    ${safeDescription(page.text)}
-  </section>`
-  return { title: page.title, canonical: contentPageHref(page), description: plainText(page.text), body }
-}
 
 type PageFormValues = { readonly title: string; readonly text: string; readonly revision: number }
 
@@ -199,21 +137,17 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
   }
 }
 
-/** The storefront route that shows a content page. */
-export const storefrontContentPages: readonly Page[] = [
-  visitors.get('/pages/:name', (visit) => contentPageView(requirePage(visit))),
-]
 /** The admin pages that list and edit content pages. */
 export const adminContentPages: readonly Page[] = [
-  adminPage.get(listPath, ({ shop, context }) => {
+  adminPage('catalog:read').get(listPath, ({ shop, context }) => {
     const { revision } = shop.node.settings.read(contentPagesSetting)
     return listView(shop, { title: '', text: '', revision }, null, context.req.query('saved') === 'true')
   }),
-  adminPage.post(listPath, async (visit) => await save(visit, null)),
-  adminPage.get(`${listPath}/:name`, ({ shop, context }) => {
+  adminPage('catalog:write').post(listPath, async (visit) => await save(visit, null)),
+  adminPage('catalog:read').get(`${listPath}/:name`, ({ shop, context }) => {
     const { revision } = shop.node.settings.read(contentPagesSetting)
     const page = requirePage({ shop, context })
     return editView(page, { ...page, revision })
   }),
-  adminPage.post(`${listPath}/:name`, async (visit) => await save(visit, findPage(visit))),
+  adminPage('catalog:write').post(`${listPath}/:name`, async (visit) => await save(visit, findPage(visit))),
 ]

@@ -83,7 +83,7 @@ async function erase(visit: AdminVisit): Promise<View> {
 
 /** The admin pages that erase a person's data: search by email, preview, confirm. Operators only. */
 export const erasurePages: readonly Page[] = [
-  adminPage.get(path, () => searchView()),
-  adminPage.post(`${path}/preview`, preview),
-  adminPage.post(path, erase),
+  adminPage('system').get(path, () => searchView()),
+  adminPage('system').post(`${path}/preview`, preview),
+  adminPage('system').post(path, erase),
 ]

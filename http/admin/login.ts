@@ -2,13 +2,13 @@
 import type { Context } from 'hono'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
-import { rolesFor, parseStaffName } from '../security/roles.ts'
-import type { Role, Staff } from '../security/roles.ts'
+import { parseStaffName, hasPermission, rolesByPermission } from '../security/roles.ts'
+import type { Role, Staff, Permission } from '../security/roles.ts'
 import { render } from '../ui/layout.ts'
 import type { View } from '../ui/layout.ts'
-import { findLandingPath, mayOpen, adminLayout } from '../ui/admin-layout.ts'
-import type { Page } from '../ui/pages.ts'
-import { createPageBuilder, readForm, seeOther, visitors, wantsPage } from '../ui/pages.ts'
+import { findLandingPath, adminLayout } from '../ui/admin-layout.ts'
+import type { Page, PageResult } from '../ui/pages.ts'
+import { createPageBuilder, readForm, seeOther, visitors, wantsPage, movedPage } from '../ui/pages.ts'
 import { staffProblemView } from '../ui/problem-view.ts'
 import { reportError } from '../common/error-responses.ts'
 import { toQueryString } from '../ui/format.ts'
@@ -26,30 +26,40 @@ const versionMaxAgeSeconds = 10
 /** A request to an admin page by an authenticated staff member. */
 export type AdminVisit = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
-/** Defines admin pages. Checks the origin (CSRF), the API key and the role, then renders the view in the admin layout. */
-export const adminPage = createPageBuilder<AdminVisit>(async (shop, context, handler, page) => {
+/** Defines admin pages that need `permission`. */
+export function adminPage(permission: Permission) {
+  return createPageBuilder<AdminVisit>((...request) => serveAdminPage(permission, ...request), permission)
+}
+
+/** Checks the origin (CSRF), the API key and the permission, then renders the view in the admin layout. */
+async function serveAdminPage(
+  permission: Permission,
+  shop: AppContext,
+  context: Context,
+  handler: (visit: AdminVisit) => PageResult,
+): Promise<Response> {
+  const { path } = context.req
   shop.auth.requireSameOrigin(context)
   const token = getCookie(context, tokenCookie)
   const staff = token === undefined ? null : authenticateStaff({ shop, context }, token)
   if (staff === null) return redirectToLogin(shop, context, token !== undefined)
   // Redirect roles that may not open the dashboard to their first menu item.
-  if (page.path === '/admin' && !mayOpen(staff, page.path)) return seeOther(shop, findLandingPath(staff))
+  if (path === '/admin' && !hasPermission(staff, permission)) return seeOther(shop, findLandingPath(staff))
   // Read-your-writes: the previous response may have come from a node that is ahead of this node.
   const seen = Number(getCookie(context, versionCookie))
   if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
-  const result = await runAuthorized({ shop, context, staff }, page, handler)
-  const { path } = context.req
+  const result = await runAuthorized({ shop, context, staff }, permission, handler)
   const response =
     result instanceof Response
       ? result
-      : await render(shop, result, adminLayout(shop, { staff, path, q: result.q ?? '' }))
+      : await render(shop, result, adminLayout(shop, { staff, permission, path, q: result.q ?? '' }))
   const version = String(shop.node.catalog.version())
   response.headers.append(
     'Set-Cookie',
     shop.auth.createAdminCookie(context, versionCookie, version, versionMaxAgeSeconds),
   )
   return response
-})
+}
 
 function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {
   const title = 'Your key doesn’t allow this'
@@ -64,12 +74,11 @@ function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {
 /** Checks the role and runs the handler. An error becomes a view, so that it is shown inside the admin layout. */
 async function runAuthorized(
   visit: AdminVisit,
-  { method, path }: Omit<Page, 'answer'>,
-  handler: (visit: AdminVisit) => View | Response | Promise<View | Response>,
+  permission: Permission,
+  handler: (visit: AdminVisit) => PageResult,
 ): Promise<View | Response> {
   const { shop, context, staff } = visit
-  const allowed = rolesFor(method, path)
-  if (!allowed.includes(staff.role)) return forbiddenView(staff, allowed)
+  if (!hasPermission(staff, permission)) return forbiddenView(staff, rolesByPermission[permission])
   try {
     return await handler(visit)
   } catch (error) {
@@ -87,11 +96,7 @@ function redirectToLogin(shop: AppContext, context: Context, hadKey: boolean): R
   const { method, path } = context.req
   const next = method === 'GET' && path !== '/admin' ? { next: path } : {}
   const over = hadKey ? { over: 'true' } : {}
-  return seeOther(
-    shop,
-    `/admin/log-on${toQueryString({ ...next, ...over })}`,
-    ...logoutCookies(shop, context),
-  )
+  return seeOther(shop, `/admin/login${toQueryString({ ...next, ...over })}`, ...logoutCookies(shop, context))
 }
 
 /** Accepts only admin paths, to prevent an open redirect. */
@@ -110,7 +115,7 @@ function loginView(message: string | null, typed: { readonly [name: string]: str
   const body = html`<article class="narrow">
     <h1>Back office</h1>
     ${alert(message)}
-    <form method="post" action="/admin/log-on">
+    <form method="post" action="/admin/login">
       ${hidden({ next })}
       <label
         >Your key <input name="token" type="password" required autocomplete="off" />
@@ -128,12 +133,12 @@ function loginView(message: string | null, typed: { readonly [name: string]: str
 
 /** The login and logout routes of the admin UI. */
 export const loginPages: readonly Page[] = [
-  visitors.get('/admin/log-on', ({ context }) => {
+  visitors.get('/admin/login', ({ context }) => {
     const query = context.req.query()
     const isExpired = query['over'] !== undefined
     return loginView(isExpired ? 'You are logged off, because your key is no longer valid.' : null, query)
   }),
-  visitors.post('/admin/log-on', async ({ shop, context }) => {
+  visitors.post('/admin/login', async ({ shop, context }) => {
     const typed = await readForm(context)
     const { token = '', name = '', next } = typed
     if (authenticateStaff({ shop, context }, token.trim()) === null)
@@ -141,9 +146,10 @@ export const loginPages: readonly Page[] = [
     const cookies = { [tokenCookie]: token.trim(), [nameCookie]: parseStaffName(name) }
     return seeOther(shop, safeRedirectPath(next), ...adminCookies(shop, context, cookies))
   }),
-  visitors.post('/admin/log-off', ({ shop, context }) =>
-    seeOther(shop, '/', ...logoutCookies(shop, context)),
-  ),
+  visitors.post('/admin/logout', ({ shop, context }) => seeOther(shop, '/', ...logoutCookies(shop, context))),
+  movedPage('get', '/admin/log-on', '/admin/login'),
+  movedPage('post', '/admin/log-on', '/admin/login'),
+  movedPage('post', '/admin/log-off', '/admin/logout'),
 ]
 
 function logoutCookies(shop: AppContext, context: Context): string[] {

@@ -83,8 +83,8 @@ function confirmation(
 
 /** The confirmation pages for operator actions on a member: primary transfer, drain, undrain, replace, remove. */
 export const memberPages: readonly Page[] = [
-  adminPage.get('/admin/cluster/:node/:action', (visit) => confirmation(parseAction(visit))),
-  adminPage.post('/admin/cluster/:node/:action', async (visit) => {
+  adminPage('system').get('/admin/cluster/:node/:action', (visit) => confirmation(parseAction(visit))),
+  adminPage('system').post('/admin/cluster/:node/:action', async (visit) => {
     const { shop, context } = visit
     const request = parseAction(visit)
     const { confirm } = check(formSchema, await readForm(context), 'form')

@@ -5,7 +5,6 @@ import { toProductQuery } from '../api/store/catalog.ts'
 import { checkQuery } from '../common/input.ts'
 import { adminProductsQuery } from '../common/request-schemas.ts'
 import { toQueryString } from '../ui/format.ts'
-import { mayOpen } from '../ui/admin-layout.ts'
 import type { Html, View } from '../ui/layout.ts'
 import type { Page } from '../ui/pages.ts'
 import { seeOther } from '../ui/pages.ts'
@@ -16,6 +15,7 @@ import { adminPage } from './login.ts'
 import { statusBadge, formatCustomer, itemsHtml, orderHref, orderLink } from './orders/components.ts'
 import { relativeTime } from './components.ts'
 import { productRow } from './products/list.ts'
+import { hasPermission } from '../security/roles.ts'
 
 const shownMax = 10
 /** Bounds the search: each page scans at most 5,000 orders. */
@@ -64,7 +64,7 @@ async function ordersSection(shop: AppContext, q: string): Promise<Html> {
     formatCustomer(order),
     itemsHtml(order),
     statusBadge(shop, order),
-    shop.words.money(order.total, order.currency),
+    shop.i18n.money(order.total, order.currency),
   ])
   return section('Orders', `/admin/orders${toQueryString({ q })}`, rows, orders.next !== null)
 }
@@ -75,7 +75,7 @@ async function searchView({ shop, context, staff }: AdminVisit): Promise<View | 
     adminProductsQuery.pick({ q: true }),
   )
   if (q === '') return seeOther(shop, '/admin')
-  const seesOrders = mayOpen(staff, '/admin/orders')
+  const seesOrders = hasPermission(staff, 'orders:read')
   const numbered = seesOrders ? await findOrderByNumber(shop, q) : undefined
   if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
   const products = shop.node.catalog.products(toProductQuery({ q, limit: shownMax }, undefined))
@@ -87,4 +87,4 @@ async function searchView({ shop, context, staff }: AdminVisit): Promise<View | 
 }
 
 /** The admin search page, which finds products, and orders by number, name, email or content. */
-export const searchPages: readonly Page[] = [adminPage.get('/admin/search', searchView)]
+export const searchPages: readonly Page[] = [adminPage('catalog:read').get('/admin/search', searchView)]

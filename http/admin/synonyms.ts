@@ -1,63 +1,19 @@
-/** Search synonyms: the JSON API and the admin page, which takes one group per line ("sofa = couch, settee"). */
 import { html } from 'hono/html'
-import { z } from '@hono/zod-openapi'
 import { isSoukError } from '../../node/util/errors.ts'
 import {
   synonymGroupsMax,
   synonymLengthMax,
   synonymsPerGroupMax,
-  synonyms as preference,
+  synonyms,
 } from '../../node/shop/catalog/synonyms.ts'
 import type { Synonyms } from '../../node/shop/catalog/synonyms.ts'
-import { administrator } from '../api/endpoint.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { productFormSizeBytesMax, productSizeBytesMax } from '../common/limits.ts'
+import { productFormSizeBytesMax } from '../common/limits.ts'
 import { adminPage } from './login.ts'
 import { renderWithError } from './components.ts'
 import type { View } from '../ui/layout.ts'
 import type { Page } from '../ui/pages.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
 import { alert, textarea, hidden } from '../ui/components.ts'
-
-const synonymsBodySchema = z
-  .strictObject({
-    groups: z
-      .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
-      .max(synonymGroupsMax)
-      .openapi({
-        description: 'In each group all texts mean the same',
-        example: [['sofa', 'couch', 'settee']],
-      }),
-    revision: z
-      .int()
-      .min(0)
-      .openapi({ description: 'The one that was read last; 0 when nobody has set any' }),
-  })
-  .openapi('Synonyms')
-
-/** The endpoints that read and replace the search synonyms. */
-export const synonymRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/synonyms', {
-    summary: 'Words that mean the same in searches',
-    answers: { 200: synonymsBodySchema },
-    handler: ({ shop }) => {
-      const { value, revision } = shop.node.settings.read(preference)
-      return shop.responses.json({ groups: value, revision })
-    },
-  }),
-  administrator.put('/api/admin/synonyms', {
-    summary: 'Replace them all',
-    body: synonymsBodySchema,
-    bodySizeBytesMax: productSizeBytesMax,
-    answers: { 200: synonymsBodySchema },
-    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, body: { groups, revision } }) =>
-      shop.responses.json({
-        groups,
-        revision: await shop.node.settings.write(preference, groups, revision),
-      }),
-  }),
-]
 
 /** Formats synonym groups as text, one group per line. */
 export function formatSynonyms(groups: Synonyms): string {
@@ -109,22 +65,22 @@ const errorMessages: { readonly [code: string]: string } = {
 
 /** The admin page that edits the search synonyms. */
 export const synonymPages: readonly Page[] = [
-  adminPage.get('/admin/synonyms', ({ shop, context }) => {
-    const { value, revision } = shop.node.settings.read(preference)
+  adminPage('catalog:read').get('/admin/synonyms', ({ shop, context }) => {
+    const { value, revision } = shop.node.settings.read(synonyms)
     return synonymsView(formatSynonyms(value), revision, null, context.req.query('saved') !== undefined)
   }),
-  adminPage.post('/admin/synonyms', async ({ shop, context }) => {
+  adminPage('catalog:write').post('/admin/synonyms', async ({ shop, context }) => {
     const { text = '', revision: seen = '' } = await readForm(context, productFormSizeBytesMax)
     const revision = /^\d{1,15}$/.test(seen) ? Number(seen) : 0
     const groups = parseSynonyms(text)
     if (typeof groups === 'string') return { ...synonymsView(text, revision, groups), status: 400 }
     const { settings } = shop.node
     try {
-      await settings.write(preference, groups, revision)
+      await settings.write(synonyms, groups, revision)
     } catch (error) {
       const code = isSoukError(error) ? error.code : ''
       // Adopt the current revision only after showing the conflict, so that overwriting it is deliberate.
-      const next = code === 'precondition-failed' ? settings.read(preference).revision : revision
+      const next = code === 'precondition-failed' ? settings.read(synonyms).revision : revision
       return renderWithError(error, (reason) => synonymsView(text, next, errorMessages[code] ?? reason))
     }
     return seeOther(shop, '/admin/synonyms?saved=')

@@ -307,14 +307,16 @@ async function withErrorNotice(
 
 /** The admin pages that manage webhooks and show their deliveries. */
 export const webhookPages: readonly Page[] = [
-  adminPage.get('/admin/webhooks', async ({ shop }) => listView(shop, await shop.node.webhooks.list())),
-  adminPage.post('/admin/webhooks', create),
-  adminPage.get('/admin/webhooks/:name', async (visit) => {
+  adminPage('system').get('/admin/webhooks', async ({ shop }) =>
+    listView(shop, await shop.node.webhooks.list()),
+  ),
+  adminPage('system').post('/admin/webhooks', create),
+  adminPage('system').get('/admin/webhooks/:name', async (visit) => {
     const notice = notices[visit.context.req.query('done') ?? '']
     const top = notice === undefined ? '' : html`<p class="notice done" role="status">${notice}</p>`
     return detailView(visit.shop, await requireWebhook(visit), top)
   }),
-  adminPage.post('/admin/webhooks/:name', async (visit) => {
+  adminPage('system').post('/admin/webhooks/:name', async (visit) => {
     const form = parseForm(await readForm(visit.context))
     const change = async (): Promise<Response> => {
       const { name, off } = await requireWebhook(visit)
@@ -324,7 +326,7 @@ export const webhookPages: readonly Page[] = [
     }
     return await withErrorNotice(visit, change, form)
   }),
-  adminPage.post('/admin/webhooks/:name/:action', async (visit) => {
+  adminPage('system').post('/admin/webhooks/:name/:action', async (visit) => {
     const { shop, context } = visit
     const { after = '' } = await readForm(context)
     return await withErrorNotice(visit, async () => {

@@ -4,10 +4,9 @@ import type { Context } from 'hono'
 import type { ErrorCode } from '../../node/util/errors.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { requireRole } from '../security/auth.ts'
-import type { AuthenticatedShopper } from '../security/auth.ts'
 import { withHomeHeader } from '../security/home-header.ts'
-import { rolesFor } from '../security/roles.ts'
-import type { Role, Staff } from '../security/roles.ts'
+import { rolesByPermission } from '../security/roles.ts'
+import type { Permission, Role } from '../security/roles.ts'
 import { toErrorResponse } from '../common/error-responses.ts'
 import {
   readHeader,
@@ -36,7 +35,7 @@ export type EndpointSpec = {
   /** The handler reads the body itself, as a stream. */
   readonly isUpload?: boolean
   /** The successful responses by status. A string describes a response without a body. */
-  readonly answers: { readonly [status: number]: z.ZodType | Media | string }
+  readonly responses: { readonly [status: number]: z.ZodType | Media | string }
   readonly responseHeaders?: z.ZodObject
   readonly problems?: readonly ErrorCode[]
 }
@@ -51,7 +50,7 @@ export type Endpoint = EndpointSpec & {
   readonly roles: readonly Role[]
   readonly query?: z.ZodObject
   readonly body?: z.ZodType
-  readonly answer: (shop: AppContext, context: Context) => HandlerResult
+  readonly respond: (shop: AppContext, context: Context) => HandlerResult
 }
 
 type Caller = { readonly user: UserId | null }
@@ -63,7 +62,7 @@ type Request<Who, Query extends z.ZodType, Body extends z.ZodType> = Who & {
   readonly body: z.output<Body>
 }
 
-async function readBody(context: Context, endpoint: Omit<Endpoint, 'answer'>): Promise<unknown> {
+async function readBody(context: Context, endpoint: Omit<Endpoint, 'respond'>): Promise<unknown> {
   const { body, isUpload = false, isBodyOptional = false } = endpoint
   if (isUpload) return undefined
   if (body === undefined) return await requireNoBody(context)
@@ -80,7 +79,8 @@ type EndpointDefinition<Who, Query extends z.ZodType, Body extends z.ZodType> = 
 
 function createEndpointBuilder<Who extends Caller>(
   caller: Endpoint['caller'],
-  authenticate: (shop: AppContext, context: Context, roles: readonly Role[]) => Who,
+  roles: readonly Role[],
+  authenticate: (shop: AppContext, context: Context) => Who,
 ) {
   const method =
     (name: Endpoint['method']) =>
@@ -88,14 +88,13 @@ function createEndpointBuilder<Who extends Caller>(
       path: string,
       { handler, ...described }: EndpointDefinition<Who, Query, Body>,
     ): Endpoint => {
-      const roles = caller.includes('administrator') ? rolesFor(name, path) : []
       const endpoint = { ...described, method: name, path, caller, roles }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Monitoring tools append their own parameters to probes such as /healthz.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
-      const answer = (shop: AppContext, context: Context): HandlerResult => {
-        const who = authenticate(shop, context, roles)
+      const respond = (shop: AppContext, context: Context): HandlerResult => {
+        const who = authenticate(shop, context)
         const run = (): HandlerResult => {
           if (isQueryStrict) requireKnownParameters(context, parameters)
           if (name !== 'get') requireKnownPreconditions(context, headers)
@@ -109,7 +108,7 @@ function createEndpointBuilder<Who extends Caller>(
         }
         return who.user === null ? run() : runForShopper(shop, context, who.user, run)
       }
-      return { ...endpoint, answer }
+      return { ...endpoint, respond }
     }
   return {
     get: method('get'),
@@ -135,32 +134,30 @@ async function runForShopper(
 }
 
 /** Defines endpoints that need no authentication. */
-export const anybody = createEndpointBuilder('anybody', () => ({ user: null }))
+export const anybody = createEndpointBuilder('anybody', [], () => ({ user: null }))
 
 /** Defines endpoints that need a shopper's session. */
-export const shopper = createEndpointBuilder(
-  'shopper',
-  (shop, context): { user: UserId; session: AuthenticatedShopper } => {
-    const session = shop.auth.requireShopper(context)
-    return { user: session.claims.user, session }
-  },
-)
+export const shopper = createEndpointBuilder('shopper', [], (shop, context) => {
+  const session = shop.auth.requireShopper(context)
+  return { user: session.claims.user, session }
+})
 
-/** Defines endpoints that need an API key with a permitted role, or the admin token. */
-export const administrator = createEndpointBuilder(
-  'administrator',
-  (shop, context, roles): { user: null; staff: Staff } => ({
+/** Defines endpoints that need an API key with `permission`, or the admin token. */
+export function administrator(permission: Permission) {
+  const roles = rolesByPermission[permission]
+  return createEndpointBuilder('administrator', roles, (shop, context) => ({
     user: null,
     staff: shop.auth.requireStaff(context, roles),
-  }),
-)
+  }))
+}
 
-/** Defines endpoints for both shoppers and staff. The handler's `user` is null for staff. */
-export const shopperOrAdministrator = createEndpointBuilder(
-  'shopper or administrator',
-  (shop, context, roles): Caller => {
-    const given = shop.auth.authenticate(context)
-    if (given.kind === 'staff') requireRole(given.staff, roles)
-    return { user: given.kind === 'staff' ? null : shop.auth.requireShopper(context).claims.user }
-  },
-)
+/** Defines endpoints for shoppers, and for staff with `permission`. The handler's `user` is null for staff. */
+export function shopperOrAdministrator(permission: Permission) {
+  const roles = rolesByPermission[permission]
+  return createEndpointBuilder('shopper or administrator', roles, (shop, context): Caller => {
+    const credentials = shop.auth.authenticate(context)
+    if (credentials.kind !== 'staff') return { user: shop.auth.requireShopper(context).claims.user }
+    requireRole(credentials.staff, roles)
+    return { user: null }
+  })
+}

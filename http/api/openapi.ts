@@ -13,7 +13,7 @@ import {
 import { problemKinds } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 
-type EndpointMetadata = Omit<Endpoint, 'answer'>
+type EndpointMetadata = Omit<Endpoint, 'respond'>
 
 const security = {
   anybody: [],
@@ -59,13 +59,13 @@ function getResponseHeaders({ caller }: EndpointMetadata): z.ZodObject {
 
 function successes(endpoint: EndpointMetadata): RouteConfig['responses'] {
   const headers = getResponseHeaders(endpoint).extend(endpoint.responseHeaders?.shape ?? {})
-  const response = (answer: EndpointSpec['answers'][number]): RouteConfig['responses'][string] => {
+  const response = (answer: EndpointSpec['responses'][number]): RouteConfig['responses'][string] => {
     if (typeof answer === 'string') return { description: answer, headers }
     const media = answer instanceof z.ZodType ? { 'application/json': answer } : answer
     return { description: endpoint.summary, headers, content: toContent(media) }
   }
   return Object.fromEntries(
-    Object.entries(endpoint.answers).map(([status, answer]) => [status, response(answer)]),
+    Object.entries(endpoint.responses).map(([status, answer]) => [status, response(answer)]),
   )
 }
 
@@ -113,7 +113,7 @@ export function registerEndpoint(shop: AppContext, tag: string, endpoint: Endpoi
 
 /** Adds an HTML page to the document. */
 function registerPage(shop: AppContext, path: string, summary: string): void {
-  const answers = { 200: { 'text/html': z.string() } }
+  const responses = { 200: { 'text/html': z.string() } }
   const problems = path.includes('{') ? (['not-found'] as const) : []
   registerEndpoint(shop, 'system', {
     method: 'get',
@@ -121,7 +121,7 @@ function registerPage(shop: AppContext, path: string, summary: string): void {
     summary,
     caller: 'anybody',
     roles: [],
-    answers,
+    responses,
     problems,
   })
 }

@@ -37,7 +37,7 @@ function send(file, index, progress) {
 
 function describeFailure({ status, responseText, responseURL }) {
   if (status === 0) return 'The shop can’t be reached.'
-  if (responseURL.includes('/log-on')) return 'Log on again in another window, then add it again.'
+  if (responseURL.includes('/admin/login')) return 'Log on again in another window, then add it again.'
   try {
     return `${JSON.parse(responseText).detail}.`
   } catch {

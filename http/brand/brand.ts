@@ -3,6 +3,8 @@ import { z } from '@hono/zod-openapi'
 import { omitUndefined } from '../../node/util/id-schemas.ts'
 import { isCleanText } from '../../node/util/ids.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
+import { check, invalidRequest } from '../common/input.ts'
+import { validateMessage } from '../i18n/check.ts'
 
 const text = (lengthMax: number): z.ZodString =>
   z.string().trim().max(lengthMax).refine(isCleanText, 'not a text') as z.ZodString
@@ -83,4 +85,16 @@ export type ResolvedBrand = Brand & { readonly [Name in keyof typeof defaultBran
 export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
   const texts = { ...theme.texts, ...brand.texts }
   return { ...defaultBrand, ...omitUndefined(theme), ...omitUndefined(brand), texts }
+}
+
+/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
+export function checkBrand(value: unknown): Brand {
+  const brand = check(brandBody, value, 'shop')
+  const errors = Object.entries(brand.texts ?? {}).flatMap(([name, text]) => {
+    const message = validateMessage(name, text)
+    return message === null ? [] : [{ path: `texts.${name}`, message }]
+  })
+  const first = errors[0]
+  if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
+  return brand
 }

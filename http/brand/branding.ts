@@ -1,7 +1,7 @@
 import type { NodeApi } from '../../node/api.ts'
 import { Emitter } from '../../node/util/emitter.ts'
 import { validateMessage } from '../i18n/check.ts'
-import { Words } from '../i18n/messages.ts'
+import { I18n } from '../i18n/messages.ts'
 import { brandSetting, resolveBrand, themeSetting } from './brand.ts'
 import type { Brand, ResolvedBrand } from './brand.ts'
 import { contentPagesSetting } from './content-page.ts'
@@ -11,16 +11,16 @@ import type { ContentPage } from './content-page.ts'
 export class Branding {
   readonly changed = new Emitter()
   /** Messages for the admin UI, which is always in English. */
-  readonly english: Words
+  readonly english: I18n
   readonly #currencyDigits: () => number
   readonly #settings: NodeApi['settings']
   #sources: readonly [theme: Brand, brand: Brand]
   #brand: ResolvedBrand
-  #words: Words
+  #words: I18n
 
   constructor({ settings, catalog }: Pick<NodeApi, 'settings' | 'catalog'>) {
     this.#currencyDigits = () => catalog.currency().digits
-    this.english = new Words('en', this.#currencyDigits)
+    this.english = new I18n('en', this.#currencyDigits)
     this.#settings = settings
     this.#sources = this.#read()
     this.#brand = resolveBrand(...this.#sources)
@@ -37,7 +37,7 @@ export class Branding {
     return this.#settings.read(contentPagesSetting).value
   }
 
-  get words(): Words {
+  get i18n(): I18n {
     return this.#words
   }
 
@@ -57,7 +57,7 @@ export class Branding {
 }
 
 /** Skips text overrides that another release accepted but that are invalid in this release. */
-function createMessages({ locale, texts }: ResolvedBrand, currencyDigits: () => number): Words {
+function createMessages({ locale, texts }: ResolvedBrand, currencyDigits: () => number): I18n {
   const usable = Object.entries(texts).filter(([name, text]) => validateMessage(name, text) === null)
-  return new Words(locale, currencyDigits, Object.fromEntries(usable))
+  return new I18n(locale, currencyDigits, Object.fromEntries(usable))
 }

@@ -7,9 +7,8 @@ import type { Logger } from '../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import type { NodeApi } from '../../node/api.ts'
 import { parseJson } from '../common/input.ts'
-import { logoSizeBytesMax, themeSetting } from './brand.ts'
+import { logoSizeBytesMax, themeSetting, checkBrand } from './brand.ts'
 import type { Brand, LogoType } from './brand.ts'
-import { checkBrand } from '../api/admin/brand.ts'
 
 const logos: { readonly [file: string]: LogoType } = {
   'logo.svg': 'image/svg+xml',

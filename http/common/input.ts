@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto'
 import type { Context } from 'hono'
 import { z } from 'zod'
+import type { IncomingHttpHeaders } from 'node:http'
 import { SoukError } from '../../node/util/errors.ts'
 import type { CommandId, Handle, OrderId } from '../../node/util/ids.ts'
 import { isCleanText, parseCommandId, parseHandle, parseOrderId } from '../../node/util/ids.ts'
-import { getIncoming } from '../security/client-ip.ts'
 import { idempotencyKeyLengthMax, jsonDepthMax, jsonSizeBytesMax } from './limits.ts'
 
 type FieldError = { readonly path: string; readonly message: string }
@@ -321,4 +321,15 @@ export function readHeader(context: Context, name: string): string | undefined {
   if (incoming === undefined) return context.req.header(name)
   const value = incoming.headers[name]
   return Array.isArray(value) ? value.join(', ') : value
+}
+
+/** The parts of Node's request that identify the client. */
+export type Incoming = {
+  readonly headers: IncomingHttpHeaders
+  readonly socket: { readonly remoteAddress?: string | undefined }
+}
+
+/** Returns the Node request behind a Hono context, or undefined for an in-process request. */
+export function getIncoming(context: Context): Incoming | undefined {
+  return (context.env as { incoming?: Incoming } | undefined)?.incoming
 }

@@ -2,10 +2,8 @@
 import type { Context } from 'hono'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
-import { admit } from '../security/metering.ts'
-import { versionWaitCost } from '../security/route-costs.ts'
 import type { AppContext } from '../context.ts'
-import { readHeader, invalidRequest } from './input.ts'
+import { readHeader } from './input.ts'
 
 /**
  * Returns the number in `If-Match: "7"`, or null for `*` or no header. Any other ETag yields a number that never matches.
@@ -27,28 +25,6 @@ export function parseRevision({ node }: AppContext, shown: number | null | undef
   return revision < 0 ? Number.MAX_SAFE_INTEGER : revision
 }
 
-type Handler = (context: Context) => Response | Promise<Response>
-
-/**
- * Wraps a handler, so that it waits until this node has the catalog version in the request's Souk-Catalog-Version header.
- */
-export function atVersion(shop: AppContext, handler: Handler): Handler {
-  return (context) => {
-    const wanted = readHeader(context, 'souk-catalog-version')
-    if (wanted === undefined) return handler(context)
-    if (!/^\d+$/.test(wanted)) throw invalidRequest('Souk-Catalog-Version: not a version')
-    const version = Number(wanted)
-    if (version <= shop.node.catalog.version()) return handler(context)
-    admit(shop, context, versionWaitCost)
-    return requireVersion(shop, version).then(() => handler(context))
-  }
-}
-
-/** Delays a handler that may list products while many are being read into memory. */
-export function afterListsPrepared({ node }: AppContext, handler: Handler): Handler {
-  return (context) => node.catalog.preparingLists()?.then(() => handler(context)) ?? handler(context)
-}
-
 /** Waits briefly for a catalog version. @throws `behind` if this node does not reach it. */
 export async function requireVersion(shop: AppContext, version: number): Promise<void> {
   if (await waitForVersion(shop, version)) return
@@ -67,4 +43,10 @@ export async function waitForVersion(shop: AppContext, version: number): Promise
     if (isSoukError(error) && error.code === 'invalid-request') return false
     throw error
   }
+}
+
+/** Returns whether If-None-Match matches `etag`, by weak comparison (RFC 9110, section 13.1.2). */
+export function isUnchanged(context: Context, etag: string): boolean {
+  const tags = readHeader(context, 'if-none-match')?.split(',') ?? []
+  return tags.some((tag) => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === etag)
 }

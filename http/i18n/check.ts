@@ -1,9 +1,9 @@
 /** Validates a merchant's overrides of the built-in messages. */
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from './en.json' with { type: 'json' }
-import type { TextName } from './messages.ts'
+import type { MessageKey } from './messages.ts'
 
-function isTextName(name: string): name is TextName {
+function isMessageKey(name: string): name is MessageKey {
   return Object.hasOwn(en, name)
 }
 
@@ -41,7 +41,7 @@ function parseMessage(text: string): readonly Part[] {
 
 /** Returns why `text` cannot override the message `name`, as a sentence without a period, or null if it can. */
 export function validateMessage(name: string, text: string): string | null {
-  if (!isTextName(name)) return 'there is no text of this name'
+  if (!isMessageKey(name)) return 'there is no text of this name'
   let uses: string[]
   try {
     uses = listPlaceholders(parseMessage(text))

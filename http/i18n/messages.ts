@@ -6,47 +6,47 @@ import de from './de.json' with { type: 'json' }
 import en from './en.json' with { type: 'json' }
 
 type Html = ReturnType<typeof html>
-export type TextName = keyof typeof en
-export type Texts = { readonly [name in TextName]: string }
+export type MessageKey = keyof typeof en
+export type Messages = { readonly [name in MessageKey]: string }
 type Values = { readonly [name: string]: string | number | Html }
 
 /** A language without a file of its own gets English texts, and its own way to write money and dates. */
-const languages: { readonly [language: string]: Texts } = { en, de }
+const languages: { readonly [language: string]: Messages } = { en, de }
 
 /** Souk's own texts in the language of the locale. */
-export function textsIn(locale: string): Texts {
+export function getBuiltInMessages(locale: string): Messages {
   return { ...en, ...languages[new Intl.Locale(locale).language] }
 }
 
-export class Words {
+export class I18n {
   /** Such as `en` or `de-AT`. */
   readonly locale: string
   /** The locales to give `Intl`. Without the second one, it would replace an unknown locale with the host's. */
   readonly locales: string[]
   readonly #currencyDigits: () => number
-  readonly #texts: Texts
-  readonly #formats = new Map<TextName, IntlMessageFormat>()
+  readonly #texts: Messages
+  readonly #formats = new Map<MessageKey, IntlMessageFormat>()
   readonly #money = new Map<string, Intl.NumberFormat>()
   readonly #day: Intl.DateTimeFormat
   readonly #time: Intl.DateTimeFormat
 
   /** `currencyDigits` returns the digits of the shop's currency. `own` stands in the place of the texts that it names. */
-  constructor(locale: string, currencyDigits: () => number, own: Partial<Texts> = {}) {
+  constructor(locale: string, currencyDigits: () => number, own: Partial<Messages> = {}) {
     this.locale = locale
     this.locales = [locale, 'en']
     this.#currencyDigits = currencyDigits
-    this.#texts = { ...textsIn(locale), ...own }
+    this.#texts = { ...getBuiltInMessages(locale), ...own }
     this.#day = new Intl.DateTimeFormat(this.locales, { dateStyle: 'long' })
     this.#time = new Intl.DateTimeFormat(this.locales, { dateStyle: 'medium', timeStyle: 'short' })
   }
 
   /** A plain text. */
-  say(name: TextName, values: { readonly [name: string]: string | number } = {}): string {
+  t(name: MessageKey, values: { readonly [name: string]: string | number } = {}): string {
     return this.#format(name).format(values) as string
   }
 
   /** A text with links or other elements in it. */
-  write(name: TextName, values: Values): Html {
+  write(name: MessageKey, values: Values): Html {
     return html`${this.#format(name)
       .formatToParts<Html>(values)
       .map(({ value }) => value)}`
@@ -78,7 +78,7 @@ export class Words {
     return this.#time.format(new Date(iso))
   }
 
-  #format(name: TextName): IntlMessageFormat {
+  #format(name: MessageKey): IntlMessageFormat {
     let format = this.#formats.get(name)
     if (format === undefined) {
       format = new IntlMessageFormat(this.#texts[name], this.locales, undefined, { ignoreTag: true })

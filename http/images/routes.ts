@@ -3,8 +3,8 @@ import type { Context } from 'hono'
 import { SoukError } from '../../node/util/errors.ts'
 import { imageNameSchema } from '../../node/shop/images/image.ts'
 import { markCompressible } from '../common/compression.ts'
-import { serve } from '../requests.ts'
 import type { AppContext } from '../context.ts'
+import { serve } from '../security/serve.ts'
 
 /** Image URLs are content-addressed, so they can be cached forever. */
 const cacheImmutable = 'public, max-age=31536000, immutable'
@@ -35,14 +35,14 @@ function imageNotFound(): SoukError {
 
 /** Registers the routes that serve uploaded images and bundled SVG files. */
 export function imageRoutes(shop: AppContext): void {
-  const { responses: answers, node } = shop
+  const { responses, node } = shop
   const serveImage = async ({ req }: Context): Promise<Response> => {
     const { data: name } = imageNameSchema.safeParse(req.param('name'))
     const width = parseWidth(req.param('file') ?? '')
     if (name === undefined || width === null) throw imageNotFound()
     const size = await node.images.size(name, width)
     if (size === null) throw imageNotFound()
-    return answers.raw(new Uint8Array(size.bytes), 200, {
+    return responses.raw(new Uint8Array(size.bytes), 200, {
       'Content-Type': 'image/webp',
       'Cache-Control': cacheImmutable,
       'X-Content-Type-Options': 'nosniff',
@@ -57,7 +57,7 @@ export function imageRoutes(shop: AppContext): void {
       'X-Content-Type-Options': 'nosniff',
       'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'",
     }
-    return markCompressible(answers.raw(text, 200, headers), text)
+    return markCompressible(responses.raw(text, 200, headers), text)
   }
   serve(shop, 'get', '/pictures/:name/:file', serveImage)
   serve(shop, 'get', '/drawings/:name', serveDrawing)

@@ -6,7 +6,6 @@ import { SoukError } from '../../node/util/errors.ts'
 import type { Logger } from '../../node/util/clock.ts'
 import type { NodeApi } from '../../node/api.ts'
 import { WindowCounter } from './window-counter.ts'
-import { getIncoming } from './client-ip.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 import { ThrottledLog } from './throttled-log.ts'
 import { adminGuessWindowMs, adminGuessesMax } from '../common/limits.ts'
@@ -15,6 +14,7 @@ import type { Role, Staff } from './roles.ts'
 import { parseStaffName, defaultAdminName } from './roles.ts'
 import { isSessionToken } from './tokens.ts'
 import type { SessionClaims, SessionTokens } from './tokens.ts'
+import { getIncoming } from '../common/input.ts'
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
@@ -71,7 +71,7 @@ export class Authenticator {
   readonly #tokens: SessionTokens
   readonly #keys: ApiKeys
   #adminHash: Buffer
-  readonly #clients: ClientIpResolver
+  readonly #clientIps: ClientIpResolver
   readonly #publicHost: string | null
   readonly #now: () => number
   readonly #guesses = new WindowCounter(adminGuessWindowMs)
@@ -83,7 +83,7 @@ export class Authenticator {
     options: {
       adminToken: string
       keys: ApiKeys
-      clients: ClientIpResolver
+      clientIps: ClientIpResolver
       publicUrl: string | null
       now: () => number
       logger: Logger
@@ -93,7 +93,7 @@ export class Authenticator {
     this.#tokens = tokens
     this.#keys = options.keys
     this.#adminHash = sha256(options.adminToken)
-    this.#clients = options.clients
+    this.#clientIps = options.clientIps
     this.#publicHost = options.publicUrl === null ? null : new URL(options.publicUrl).host
     this.#now = options.now
     this.#guessLog = new ThrottledLog(options.logger, 'somebody sends wrong keys for the back office')
@@ -112,7 +112,7 @@ export class Authenticator {
    * this node may have missed the key's revocation.
    */
   authenticateStaff(context: Context, token: string, name: () => string | null): Staff | null {
-    const address = this.#clients.resolve(getIncoming(context))
+    const address = this.#clientIps.resolve(getIncoming(context))
     this.#guesses.requireBelow(address, adminGuessesMax)
     if (this.#isAdminToken(token)) return { name: name() ?? defaultAdminName, role: 'operator', ends: null }
     const key = this.#keys.find(token)
@@ -260,7 +260,7 @@ export class Authenticator {
   }
 
   #setCookie(context: Context, name: string, value: string, options: CookieOptions): string {
-    const secure = this.#clients.isSecure(getIncoming(context))
+    const secure = this.#clientIps.isSecure(getIncoming(context))
     return generateCookie(name, value, { httpOnly: true, secure, ...options })
   }
 }

@@ -55,19 +55,19 @@ function isFull(request: IncomingMessage): boolean {
  */
 export class BodyBuffer {
   readonly #context: StaticErrorContext
-  readonly #clients: ClientIpResolver
+  readonly #clientIps: ClientIpResolver
   readonly #slots: ConcurrencyLimiter
   readonly #timeouts: Timeouts
   readonly #slowLog: ThrottledLog
   readonly #pending = new Set<PendingBody>()
 
   constructor(
-    context: StaticErrorContext & { readonly clients: ClientIpResolver; readonly logger: Logger },
+    context: StaticErrorContext & { readonly clientIps: ClientIpResolver; readonly logger: Logger },
     perAddressMax: number,
     timeouts: Timeouts,
   ) {
     this.#context = context
-    this.#clients = context.clients
+    this.#clientIps = context.clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
     this.#slowLog = new ThrottledLog(context.logger, 'gave up requests whose bodies arrived too slowly')
@@ -87,7 +87,7 @@ export class BodyBuffer {
   }
 
   #wait(request: IncomingMessage, response: ServerResponse, handler: RequestHandler): void {
-    const address = this.#clients.resolve(request)
+    const address = this.#clientIps.resolve(request)
     if (!this.#slots.tryAcquire(address)) return this.#reject(request, response, tooMany)
     const isImport = request.method === 'POST' && importPath.test(request.url ?? '')
     const { bytesRead } = request.socket
@@ -132,10 +132,10 @@ export class BodyBuffer {
   }
 
   #abort(body: PendingBody): void {
-    const { request, response, address, isDispatched: isAnswered } = body
+    const { request, response, address, isDispatched } = body
     this.#end(body)
     this.#slowLog.record({ address })
-    if (isAnswered || response.headersSent) request.socket.destroy()
+    if (isDispatched || response.headersSent) request.socket.destroy()
     else this.#reject(request, response, tooSlow)
   }
 

@@ -1,18 +1,6 @@
-import type { IncomingHttpHeaders } from 'node:http'
 import { BlockList, SocketAddress, isIPv4, isIPv6 } from 'node:net'
-import type { Context } from 'hono'
 import type { Logger } from '../../node/util/clock.ts'
-
-/** The parts of Node's request that identify the client. */
-export type Incoming = {
-  readonly headers: IncomingHttpHeaders
-  readonly socket: { readonly remoteAddress?: string | undefined }
-}
-
-/** Returns the Node request behind a Hono context, or undefined for an in-process request. */
-export function getIncoming(context: Context): Incoming | undefined {
-  return (context.env as { incoming?: Incoming } | undefined)?.incoming
-}
+import type { Incoming } from '../common/input.ts'
 
 /** The configuration of `ClientIpResolver`. */
 export type ClientOptions = {

@@ -20,7 +20,7 @@ function addTraffic({ receivedBytes, sentBytes }: Traffic, socket: Socket): Traf
 
 /** Limits open connections per IP address and per node, and closes connections whose client stops reading. */
 export class ConnectionLimiter {
-  readonly #clients: ClientIpResolver
+  readonly #clientIps: ClientIpResolver
   readonly #slots: ConcurrencyLimiter
   readonly #timeouts: Timeouts
   readonly #open = new Map<Socket, SendProgress>()
@@ -29,11 +29,11 @@ export class ConnectionLimiter {
   readonly #stalledLog: ThrottledLog
 
   constructor(
-    { clients, logger }: { clients: ClientIpResolver; logger: Logger },
+    { clientIps, logger }: { clientIps: ClientIpResolver; logger: Logger },
     perAddressMax: number,
     timeouts: Timeouts,
   ) {
-    this.#clients = clients
+    this.#clientIps = clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
     this.#refusedLog = new ThrottledLog(
@@ -62,8 +62,8 @@ export class ConnectionLimiter {
       return
     }
     const { remoteAddress } = socket
-    const address = this.#clients.resolve({ headers: {}, socket: { remoteAddress } })
-    const isProxy = this.#clients.isProxy(remoteAddress)
+    const address = this.#clientIps.resolve({ headers: {}, socket: { remoteAddress } })
+    const isProxy = this.#clientIps.isProxy(remoteAddress)
     if (!isProxy && !this.#slots.tryAcquire(address)) {
       this.#refusedLog.record({ address })
       socket.destroy()
@@ -87,7 +87,7 @@ export class ConnectionLimiter {
         sending.sentBytes = sentBytes
         sending.sinceMs = nowMs
       } else if (nowMs - sending.sinceMs > this.#allowedMs(writableLength)) {
-        this.#stalledLog.record({ address: this.#clients.resolve({ headers: {}, socket }) })
+        this.#stalledLog.record({ address: this.#clientIps.resolve({ headers: {}, socket }) })
         socket.destroy()
       }
     }
@@ -98,7 +98,7 @@ export class ConnectionLimiter {
   }
 
   #allowedMs(sizeBytes: number): number {
-    const { responseMs: answerMs, responseBytesPerSecondMin: answerBytesPerSecondMin } = this.#timeouts
-    return answerMs + (sizeBytes / answerBytesPerSecondMin) * 1_000
+    const { responseMs, responseBytesPerSecondMin } = this.#timeouts
+    return responseMs + (sizeBytes / responseBytesPerSecondMin) * 1_000
   }
 }

@@ -10,7 +10,7 @@ import type { RequestMetrics } from '../common/metrics.ts'
 
 /** Paths that operators need during an overload. */
 const exemptPaths =
-  /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-(level|on)))(\?|$)/
+  /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login))(\?|$)/
 
 const overloaded = new StaticError(
   new SoukError('overloaded', 'this server has more to do than it can handle; nothing was done'),

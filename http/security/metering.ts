@@ -5,9 +5,9 @@ import { textLength } from '../common/compression.ts'
 import type { AppContext } from '../context.ts'
 import type { Credentials } from './auth.ts'
 import type { Budget } from './budgets.ts'
-import { getIncoming } from './client-ip.ts'
 import type { Client } from './rate-limiter.ts'
 import type { Cost } from './route-costs.ts'
+import { getIncoming } from '../common/input.ts'
 
 type Handler = (context: Context) => Response | Promise<Response>
 
@@ -28,10 +28,10 @@ function readCredentials({ auth: gate }: AppContext, context: Context): Credenti
  * @throws `too-many-requests` if the client has used up one of the budgets.
  */
 export function admit(shop: AppContext, context: Context, { budget, ms, counts }: Cost): Client {
-  const { limiter, clientIps: clients } = shop
+  const { limiter, clientIps } = shop
   const credentials = counts === undefined ? null : readCredentials(shop, context)
   const user = credentials?.kind === 'session' ? credentials.claims.user : undefined
-  const client = { address: clients.resolve(getIncoming(context)), user }
+  const client = { address: clientIps.resolve(getIncoming(context)), user }
   const needed: Budget[] = counts === undefined ? [budget] : [budget, counts]
   const usedUp = needed.find((name) => limiter.waitMs(name, client) > 0)
   if (usedUp !== undefined && readCredentials(shop, context).kind !== 'staff') limiter.require(usedUp, client)

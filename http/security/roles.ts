@@ -25,32 +25,19 @@ export function parseStaffName(raw: string | undefined): string | null {
   return namePattern.test(name) ? name : null
 }
 
-/** Patterns for the path segment after `/api/`, `/admin/` or `/api/admin/`. Only operators may use an unlisted one. */
-const areas = {
-  catalog: /^(products|new|bulk|pictures|import|imports|export|history|synonyms|shop|pages|search)$/,
-  // The empty segment is the admin dashboard.
-  orders: /^(|orders|accounts|carts|events)$/,
-} as const
-type Area = keyof typeof areas
+/** The roles that have each permission. The catalog role cannot read orders, because they contain personal data. */
+export const rolesByPermission = {
+  'catalog:read': roles,
+  'catalog:write': ['operator', 'catalog'],
+  'orders:read': ['operator', 'orders', 'reader'],
+  'orders:write': ['operator', 'orders'],
+  system: ['operator'],
+} as const satisfies { readonly [permission: string]: readonly Role[] }
 
-/** The catalog role cannot read orders, because they contain personal data. */
-const permissions: {
-  readonly [role in Role]: { readonly sees: readonly Area[]; readonly changes: readonly Area[] }
-} = {
-  operator: { sees: ['catalog', 'orders'], changes: ['catalog', 'orders'] },
-  catalog: { sees: ['catalog'], changes: ['catalog'] },
-  orders: { sees: ['catalog', 'orders'], changes: ['orders'] },
-  reader: { sees: ['catalog', 'orders'], changes: [] },
-}
+/** The permission that a staff route requires. `system` covers the cluster, backups, API keys, webhooks and erasures. */
+export type Permission = keyof typeof rolesByPermission
 
-/** This page is only a form, so opening it requires write permission. */
-const formPath = '/admin/new'
-
-/** Returns the roles that may use a route. This is the single source of role-based access control. */
-export function rolesFor(method: string, path: string): readonly Role[] {
-  const segment = /^(?:\/api)?(?:\/admin)?\/?([^/]*)/.exec(path)?.[1] ?? ''
-  const area = (Object.keys(areas) as Area[]).find((name) => areas[name].test(segment))
-  if (area === undefined) return ['operator']
-  const right = method.toLowerCase() === 'get' && path !== formPath ? 'sees' : 'changes'
-  return roles.filter((role) => permissions[role][right].includes(area))
+/** Returns whether a staff member's role has a permission. */
+export function hasPermission({ role }: Staff, permission: Permission): boolean {
+  return rolesByPermission[permission].some((allowed) => allowed === role)
 }

@@ -46,6 +46,9 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
       'GET /api/cluster',
       'GET /api/cluster/events',
       'GET /api/cluster/history',
+      'GET /admin/login',
+      'POST /admin/login',
+      'POST /admin/logout',
       'GET /admin/log-on',
       'POST /admin/log-on',
       'POST /admin/log-off',
@@ -79,7 +82,7 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
   // `AttemptLimiter` counts these per hour.
   [remote, ['POST /find-order', 'POST /forgot', 'POST /api/password-resets', 'POST /api/guests']],
   // Logout is not counted: a session ends only once, so the limits on new sessions bound these writes.
-  [remote, ['POST /log-off', 'POST /account/log-off', 'DELETE /api/session']],
+  [remote, ['POST /logout', 'POST /log-off', 'POST /account/log-off', 'DELETE /api/session']],
   // `OrderLimiter` counts these, because it must distinguish a retry from a new order. Each retry of a refused order prices
   // the cart again.
   [{ budget: 'shop', ms: 3, failureMs: 20 }, ['POST /checkout', 'POST /api/orders']],

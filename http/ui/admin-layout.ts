@@ -1,47 +1,50 @@
 import { html, raw } from 'hono/html'
-import { rolesFor } from '../security/roles.ts'
-import type { Staff } from '../security/roles.ts'
+import { hasPermission } from '../security/roles.ts'
+import type { Staff, Permission } from '../security/roles.ts'
 import type { AppContext } from '../context.ts'
 import type { Layout, Html } from './layout.ts'
 import { noIndex } from './seo.ts'
 
-/** Menu items: the link, its label, and the paths on which it is marked as current. */
-const shopMenu = [
-  ['/admin', 'Today', /^\/admin$/],
-  ['/admin/orders', 'Orders', /^\/admin\/orders/],
-  ['/admin/products', 'Products', /^\/admin\/(products|new|bulk)/],
-  ['/admin/import', 'Import', /^\/admin\/import/],
-  ['/admin/history', 'Changes', /^\/admin\/history/],
-  ['/admin/shop', 'Your shop', /^\/admin\/(shop|synonyms|pages)/],
-] as const
-const systemMenu = [
-  ['/admin/erasures', 'Erasure', /^\/admin\/erasures/],
-  ['/admin/keys', 'Keys', /^\/admin\/keys/],
-  ['/admin/webhooks', 'Webhooks', /^\/admin\/webhooks/],
+/** `current` matches the paths on which the item is highlighted. An item without a permission is public. */
+type MenuItem = readonly [href: string, label: string, current: RegExp, permission?: Permission]
+
+const shopMenu: readonly MenuItem[] = [
+  ['/admin', 'Today', /^\/admin$/, 'orders:read'],
+  ['/admin/orders', 'Orders', /^\/admin\/orders/, 'orders:read'],
+  ['/admin/products', 'Products', /^\/admin\/(products|new|bulk)/, 'catalog:read'],
+  ['/admin/import', 'Import', /^\/admin\/import/, 'catalog:read'],
+  ['/admin/history', 'Changes', /^\/admin\/history/, 'catalog:read'],
+  ['/admin/shop', 'Your shop', /^\/admin\/(shop|synonyms|pages)/, 'catalog:read'],
+]
+const systemMenu: readonly MenuItem[] = [
+  ['/admin/erasures', 'Erasure', /^\/admin\/erasures/, 'system'],
+  ['/admin/keys', 'Keys', /^\/admin\/keys/, 'system'],
+  ['/admin/webhooks', 'Webhooks', /^\/admin\/webhooks/, 'system'],
   ['/cluster', 'Servers', /^\/(admin\/)?cluster/],
   ['/docs', 'API', /^\/(docs|problems)/],
-] as const
+]
 
-function links(list: readonly (readonly [string, string, RegExp])[], path: string): Html[] {
+function links(list: readonly MenuItem[], path: string): Html[] {
   return list.map(
     ([href, text, own]) =>
       html`<a href="${href}" ${own.test(path) ? raw('aria-current="page"') : ''}>${text}</a> `,
   )
 }
 
-/** Returns whether the staff member's role may open the page at `path`. */
-export function mayOpen({ role }: Staff, path: string): boolean {
-  return rolesFor('get', path).includes(role)
+function mayOpen(staff: Staff | null, [, , , permission]: MenuItem): boolean {
+  return staff === null || permission === undefined || hasPermission(staff, permission)
 }
 
 /** Returns the first admin page that the staff member may open. */
 export function findLandingPath(staff: Staff): string {
-  return shopMenu.find(([href]) => mayOpen(staff, href))?.[0] ?? '/'
+  return shopMenu.find((item) => mayOpen(staff, item))?.[0] ?? '/'
 }
 
 type LayoutOptions = {
   /** Null on pages that need no login. */
   readonly staff?: Staff | null
+  /** The permission that the page needs. */
+  readonly permission?: Permission
   /** The current path, which the menu highlights. */
   readonly path?: string
   /** The text in the search box. */
@@ -51,12 +54,12 @@ type LayoutOptions = {
 /** Returns the layout of the admin pages, the console and the API reference. */
 export function adminLayout(
   { node, assets }: AppContext,
-  { staff = null, path = '', q = '' }: LayoutOptions = {},
+  { staff = null, permission = 'system', path = '', q = '' }: LayoutOptions = {},
 ): Layout {
-  const isOpen = ([href]: readonly [string, ...unknown[]]): boolean =>
-    staff === null || !href.startsWith('/admin') || mayOpen(staff, href)
+  const isOpen = (item: MenuItem): boolean => mayOpen(staff, item)
   // Hide the buttons from a role that cannot write on this page.
-  const isReader = staff !== null && !rolesFor('post', path).includes(staff.role)
+  const isReader =
+    staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
   const header = html`<header class="office-bar ${isReader ? 'reads' : ''}">
     <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />Back office</a>
     <form role="search" action="/admin/search" method="get">
@@ -75,7 +78,7 @@ export function adminLayout(
       ${links(shopMenu.filter(isOpen), path)}
       <span class="rest"></span>
       ${links(systemMenu.filter(isOpen), path)} <a href="/">View shop</a>
-      <form method="post" action="/admin/log-off"><button class="link">Log off</button></form>
+      <form method="post" action="/admin/logout"><button class="link">Log off</button></form>
     </nav>
   </header>`
   const footer = html`<footer class="bottom">

@@ -1,8 +1,8 @@
 import { SoukError } from '../../node/util/errors.ts'
-import { isUnchanged } from '../api/store/catalog.ts'
 import { readHeader } from '../common/input.ts'
-import { serve } from '../requests.ts'
 import type { AppContext } from '../context.ts'
+import { isUnchanged } from '../common/versions.ts'
+import { serve } from '../security/serve.ts'
 
 /** The CSP for SVG files, which the merchant may have uploaded. It blocks scripts even if the file is opened directly. */
 const svgPolicy = "default-src 'none'; style-src 'unsafe-inline'; sandbox"

@@ -99,7 +99,7 @@ function toAssetUrl(files: Files, name: string): string {
 }
 
 /** Builds all assets with the merchant's branding applied. */
-function buildFiles({ brand, words }: Branding): Files {
+function buildFiles({ brand, i18n }: Branding): Files {
   const files = new Map(shippedFiles())
   const readText = (name: string): string => Buffer.from(files.get(name)?.bytes ?? '').toString()
   const put = (name: string, text: string | Uint8Array): void => void files.set(name, new Asset(name, text))
@@ -109,7 +109,7 @@ function buildFiles({ brand, words }: Branding): Files {
   put('admin.css', readText('admin.css') + paletteStyles(adminColors))
   put(
     'worker.js',
-    `const waitingPage = ${JSON.stringify(waitingPage(brand, words))}\n${readText('worker.js')}`,
+    `const waitingPage = ${JSON.stringify(waitingPage(brand, i18n))}\n${readText('worker.js')}`,
   )
   if (brand.logo !== undefined) put(logoNames[brand.logo.type], Buffer.from(brand.logo.base64, 'base64'))
   return files

@@ -71,9 +71,9 @@ export type Layout = {
 
 /** Renders a view inside a layout as an HTML response. */
 export async function render(shop: AppContext, view: View, layout: Layout): Promise<Response> {
-  const { words } = shop
+  const { i18n } = shop
   // shop.js shows these texts when a request fails.
-  const [lost, again] = [words.say('frame.lost'), words.say('frame.again')]
+  const [lost, again] = [i18n.t('frame.lost'), i18n.t('frame.again')]
   const text = await html`<!doctype html>
     <html lang="${layout.language}">
       ${head(shop, view, layout)}

@@ -4,14 +4,12 @@ import type { Context } from 'hono'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { isCleanText, isGuest } from '../../node/util/ids.ts'
 import type { Shopper } from '../security/auth.ts'
-import { getIncoming } from '../security/client-ip.ts'
 import { withHomeHeader, withHomeHeaderIfAuthenticated } from '../security/home-header.ts'
 import { isForOperators } from '../common/audience.ts'
 import { reportError } from '../common/error-responses.ts'
-import { decodeText, invalidRequest, readBytes, requireType } from '../common/input.ts'
+import { decodeText, invalidRequest, readBytes, requireType, getIncoming } from '../common/input.ts'
 import { jsonSizeBytesMax } from '../common/limits.ts'
 import type { Problem } from '../common/problems.ts'
-import { serve } from '../requests.ts'
 import type { AppContext } from '../context.ts'
 import { render } from './layout.ts'
 import type { View } from './layout.ts'
@@ -19,13 +17,18 @@ import { adminLayout } from './admin-layout.ts'
 import { shopperProblemView, staffProblemView } from './problem-view.ts'
 import { storefrontLayout } from './storefront-layout.ts'
 import type { Visitor } from './storefront-layout.ts'
+import type { Permission } from '../security/roles.ts'
+import { serve } from '../security/serve.ts'
 
-type PageResult = View | Response | Promise<View | Response>
+/** What a page's handler returns: a view to render in the layout, or a finished response. */
+export type PageResult = View | Response | Promise<View | Response>
 /** The route of an HTML page or form. */
 export type Page = {
   readonly method: 'get' | 'post'
   readonly path: string
-  readonly answer: (shop: AppContext, context: Context) => Promise<Response>
+  /** The permission that a staff member needs. Absent for a public page. */
+  readonly permission?: Permission | undefined
+  readonly respond: (shop: AppContext, context: Context) => Promise<Response>
 }
 
 /**
@@ -33,19 +36,16 @@ export type Page = {
  * applies the layout.
  */
 export function createPageBuilder<Visit>(
-  wrap: (
-    shop: AppContext,
-    context: Context,
-    handler: (visit: Visit) => PageResult,
-    page: Omit<Page, 'answer'>,
-  ) => Promise<Response>,
+  wrap: (shop: AppContext, context: Context, handler: (visit: Visit) => PageResult) => Promise<Response>,
+  permission?: Permission,
 ) {
   const method =
     (name: Page['method']) =>
     (path: string, handler: (visit: Visit) => PageResult): Page => ({
       method: name,
       path,
-      answer: (shop, context) => wrap(shop, context, handler, { method: name, path }),
+      permission,
+      respond: (shop, context) => wrap(shop, context, handler),
     })
   return { get: method('get'), post: method('post') }
 }
@@ -80,6 +80,16 @@ export const operators = createPageBuilder<Pick<Visit, 'shop' | 'context'>>(
   },
 )
 
+/** Defines the former URL of a page as a permanent redirect (308), which preserves the method, query and body. */
+export function movedPage(method: Page['method'], path: string, target: string): Page {
+  return {
+    method,
+    path,
+    respond: async ({ responses }, { req }) =>
+      responses.empty(308, { Location: target + new URL(req.url).search }),
+  }
+}
+
 /** Renders a view in the storefront layout, or passes a response through, and adds Souk-Home for a shopper. */
 export async function renderStorefront(
   shop: AppContext,
@@ -99,7 +109,7 @@ const nameWaitMs = 150
 async function loadVisitor(shop: AppContext, shopper: Shopper | null): Promise<Visitor> {
   if (shopper === null || isGuest(shopper.claims.user)) return { name: null }
   const waiting = setTimeout(nameWaitMs, null, { ref: false })
-  return { name: (await Promise.race([loadName(shop, shopper), waiting])) ?? shop.words.say('account.title') }
+  return { name: (await Promise.race([loadName(shop, shopper), waiting])) ?? shop.i18n.t('account.title') }
 }
 
 async function loadName(shop: AppContext, { claims }: Shopper): Promise<string | null> {
@@ -146,15 +156,15 @@ export async function problemPage(shop: AppContext, context: Context, problem: P
   const isForStaff = shop.audience === 'everybody' && isForOperators(context.req.path)
   const response = isForStaff
     ? await render(shop, staffProblemView(problem), adminLayout(shop))
-    : await render(shop, shopperProblemView(problem, shop.words), storefrontLayout(shop, { name: null }))
+    : await render(shop, shopperProblemView(problem, shop.i18n), storefrontLayout(shop, { name: null }))
   return withSecurityHeaders(shop, context, withHomeHeaderIfAuthenticated(shop, context, response))
 }
 
 /** Registers a page's route, with security headers and error pages. */
-export function servePage(shop: AppContext, { method, path, answer }: Page): void {
+export function servePage(shop: AppContext, { method, path, respond }: Page): void {
   const handler = async (context: Context): Promise<Response> => {
     try {
-      return withSecurityHeaders(shop, context, await answer(shop, context))
+      return withSecurityHeaders(shop, context, await respond(shop, context))
     } catch (error) {
       if (!wantsPage(context)) throw error
       return await problemPage(shop, context, reportError(shop, context, error))

@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import type { SoukError } from '../../node/util/errors.ts'
 import { problemKinds, toProblem } from '../common/problems.ts'
 import type { Problem } from '../common/problems.ts'
-import type { Words } from '../i18n/messages.ts'
+import type { I18n } from '../i18n/messages.ts'
 import type { View } from './layout.ts'
 
 const kinds = {
@@ -31,15 +31,15 @@ export function withProblemStatus(view: View, error: SoukError): View {
 }
 
 /** Renders an error page for shoppers, with translated advice and no technical detail. */
-export function shopperProblemView({ status, headers, body }: Problem, words: Words): View {
+export function shopperProblemView({ status, headers, body }: Problem, i18n: I18n): View {
   const kind = kinds[status]
-  const title = words.say(`problem.${kind}`)
+  const title = i18n.t(`problem.${kind}`)
   const { requestId } = body
   const view = html`<article class="problem narrow">
     <h1>${title}</h1>
-    <p>${words.say(`problem.${kind}Text`)}</p>
-    ${typeof requestId === 'string' ? html`<p><small>${words.say('problem.number', { number: requestId })}</small></p>` : ''}
-    <p><a href="/" role="button">${words.say('problem.back')}</a></p>
+    <p>${i18n.t(`problem.${kind}Text`)}</p>
+    ${typeof requestId === 'string' ? html`<p><small>${i18n.t('problem.number', { number: requestId })}</small></p>` : ''}
+    <p><a href="/" role="button">${i18n.t('problem.back')}</a></p>
   </article>`
   return { title, body: view, status, headers: { ...headers } }
 }

@@ -32,12 +32,12 @@ export const noIndex = html`<meta name="robots" content="noindex" />`
 
 /** Renders a page's SEO and Open Graph tags. Tags that need absolute URLs are omitted without --public-url. */
 export function seoHead(shop: AppContext, view: View): Html {
-  const { publicUrl, branding: look } = shop
+  const { publicUrl, branding } = shop
   const { title, canonical, product } = view
   if (canonical === undefined) return noIndex
-  const { name } = look.brand
+  const { name } = branding.brand
   const own = product === undefined ? '' : plainText(product.description)
-  const description = view.description ?? (own === '' ? (look.brand.description ?? '') : own)
+  const description = view.description ?? (own === '' ? (branding.brand.description ?? '') : own)
   const property = (key: string, value: string): Html =>
     html`<meta property="og:${key}" content="${value}" />`
   return html`${description === '' ? '' : html`<meta name="description" content="${description}" />`}

@@ -13,23 +13,23 @@ function menuLink(href: string, name: string, text: string, more: Html | '' = ''
   return html`<a class="icon ${name}" href="${href}"><span>${text}</span>${more}</a>`
 }
 
-function account({ words }: AppContext, { name }: Visitor): Html {
-  if (name === null) return menuLink('/log-on', 'person', words.say('frame.logOn'))
+function account({ i18n }: AppContext, { name }: Visitor): Html {
+  if (name === null) return menuLink('/log-on', 'person', i18n.t('frame.logOn'))
   return html`${menuLink('/account', 'who person', name)}
-    <form method="post" action="/log-off"><button class="link">${words.say('frame.logOff')}</button></form>`
+    <form method="post" action="/logout"><button class="link">${i18n.t('frame.logOff')}</button></form>`
 }
 
 /** Renders the home link: the merchant's logo if there is one, otherwise the shop's name. */
-function brand({ branding: look, assets }: AppContext): Html {
-  const { name, logo } = look.brand
+function brand({ branding, assets }: AppContext): Html {
+  const { name, logo } = branding.brand
   return logo === undefined
     ? html`<a class="brand" href="/">${name}</a>`
     : html`<a class="brand" href="/"><img src="${assets.logoUrl()}" alt="${name}" height="40" /></a>`
 }
 
 function header(shop: AppContext, q: string, visitor: Visitor): Html {
-  const { words } = shop
-  const search = words.say('frame.search')
+  const { i18n } = shop
+  const search = i18n.t('frame.search')
   return html`<header class="top">
     <div class="container">
       ${brand(shop)}
@@ -43,20 +43,20 @@ function header(shop: AppContext, q: string, visitor: Visitor): Html {
           aria-label="${search}"
         />
       </form>
-      <nav aria-label="${words.say('frame.menu')}">
-        ${menuLink('/orders', 'parcel', words.say('frame.orders'))}
-        ${menuLink('/cart', 'bag', words.say('frame.cart'), html` <span id="cart-number" hidden></span>`)}
+      <nav aria-label="${i18n.t('frame.menu')}">
+        ${menuLink('/orders', 'parcel', i18n.t('frame.orders'))}
+        ${menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)}
         ${account(shop, visitor)}
       </nav>
     </div>
   </header>`
 }
 
-function footer({ branding: look, words }: AppContext): Html {
-  const { name, footer: own } = look.brand
+function footer({ branding, i18n }: AppContext): Html {
+  const { name, footer: own } = branding.brand
   const { text = '', links: ownLinks = [] } = own ?? {}
   const links = [
-    ...look.pages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
+    ...branding.pages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
     ...ownLinks,
   ]
   const paragraphs = text.split(/\n\s*\n/).filter((paragraph) => paragraph.trim() !== '')
@@ -69,7 +69,7 @@ function footer({ branding: look, words }: AppContext): Html {
       ${
         links.length === 0
           ? ''
-          : html`<nav aria-label="${words.say('frame.more')}">
+          : html`<nav aria-label="${i18n.t('frame.more')}">
               <ul>
                 ${links.map(({ label, href }) => html`<li><a href="${href}">${label}</a></li>`)}
               </ul>
@@ -81,12 +81,12 @@ function footer({ branding: look, words }: AppContext): Html {
 
 /** Returns the layout of the storefront. `q` is the text in the search box. */
 export function storefrontLayout(shop: AppContext, visitor: Visitor, q = ''): Layout {
-  const { words, branding: look, assets } = shop
+  const { i18n, branding, assets } = shop
   return {
-    name: look.brand.name,
+    name: branding.brand.name,
     icon: assets.logoUrl(),
-    language: words.locale,
-    skip: words.say('frame.skip'),
+    language: i18n.locale,
+    skip: i18n.t('frame.skip'),
     head: (view) => seoHead(shop, view),
     header: header(shop, q, visitor),
     footer: footer(shop),

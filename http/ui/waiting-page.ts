@@ -1,6 +1,6 @@
 import { darkPaper, computePalette } from '../brand/colors.ts'
 import type { ResolvedBrand } from '../brand/brand.ts'
-import type { Words } from '../i18n/messages.ts'
+import type { I18n } from '../i18n/messages.ts'
 
 const escapes: { readonly [character: string]: string } = {
   '&': '&amp;',
@@ -14,20 +14,20 @@ const escaped = (text: string): string => text.replace(/[&<>"]/g, (character) =>
  * Renders the page that the service worker shows while no server responds. Its styles are inline, because nothing can be
  * loaded then.
  */
-export function waitingPage({ name, accent, paper }: ResolvedBrand, words: Words): string {
-  const say = (text: Parameters<Words['say']>[0]): string => escaped(words.say(text))
+export function waitingPage({ name, accent, paper }: ResolvedBrand, i18n: I18n): string {
+  const t = (text: Parameters<I18n['t']>[0]): string => escaped(i18n.t(text))
   const { ink, paper: ground, accent: strong } = computePalette(accent, paper)
   const dark = computePalette(accent, darkPaper)
   return `<!doctype html>
-<html lang="${words.locale}">
+<html lang="${i18n.locale}">
 <meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="refresh" content="1"><title>${say('frame.waitingTitle')} · ${escaped(name)}</title>
+<meta http-equiv="refresh" content="1"><title>${t('frame.waitingTitle')} · ${escaped(name)}</title>
 <style>
 :root{color-scheme:light dark}
 body{font:1.1rem/1.6 system-ui,sans-serif;max-width:32rem;margin:22vh auto;padding:0 1.5rem;color:${ink};background:${ground}}
 b{color:${strong}}
 @media (prefers-color-scheme:dark){body{color:${dark['ink']};background:${dark['paper']}}b{color:${dark['accent']}}}
 </style>
-<main><b>${escaped(name)}</b><h1>${say('frame.waitingTitle')}</h1><p>${say('frame.waiting')}</p></main>
+<main><b>${escaped(name)}</b><h1>${t('frame.waitingTitle')}</h1><p>${t('frame.waiting')}</p></main>
 </html>`
 }

@@ -92,7 +92,7 @@ describe('lost responses', needs(chromium), () => {
     await losing(page, 'POST /account/password', press(`${password} button`), changed)
     await fill({ email: 'ada@example.org', password: 'battery staple' })
     await losing(page, 'POST /log-on', press('article form button'), '.who')
-    await losing(page, 'POST /log-off', press('header button.link'), 'a[href="/log-on"]')
+    await losing(page, 'POST /logout', press('header button.link'), 'a[href="/log-on"]')
   })
   test('during a long outage, a form keeps its input, and a page loads when the shop is back', async () => {
     const page = await openShop(browser, `${wire.url}${product}`)

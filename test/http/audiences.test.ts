@@ -8,7 +8,7 @@ const forOperators = [
   '/api/cluster',
   '/api/cluster/events',
   '/admin',
-  '/admin/log-on',
+  '/admin/login',
   '/api/admin/orders',
   '/api/admin/log-level',
   // The same paths, percent-encoded.

@@ -24,11 +24,11 @@ type Setup = {
 
 /** Starts a server and a client with one connection. `handler` receives each request. */
 async function setUp(handler: (response: ServerResponse) => void): Promise<Setup> {
-  const clients = new ClientIpResolver(
+  const clientIps = new ClientIpResolver(
     { trustedProxies: trustedProxies.parse('192.0.2.1'), isPublicUrlSecure: false },
     logger,
   )
-  const connections = new ConnectionLimiter({ clients, logger }, 100, defaultTimeouts)
+  const connections = new ConnectionLimiter({ clientIps, logger }, 100, defaultTimeouts)
   const closing = new GracefulShutdown(connections)
   const server = createServer({ ServerResponse: createResponseClass(closing) }, (_request, response) =>
     handler(response),

@@ -100,7 +100,7 @@ function changeText(now: number, before: number): string {
 }
 
 function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
-  const money = (amount: number): string => shop.words.money(amount, shop.node.catalog.currency().code)
+  const money = (amount: number): string => shop.i18n.money(amount, shop.node.catalog.currency().code)
   const today = sumSales(days.slice(-1))
   const thisWeek = sumSales(days.slice(-week))
   const lastWeek = sumSales(days.slice(-2 * week, -week))
@@ -129,7 +129,7 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
   const turnover = days.map(({ at, total }) => ({
     at,
     value: total,
-    text: shop.words.money(total, currency),
+    text: shop.i18n.money(total, currency),
   }))
   const orders = days.map(({ at, placed }) => ({ at, value: placed, text: ordersText(placed) }))
   return html`<div class="columns even">${barChart('Turnover', turnover)} ${barChart('Orders', orders)}</div>`
@@ -153,7 +153,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt }: OrderSummary): Ht
   const rows = best.map(({ sku, title, quantity, total }) => [
     html`<a href="/admin/products${toQueryString({ q: sku })}">${title}</a>`,
     quantity,
-    shop.words.money(total, currency),
+    shop.i18n.money(total, currency),
   ])
   return html`<section>
     <h2>
@@ -246,4 +246,4 @@ async function dashboardView({ shop, staff }: AdminVisit): Promise<View> {
 }
 
 /** The admin dashboard: orders to ship, sales, best sellers and recent problems. */
-export const dashboardPages: readonly Page[] = [adminPage.get('/admin', dashboardView)]
+export const dashboardPages: readonly Page[] = [adminPage('orders:read').get('/admin', dashboardView)]

@@ -86,4 +86,4 @@ async function receive({ shop, context }: AdminVisit): Promise<Response> {
 }
 
 /** The route to which the product form's script uploads an image. */
-export const imageUploadPages: readonly Page[] = [adminPage.post('/admin/pictures', receive)]
+export const imageUploadPages: readonly Page[] = [adminPage('catalog:write').post('/admin/pictures', receive)]

@@ -11,7 +11,7 @@ export const previewRowsMax = 500
 
 /** Renders the per-product diff of a dry run of an import or a bulk change. */
 export function differenceTable(
-  { words }: AppContext,
+  { i18n }: AppContext,
   { diff = [] }: Pick<ImportResponse, 'diff'>,
 ): Html | '' {
   if (diff.length === 0) return ''
@@ -19,7 +19,7 @@ export function differenceTable(
     .slice(0, previewRowsMax)
     .map(({ handle, change, fields }) => [
       change === 'created' ? handle : html`<a href="${productHref(handle)}">${handle}</a>`,
-      changeHtml(words, change, fields),
+      changeHtml(i18n, change, fields),
     ])
   return html`<h2>What would change</h2>
     ${table('list differences', ['Product', 'What'], rows)}

@@ -149,8 +149,8 @@ async function importsView(shop: AppContext, message: string | null = null): Pro
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
 export const importPages: readonly Page[] = [
-  adminPage.get(path, ({ shop }) => importsView(shop)),
-  adminPage.post(path, async ({ shop, context, staff }) => {
+  adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
+  adminPage('catalog:write').post(path, async ({ shop, context, staff }) => {
     const { id } = await shop.imports.start(async () => {
       const { file, dryRun, key } = await formFields(context)
       const type = file.name.endsWith('.jsonl') ? 'application/jsonl' : 'text/csv'
@@ -160,10 +160,10 @@ export const importPages: readonly Page[] = [
     })
     return seeOther(shop, importHref(id))
   }),
-  adminPage.get('/admin/imports/:id', async ({ shop, context }) =>
+  adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context }) =>
     jobView(shop, await shop.imports.get(context.req.param('id') ?? '')),
   ),
-  adminPage.post('/admin/imports/:id', async ({ shop, context, staff }) => {
+  adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
     const preview = context.req.param('id') ?? ''
     try {
       return seeOther(shop, importHref(await shop.imports.importPreviewed(preview, staff.name)))
@@ -179,7 +179,7 @@ export const importPages: readonly Page[] = [
       return { ...(await importsView(shop, message)), status }
     }
   }),
-  adminPage.get('/admin/export', ({ shop, context }) =>
+  adminPage('catalog:read').get('/admin/export', ({ shop, context }) =>
     exportCatalog(shop, context, readQuery(context, exportQuery).format),
   ),
 ]

@@ -78,8 +78,8 @@ export function formatCustomer({ contact }: OrderRecord): string {
 }
 
 /** Renders the shipping address as lines separated by `<br>`. */
-export function addressHtml({ words }: Pick<AppContext, 'words'>, { contact = {} }: OrderRecord): Html {
-  const lines = addressLines(words, contact)
+export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }: OrderRecord): Html {
+  const lines = addressLines(i18n, contact)
   return html`${lines.map((line, index) => html`${index === 0 ? '' : html`<br />`}${line}`)}`
 }
 

@@ -82,7 +82,7 @@ function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
     html`${formatCustomer(order)}<small>${contact?.name === undefined ? '' : contact.email}</small>`,
     itemsHtml(order),
     html`${statusBadge(shop, order)}${shipmentHtml(order)}`,
-    order.lines.length === 0 ? '' : shop.words.money(total, currency),
+    order.lines.length === 0 ? '' : shop.i18n.money(total, currency),
   ]
 }
 
@@ -180,8 +180,8 @@ export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
 
 /** The admin order list and its export. */
 export const orderListPages: readonly Page[] = [
-  adminPage.get('/admin/orders', ordersView),
-  adminPage.get('/admin/orders/export', ({ shop, context }) =>
+  adminPage('orders:read').get('/admin/orders', ordersView),
+  adminPage('orders:read').get('/admin/orders/export', ({ shop, context }) =>
     exportOrders(shop, context, checkQuery(nonEmptyQuery(context), orderExportQuery)),
   ),
 ]

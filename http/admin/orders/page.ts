@@ -40,12 +40,12 @@ const erasureNotice =
 const actorLabels = { user: 'the shopper', admin: 'the shop', system: null } as const
 
 /** A refused order has no lines, but may list the price changes that caused the refusal. */
-function changesTable({ words }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
+function changesTable({ i18n }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
   if (changes.length === 0) return ''
   const rows = changes.map(({ sku, old, new: price }) => [
     sku,
-    words.money(old, currency),
-    price === null ? 'not for sale' : words.money(price, currency),
+    i18n.money(old, currency),
+    price === null ? 'not for sale' : i18n.money(price, currency),
   ])
   return html`<section class="box">
     ${table('list amounts', ['SKU', 'Seen', 'In the catalog'], rows)}
@@ -53,18 +53,18 @@ function changesTable({ words }: AppContext, { changes = [], currency }: OrderRe
 }
 
 function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
-  const { words } = shop
+  const { i18n } = shop
   const { lines, total, currency } = order
   if (lines.length === 0) return changesTable(shop, order)
   const rows = lines.map(({ title, sku, quantity, unitPrice }) => [
     html`${title}<small>${sku}</small>`,
-    html`${quantity} × ${words.money(unitPrice, currency)}`,
-    words.money(unitPrice * quantity, currency),
+    html`${quantity} × ${i18n.money(unitPrice, currency)}`,
+    i18n.money(unitPrice * quantity, currency),
   ])
   const foot = html`<tfoot>
     <tr>
       <th scope="row" colspan="2">Total</th>
-      <td>${words.money(total, currency)}</td>
+      <td>${i18n.money(total, currency)}</td>
     </tr>
   </tfoot>`
   return html`<section class="box">
@@ -212,8 +212,8 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
 
 /** The admin page of one order, and the route of its forms. */
 export const orderPages: readonly Page[] = [
-  adminPage.get('/admin/orders/:id', async ({ shop, context }) =>
+  adminPage('orders:read').get('/admin/orders/:id', async ({ shop, context }) =>
     orderView(shop, await shop.node.orders.get(pathOrder(context))),
   ),
-  adminPage.post('/admin/orders/:id', change),
+  adminPage('orders:write').post('/admin/orders/:id', change),
 ]

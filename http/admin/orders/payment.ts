@@ -53,10 +53,10 @@ const paid: PaymentAction = {
 
 /** Renders an order's payment status and forms. `reference` restores the input after a failed submission. */
 export function paymentCard(shop: AppContext, order: OrderRecord, reference = ''): Html | '' {
-  const { words } = shop
+  const { i18n } = shop
   const { payment, total, currency } = order
   if (payment === undefined && !isUnpaid(order)) return ''
-  const amount = words.money(total, currency)
+  const amount = i18n.money(total, currency)
   const refund = paymentForm(shop, order, refunded, reference)
   return html`<section class="box payment">
     <h2>Payment <small>${amount}</small></h2>

@@ -15,46 +15,46 @@ import { addressHtml, formatOrderNumber, loadOrders } from './components.ts'
 const sheetSchema = z.enum(['slip', 'invoice'])
 type Sheet = z.output<typeof sheetSchema>
 
-function packingTable({ words }: AppContext, { lines }: OrderRecord): Html {
+function packingTable({ i18n }: AppContext, { lines }: OrderRecord): Html {
   const rows = lines.map(({ title, sku, quantity }) => [html`${title}<small>${sku}</small>`, quantity, '☐'])
-  const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => words.say(name))
+  const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => i18n.t(name))
   return table('list lines', heads, rows)
 }
 
-function invoiceTable({ words }: AppContext, { lines, total, currency }: OrderRecord): Html {
+function invoiceTable({ i18n }: AppContext, { lines, total, currency }: OrderRecord): Html {
   const rows = lines.map(({ title, sku, quantity, unitPrice }) => [
     html`${title}<small>${sku}</small>`,
     quantity,
-    words.money(unitPrice, currency),
-    words.money(unitPrice * quantity, currency),
+    i18n.money(unitPrice, currency),
+    i18n.money(unitPrice * quantity, currency),
   ])
   const foot = html`<tfoot>
     <tr>
-      <th scope="row" colspan="3">${words.say('sheet.total')}</th>
-      <td>${words.money(total, currency)}</td>
+      <th scope="row" colspan="3">${i18n.t('sheet.total')}</th>
+      <td>${i18n.money(total, currency)}</td>
     </tr>
   </tfoot>`
   const names = ['sheet.item', 'sheet.quantity', 'sheet.price', 'sheet.amount'] as const
-  const heads = names.map((name) => words.say(name))
+  const heads = names.map((name) => i18n.t(name))
   return table('list amounts lines', heads, rows, foot)
 }
 
 /** Printouts go to the shopper, so they use the shop's locale and brand, unlike the rest of the admin UI. */
 function sheetHtml(shop: AppContext, order: OrderRecord, sheet: Sheet): Html {
-  const { words, branding: look } = shop
+  const { i18n, branding } = shop
   const { createdAt, note, payment, history } = order
   const paid = payment === 'paid' ? history.find(({ status }) => status === 'paid') : undefined
-  const from = look.brand.footer?.text
-  return html`<article class="sheet" lang="${words.locale}">
-    <p class="from">${look.brand.name}</p>
+  const from = branding.brand.footer?.text
+  return html`<article class="sheet" lang="${i18n.locale}">
+    <p class="from">${branding.brand.name}</p>
     <header>
-      <h1>${words.say(`sheet.${sheet}`)} <small>${formatOrderNumber(order)}</small></h1>
-      <p>${words.day(createdAt)}</p>
+      <h1>${i18n.t(`sheet.${sheet}`)} <small>${formatOrderNumber(order)}</small></h1>
+      <p>${i18n.day(createdAt)}</p>
     </header>
     <address>${addressHtml(shop, order)}</address>
     ${sheet === 'slip' ? packingTable(shop, order) : invoiceTable(shop, order)}
-    ${sheet === 'invoice' && paid !== undefined ? html`<p>${words.say('sheet.paid', { day: words.day(paid.at) })}</p>` : ''}
-    ${note === undefined ? '' : html`<p>${words.say('sheet.note', { note })}</p>`}
+    ${sheet === 'invoice' && paid !== undefined ? html`<p>${i18n.t('sheet.paid', { day: i18n.day(paid.at) })}</p>` : ''}
+    ${note === undefined ? '' : html`<p>${i18n.t('sheet.note', { note })}</p>`}
     ${from === undefined ? '' : html`<footer>${from}</footer>`}
   </article>`
 }
@@ -71,13 +71,13 @@ function sheetsView(shop: AppContext, orders: readonly OrderRecord[], sheet: She
 
 /** Printable packing slips and invoices, one page per order, for a single order or a selection. */
 export const printPages: readonly Page[] = [
-  adminPage.post('/admin/orders/print', async ({ shop, context }) => {
+  adminPage('orders:write').post('/admin/orders/print', async ({ shop, context }) => {
     const form = await readForm(context, productFormSizeBytesMax)
     const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
     return sheetsView(shop, await loadOrders(shop, selectedIds(form)), sheet)
   }),
   ...sheetSchema.options.map((sheet) =>
-    adminPage.get(`/admin/orders/:id/${sheet}`, async ({ shop, context }) => {
+    adminPage('orders:read').get(`/admin/orders/:id/${sheet}`, async ({ shop, context }) => {
       const { order } = await shop.node.orders.get(pathOrder(context))
       return sheetsView(shop, [order], sheet)
     }),

@@ -126,8 +126,8 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
 
 /** The routes that ship selected orders, directly or through a form for tracking numbers. */
 export const shipPages: readonly Page[] = [
-  adminPage.post('/admin/orders/ship', ship),
-  adminPage.post('/admin/orders/parcels', async ({ shop, context }) => {
+  adminPage('orders:write').post('/admin/orders/ship', ship),
+  adminPage('orders:write').post('/admin/orders/parcels', async ({ shop, context }) => {
     const form = await readForm(context, productFormSizeBytesMax)
     if (selectedIds(form).length === 0) return emptySelectionView(form)
     const orders = (await loadOrders(shop, selectedIds(form))).filter((order) => isReadyToShip(shop, order))

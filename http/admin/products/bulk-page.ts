@@ -174,4 +174,4 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
 }
 
 /** The route that previews and applies a bulk change. */
-export const bulkPages: readonly Page[] = [adminPage.post('/admin/bulk', bulkView)]
+export const bulkPages: readonly Page[] = [adminPage('catalog:write').post('/admin/bulk', bulkView)]

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/shop/catalog/product.ts'
 import { sanitize } from '../../ui/format.ts'
 import type { Html } from '../../ui/layout.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 
 const none = '(none)'
 const variantField = /^variants\.(.+?)(?:\.(title|options|price))?$/
@@ -22,9 +22,9 @@ function isList(value: unknown): value is readonly unknown[] {
   return Array.isArray(value)
 }
 
-function formatMoney(words: Words, text: string): string {
+function formatMoney(i18n: I18n, text: string): string {
   const [, amount, currency] = pricePattern.exec(text) ?? []
-  return amount === undefined || currency === undefined ? text : words.money(Number(amount), currency)
+  return amount === undefined || currency === undefined ? text : i18n.money(Number(amount), currency)
 }
 
 function formatOptions(text: string): string {
@@ -34,10 +34,10 @@ function formatOptions(text: string): string {
 }
 
 /** Formats a variant that was added or removed. */
-function formatVariant(words: Words, text: string): string {
+function formatVariant(i18n: I18n, text: string): string {
   const variant = tryParseJson(text) as { title?: string; options?: string; price?: string } | undefined
   if (variant?.price === undefined) return text
-  return [variant.title, formatMoney(words, variant.price)].filter(Boolean).join(', ')
+  return [variant.title, formatMoney(i18n, variant.price)].filter(Boolean).join(', ')
 }
 
 const formatters: { readonly [field: string]: (text: string) => string } = {
@@ -70,7 +70,7 @@ const formatters: { readonly [field: string]: (text: string) => string } = {
 
 type FieldFormat = { readonly label: string; readonly read: (text: string) => string }
 
-function getFieldFormat(words: Words, field: string): FieldFormat {
+function getFieldFormat(i18n: I18n, field: string): FieldFormat {
   const [, sku, part] = variantField.exec(field) ?? []
   const capital = `${field.slice(0, 1).toUpperCase()}${field.slice(1)}`
   if (sku === undefined)
@@ -78,22 +78,22 @@ function getFieldFormat(words: Words, field: string): FieldFormat {
       label: field === 'variants' ? 'Order of variants' : capital,
       read: formatters[field] ?? ((text) => text),
     }
-  if (part === 'price') return { label: `Price of ${sku}`, read: (text) => formatMoney(words, text) }
+  if (part === 'price') return { label: `Price of ${sku}`, read: (text) => formatMoney(i18n, text) }
   if (part === 'options') return { label: `Options of ${sku}`, read: formatOptions }
   if (part === 'title') return { label: `Name of ${sku}`, read: (text) => text }
-  return { label: `Variant ${sku}`, read: (text) => formatVariant(words, text) }
+  return { label: `Variant ${sku}`, read: (text) => formatVariant(i18n, text) }
 }
 
 /** Renders a product change as a list of `field: before → after`. */
 export function changeHtml(
-  words: Words,
+  i18n: I18n,
   change: CatalogHistoryEntry['change'],
   fields: readonly FieldChange[],
 ): Html {
   if (fields.length === 0) return html`${change}`
   const items = fields.map(({ field, before, after }) => {
     if (before === null && after === null) return html`<li>and more</li>`
-    const { label, read } = getFieldFormat(words, field)
+    const { label, read } = getFieldFormat(i18n, field)
     const text = (value: string | null): string => (value === null ? none : read(value) || none)
     return html`<li><strong>${label}</strong>: ${text(before)} → ${text(after)}</li>`
   })

@@ -1,15 +1,12 @@
-/** The product change history: admin pages, API endpoints and the buttons that restore a version. */
+/** The product change history: its admin pages, and the buttons that restore a version. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry, Product } from '../../../node/shop/catalog/product.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
-import type { Endpoint } from '../../api/endpoint.ts'
-import { administrator } from '../../api/endpoint.ts'
-import { catalogHistoryResponse, createListSchema } from '../../common/response-schemas.ts'
-import { checkQuery, pathHandle } from '../../common/input.ts'
-import { historyQuery, pageQuery } from '../../common/request-schemas.ts'
+import { checkQuery } from '../../common/input.ts'
+import { historyQuery } from '../../common/request-schemas.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { Page } from '../../ui/pages.ts'
 import { hidden, nextPageLink, table } from '../../ui/components.ts'
@@ -35,7 +32,7 @@ function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): 
   const rows = items.map((entry) => [
     authorHtml(shop, entry),
     html`<a href="${productHref(entry.handle)}">${entry.handle}</a>`,
-    changeHtml(shop.words, entry.change, entry.fields),
+    changeHtml(shop.i18n, entry.change, entry.fields),
   ])
   return table('list history', ['Who', 'Product', 'What'], rows)
 }
@@ -72,7 +69,7 @@ export async function productHistory(
     const { items, next } = await shop.node.catalog.history({ handle, limit: recentEntriesMax })
     const rows = items.map((entry) => [
       authorHtml(shop, entry),
-      changeHtml(shop.words, entry.change, entry.fields),
+      changeHtml(shop.i18n, entry.change, entry.fields),
       entry.version === current ? html`<small>as it is now</small>` : restoreForm(shop, entry, current),
     ])
     return html`<section id="history">
@@ -91,7 +88,7 @@ export async function productHistory(
 
 /** The admin page that lists catalog changes. */
 export const historyPages: readonly Page[] = [
-  adminPage.get('/admin/history', async ({ shop, context }) => {
+  adminPage('catalog:read').get('/admin/history', async ({ shop, context }) => {
     const query = checkQuery(nonEmptyQuery(context), historyQuery)
     const { items, next } = await shop.node.catalog.history(omitUndefined(query))
     const { handle, limit } = query
@@ -100,31 +97,5 @@ export const historyPages: readonly Page[] = [
       ${handle === undefined ? '' : all} ${historyTable(shop, items)}
       ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
     return { title: 'Changes', body }
-  }),
-]
-
-const historyEndpoint = {
-  answers: { 200: createListSchema(catalogHistoryResponse) },
-  problems: ['no-primary'],
-} as const
-
-/** The endpoints that list the changes of the catalog or of one product. */
-export const historyRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/history', {
-    ...historyEndpoint,
-    summary: 'Changes of the catalog, the newest first (the last 200,000 are kept)',
-    query: historyQuery,
-    handler: async ({ shop, query }) =>
-      shop.responses.json(await shop.node.catalog.history(omitUndefined(query))),
-  }),
-  administrator.get('/api/admin/products/{handle}/history', {
-    ...historyEndpoint,
-    summary: 'Changes of one product, the newest first; also of one that is deleted',
-    query: pageQuery,
-    problems: ['not-found', 'no-primary'],
-    handler: async ({ shop, context, query }) => {
-      const wanted = { ...omitUndefined(query), handle: pathHandle(context) }
-      return shop.responses.json(await shop.node.catalog.history(wanted))
-    },
   }),
 ]

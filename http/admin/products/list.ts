@@ -19,11 +19,11 @@ import { productHref } from './history.ts'
 
 const pageLength = 50
 
-function priceRange({ words }: AppContext, { variants }: Product): string {
+function priceRange({ i18n }: AppContext, { variants }: Product): string {
   const amounts = variants.map(({ price }) => price.amount)
   const currency = variants[0]?.price.currency ?? 'USD'
   const [lowest, highest] = [Math.min(...amounts), Math.max(...amounts)]
-  const money = (amount: number): string => words.money(amount, currency)
+  const money = (amount: number): string => i18n.money(amount, currency)
   return lowest === highest ? money(lowest) : `${money(lowest)} – ${money(highest)}`
 }
 
@@ -50,7 +50,7 @@ function productsView({ shop, context }: AdminVisit): View {
   const found = catalog.products(wanted)
   const filter = toFilter(query)
   const path = '/admin/products'
-  const panel = { path, filter, currency, words: shop.branding.english }
+  const panel = { path, filter, currency, i18n: shop.branding.english }
   const links = [undefined, ...productStatusSchema.options].map((status) => ({
     href: `${path}${toQueryString({ ...filter, status })}`,
     text: status === undefined ? 'All' : `${status.slice(0, 1).toUpperCase()}${status.slice(1)}`,
@@ -102,4 +102,6 @@ function productsView({ shop, context }: AdminVisit): View {
 }
 
 /** The admin product list, with search, facets and bulk actions. */
-export const productListPages: readonly Page[] = [adminPage.get('/admin/products', productsView)]
+export const productListPages: readonly Page[] = [
+  adminPage('catalog:read').get('/admin/products', productsView),
+]

@@ -290,15 +290,15 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
 
 /** The admin pages that create, edit, delete and restore a product. */
 export const productPages: readonly Page[] = [
-  adminPage.get(newPath, ({ shop }) => newView(shop, { draft: { status: 'draft' } })),
-  adminPage.post(newPath, createProduct),
-  adminPage.get('/admin/products/:handle', ({ shop, context }) => {
+  adminPage('catalog:write').get(newPath, ({ shop }) => newView(shop, { draft: { status: 'draft' } })),
+  adminPage('catalog:write').post(newPath, createProduct),
+  adminPage('catalog:read').get('/admin/products/:handle', ({ shop, context }) => {
     const handle = pathHandle(context)
     const product = findProduct(shop, handle)
     const isSaved = context.req.query('saved') === 'true'
     return product === null ? deletedView(shop, handle) : editView(shop, product, undefined, isSaved)
   }),
-  adminPage.post('/admin/products/:handle', saveProduct),
-  adminPage.post('/admin/products/:handle/delete', deleteProduct),
-  adminPage.post('/admin/products/:handle/back', restoreVersion),
+  adminPage('catalog:write').post('/admin/products/:handle', saveProduct),
+  adminPage('catalog:write').post('/admin/products/:handle/delete', deleteProduct),
+  adminPage('catalog:write').post('/admin/products/:handle/back', restoreVersion),
 ]

@@ -47,13 +47,13 @@ async function preview(visit: AdminVisit, handle: Handle, before: Product | null
   const product: Product = { ...fields, status: 'active', handle, ...stamps }
   const page = catalogPages.find(({ path }) => path === productPath)
   if (page === undefined) throw new Error('the shop has no page for products')
-  return await page.answer(withUnsavedProduct(shop, product), context)
+  return await page.respond(withUnsavedProduct(shop, product), context)
 }
 
 /** The route that renders an unsaved product form as its storefront page. */
 export const previewPages: readonly Page[] = [
   // The form of a new product posts to the placeholder handle `-`.
-  adminPage.post('/admin/products/:handle/preview', (visit) => {
+  adminPage('catalog:write').post('/admin/products/:handle/preview', (visit) => {
     const handle = pathHandle(visit.context)
     const text = visit.shop.node.catalog.productJson(handle)
     return preview(visit, handle, text === null ? null : (JSON.parse(text) as Product))

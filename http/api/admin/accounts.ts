@@ -4,9 +4,9 @@ import { administrator } from '../endpoint.ts'
 
 /** Exports all accounts as JSON Lines: the initial load for an integration that then follows the event feed. */
 export const accountExportRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/accounts/export', {
+  administrator('orders:read').get('/api/admin/accounts/export', {
     summary: 'All accounts as JSON Lines, streamed: `id`, `email`, `name` and `createdAt`',
-    answers: { 200: { 'application/jsonl': z.string() } },
+    responses: { 200: { 'application/jsonl': z.string() } },
     problems: ['no-primary'],
     handler: async ({ shop, context }) => {
       const { users } = shop.node

@@ -48,9 +48,9 @@ export const keyBody = z
   .openapi('KeyWish')
 
 /** Returns the API representation of an API key, without its secret. */
-export function serializeApiKey(keys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
+export function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
   const { name, role: given, ends: end, createdAt, by } = key
-  return { name, role: given, ends: end, createdAt, by, lastUsedOn: keys.lastUsed(key) }
+  return { name, role: given, ends: end, createdAt, by, lastUsedOn: apiKeys.lastUsed(key) }
 }
 
 /** Histories use these names for actors other than API keys. */
@@ -77,38 +77,38 @@ function keyName(context: Context): string {
 
 /** The endpoints that list, create, update and revoke API keys. */
 export const keyRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/keys', {
+  administrator('system').get('/api/admin/keys', {
     summary: 'Keys of people and programs, without the keys themselves',
-    answers: { 200: createListSchema(apiKeySchema) },
-    handler: ({ shop: { responses: answers, apiKeys: keys } }) =>
-      answers.json({ items: keys.list().map((key) => serializeApiKey(keys, key)), next: null }),
+    responses: { 200: createListSchema(apiKeySchema) },
+    handler: ({ shop: { responses, apiKeys } }) =>
+      responses.json({ items: apiKeys.list().map((key) => serializeApiKey(apiKeys, key)), next: null }),
   }),
-  administrator.put('/api/admin/keys/{name}', {
+  administrator('system').put('/api/admin/keys/{name}', {
     summary:
       'Makes a key, and shows it once; or changes role and end of the one with this name, which stays the same',
     headers: keyHeader,
     body: keyBody,
-    answers: { 200: createdApiKeySchema, 201: createdApiKeySchema },
+    responses: { 200: createdApiKeySchema, 201: createdApiKeySchema },
     problems: ['conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop: { responses: answers, apiKeys: keys }, context, staff, body }) => {
+    handler: async ({ shop: { responses, apiKeys }, context, staff, body }) => {
       const name = parseNewKeyName(context.req.param('name'))
       requireSameAsPath('name', name, body.name)
       const until = body.ends === null ? null : new Date(body.ends).toISOString()
       const input = { name, role: body.role, ends: until }
-      const { key, secret, isNew } = await keys.put(input, staff, {
+      const { key, secret, isNew } = await apiKeys.put(input, staff, {
         requestKey: idempotencyKey(context),
       })
       const shown = secret === null ? {} : { key: secret }
-      return answers.json({ ...serializeApiKey(keys, key), ...shown }, isNew ? 201 : 200)
+      return responses.json({ ...serializeApiKey(apiKeys, key), ...shown }, isNew ? 201 : 200)
     },
   }),
-  administrator.delete('/api/admin/keys/{name}', {
+  administrator('system').delete('/api/admin/keys/{name}', {
     summary: 'Revokes a key: the asked node refuses it from now on, all connected ones within a second',
-    answers: { 204: 'Revoked, or not there' },
+    responses: { 204: 'Revoked, or not there' },
     problems: ['no-primary', 'outcome-unknown'],
-    handler: async ({ shop: { responses: answers, apiKeys: keys }, context }) => {
-      await keys.revoke(keyName(context))
-      return answers.empty(204)
+    handler: async ({ shop: { responses, apiKeys }, context }) => {
+      await apiKeys.revoke(keyName(context))
+      return responses.empty(204)
     },
   }),
 ]

@@ -129,14 +129,14 @@ export async function applyBulkChange(
 
 /** The endpoint for bulk product changes. */
 export const bulkRoutes: readonly Endpoint[] = [
-  administrator.post('/api/admin/products/bulk', {
+  administrator('catalog:write').post('/api/admin/products/bulk', {
     summary:
       'Publishes, archives or prices many products, each only as it was at `catalogVersion`; dryRun=true tells what it would do, and that version',
     query: importQuery,
     headers: changeHeaders,
     body: bulkBody,
     bodySizeBytesMax: productSizeBytesMax,
-    answers: { 200: bulkResponse },
+    responses: { 200: bulkResponse },
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query, body }) => {
       const dryRun = query.dryRun === true

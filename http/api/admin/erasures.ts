@@ -35,17 +35,17 @@ export async function erasePerson(shop: AppContext, staff: Staff, email: string)
 
 /** The endpoints that preview and perform an erasure. Operators only. */
 export const erasureRoutes: readonly Endpoint[] = [
-  administrator.post('/api/admin/erasures/preview', {
+  administrator('system').post('/api/admin/erasures/preview', {
     summary: 'What erasing the person with this e-mail address would erase; changes nothing',
     body: erasureBody,
-    answers: { 200: erasureReportSchema },
+    responses: { 200: erasureReportSchema },
     problems: ['conflict', 'no-primary'],
     handler: async ({ shop, body }) => shop.responses.json(await shop.node.erasures.preview(body.email)),
   }),
-  administrator.post('/api/admin/erasures', {
+  administrator('system').post('/api/admin/erasures', {
     summary: 'Erase the account and the personal data of all orders with this e-mail address; safe to repeat',
     body: erasureBody,
-    answers: { 200: erasureReportSchema },
+    responses: { 200: erasureReportSchema },
     problems: ['conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, staff, body }) => shop.responses.json(await erasePerson(shop, staff, body.email)),
   }),

@@ -7,7 +7,6 @@ import { administrator } from '../endpoint.ts'
 import type { EventStream } from '../../common/event-streams.ts'
 import { check } from '../../common/input.ts'
 import { eventsPageDefault, eventsPageMax } from '../../common/limits.ts'
-import { openStream, streamEndpoint } from '../store/events.ts'
 import type { AppContext } from '../../context.ts'
 import {
   eventResponse,
@@ -16,6 +15,7 @@ import {
   feedCursorSchema,
   eventTypeFilter,
 } from './event-serializer.ts'
+import { openStream, streamEndpoint } from '../streams.ts'
 
 const feedQuery = z.object({
   after: feedCursorSchema.default('oldest').openapi({
@@ -123,19 +123,19 @@ class FeedStreamer {
 
 /** The endpoint for the shop's event feed, as JSON pages or as server-sent events. */
 export const feedRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/events', {
+  administrator('orders:read').get('/api/admin/events', {
     summary:
       'The events of orders, accounts and products, each once and in order. With `Accept: text/event-stream` as server-sent events that go on',
     query: feedQuery,
     headers: streamEndpoint.headers,
-    answers: {
+    responses: {
       200: {
         'application/json': z.object({
           items: z.array(eventResponse),
           next: z.string().openapi({ description: 'For `after`, also when `items` is empty' }),
           more: z.boolean().openapi({ description: 'There is more already' }),
         }),
-        ...streamEndpoint.answers[200],
+        ...streamEndpoint.responses[200],
       },
     },
     problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],

@@ -18,20 +18,23 @@ const uploadedImageSchema = z
   })
   .openapi('Picture')
 
-/** The endpoint that uploads a product image. */
+const upload = administrator('catalog:write').post('/api/admin/images', {
+  summary: 'Takes a picture for products. The same picture gets the same address again',
+  body: z.string().openapi({ format: 'binary' }),
+  bodyTypes: imageTypes,
+  isUpload: true,
+  responses: { 201: uploadedImageSchema },
+  problems: ['disk-full', 'no-primary'],
+  handler: async ({ shop, context }) => {
+    await requireBody(context)
+    requireType(context, imageTypes)
+    const added = await shop.uploads.add(async () => await readBytes(context, imageUploadSizeBytesMax))
+    return shop.responses.json(added, 201, { Location: added.src })
+  },
+})
+
+/** The endpoint that uploads a product image, at its current and its former URL. */
 export const imageUploadRoutes: readonly Endpoint[] = [
-  administrator.post('/api/admin/pictures', {
-    summary: 'Takes a picture for products. The same picture gets the same address again',
-    body: z.string().openapi({ format: 'binary' }),
-    bodyTypes: imageTypes,
-    isUpload: true,
-    answers: { 201: uploadedImageSchema },
-    problems: ['disk-full', 'no-primary'],
-    handler: async ({ shop, context }) => {
-      await requireBody(context)
-      requireType(context, imageTypes)
-      const added = await shop.uploads.add(async () => await readBytes(context, imageUploadSizeBytesMax))
-      return shop.responses.json(added, 201, { Location: added.src })
-    },
-  }),
+  upload,
+  { ...upload, path: '/api/admin/pictures', summary: 'Former URL of `POST /api/admin/images`' },
 ]

@@ -6,9 +6,9 @@ import { importResponse, importJobResponse, createListSchema } from '../../commo
 import { bodyChunks, idempotencyKey, requireBody, requireType } from '../../common/input.ts'
 import { importSizeBytesMax } from '../../common/limits.ts'
 import { changeHeaders, exportQuery, importQuery } from '../../common/request-schemas.ts'
-import { eventStreamResponse, streamEndpoint } from '../store/events.ts'
 import { exportCatalog } from '../../import-export/catalog-export.ts'
 import { receiveImport } from '../../import-export/import.ts'
+import { eventStreamResponse, streamEndpoint } from '../streams.ts'
 
 const importTypes = ['text/csv', 'application/jsonl'] as const
 
@@ -20,7 +20,7 @@ function wantsAsync(context: Context): boolean {
 
 /** The endpoints for catalog import, import progress and catalog export. */
 export const importRoutes: readonly Endpoint[] = [
-  administrator.post('/api/admin/import', {
+  administrator('catalog:write').post('/api/admin/import', {
     summary:
       'Imports products: Shopify CSV, or one JSON product a line. A repeat with the same Idempotency-Key goes on where the first stopped',
     query: importQuery,
@@ -33,7 +33,7 @@ export const importRoutes: readonly Endpoint[] = [
     body: z.string(),
     bodyTypes: importTypes,
     isUpload: true,
-    answers: { 200: importResponse, 202: importJobResponse },
+    responses: { 200: importResponse, 202: importJobResponse },
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query }) => {
       await requireBody(context)
@@ -48,19 +48,19 @@ export const importRoutes: readonly Endpoint[] = [
       return shop.responses.json(await shop.imports.get(id), 202, headers)
     },
   }),
-  administrator.get('/api/admin/imports', {
+  administrator('catalog:read').get('/api/admin/imports', {
     summary: 'Imports that run or ran lately, the newest first, without single lines and differences',
-    answers: { 200: createListSchema(importJobResponse) },
+    responses: { 200: createListSchema(importJobResponse) },
     handler: async ({ shop }) => shop.responses.json({ items: await shop.imports.newestFirst(), next: null }),
   }),
-  administrator.get('/api/admin/imports/{id}', {
+  administrator('catalog:read').get('/api/admin/imports/{id}', {
     summary: 'How far an import is; its answer or problem once it is over',
-    answers: { 200: importJobResponse },
+    responses: { 200: importJobResponse },
     problems: ['not-found'],
     handler: async ({ shop, context }) =>
       shop.responses.json(await shop.imports.get(context.req.param('id') ?? '')),
   }),
-  administrator.get('/api/admin/imports/{id}/events', {
+  administrator('catalog:read').get('/api/admin/imports/{id}/events', {
     ...streamEndpoint,
     summary: 'Server-sent events of an import: progress. The first is the import as it is',
     problems: ['not-found', 'overloaded'],
@@ -77,10 +77,10 @@ export const importRoutes: readonly Endpoint[] = [
       })
     },
   }),
-  administrator.get('/api/admin/export', {
+  administrator('catalog:read').get('/api/admin/export', {
     summary: 'The whole catalog, streamed',
     query: exportQuery,
-    answers: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     handler: ({ shop, context, query }) => exportCatalog(shop, context, query.format),
   }),
 ]

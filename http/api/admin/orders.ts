@@ -61,10 +61,10 @@ async function implicitRevision(
 
 /** The admin endpoints for the orders and shopping carts of all users. */
 export const adminOrderRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/orders', {
+  administrator('orders:read').get('/api/admin/orders', {
     summary: 'Orders of all users; local=true: the rows of this node',
     query: adminOrdersQuery,
-    answers: { 200: orderListResponse },
+    responses: { 200: orderListResponse },
     responseHeaders: staleHeader,
     problems: ['no-primary'],
     handler: async ({ shop, query: { local, ...query } }) => {
@@ -76,28 +76,28 @@ export const adminOrderRoutes: readonly Endpoint[] = [
     },
   }),
   // Must precede `/api/admin/orders/{id}`, which would also match.
-  administrator.get('/api/admin/orders/export', {
+  administrator('orders:read').get('/api/admin/orders/export', {
     summary: 'Orders as CSV (a row for each line) or JSON Lines, streamed, newest first',
     query: orderExportQuery,
-    answers: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     responseHeaders: staleHeader,
     problems: ['no-primary'],
     handler: ({ shop, context, query }) => exportOrders(shop, context, query),
   }),
-  administrator.get('/api/admin/orders/{id}', {
+  administrator('orders:read').get('/api/admin/orders/{id}', {
     summary: 'One order, with an ETag that counts its changes',
-    answers: { 200: orderReadResponse },
+    responses: { 200: orderReadResponse },
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
       toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
   }),
-  administrator.patch('/api/admin/orders/{id}', {
+  administrator('orders:write').patch('/api/admin/orders/{id}', {
     summary:
       'An order becomes paid, shipped, cancelled or refunded; a shipped one gets another tracking number',
     headers: orderChangeHeaders,
     body: orderStatusBody,
-    answers: { 200: orderResponse },
+    responses: { 200: orderResponse },
     problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, staff, body }) => {
       const { orders } = shop.node
@@ -121,10 +121,10 @@ export const adminOrderRoutes: readonly Endpoint[] = [
       )
     },
   }),
-  administrator.get('/api/admin/carts/{user}', {
+  administrator('orders:read').get('/api/admin/carts/{user}', {
     summary: 'A cart as its home has it; local=true: as this node has it',
     query: localQuery,
-    answers: { 200: cartResponse },
+    responses: { 200: cartResponse },
     problems: ['not-found', 'no-home'],
     handler: async ({ shop, context, query }) => {
       const user = pathId(context, 'user', parseUserId, 'user')

@@ -4,7 +4,12 @@ import type { ProductChange, ProductOutcome } from '../../../node/shop/catalog/p
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { CommandId, Handle } from '../../../node/util/ids.ts'
 import { parseHandle } from '../../../node/util/ids.ts'
-import { serializeProductList, productAnswer, productList, extractCatalogVersion } from '../store/catalog.ts'
+import {
+  serializeProductList,
+  toProductResponse,
+  productList,
+  extractCatalogVersion,
+} from '../store/catalog.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { productResponse } from '../../common/response-schemas.ts'
@@ -95,7 +100,7 @@ function changedProductResponse(
   const text = catalog.productAt(handle, version) ?? catalog.productJson(handle)
   if (text === null || catalog.version() < version)
     throw new SoukError('outcome-unknown', `changed in version ${version}, which this node can not show`)
-  return productAnswer(shop, context, text)
+  return toProductResponse(shop, context, text)
 }
 
 function productNotFound(cause?: unknown): SoukError {
@@ -108,7 +113,7 @@ const changeEndpoint = {
     'If-None-Match': z.literal('*').optional(),
   }),
   bodySizeBytesMax: productSizeBytesMax,
-  answers: { 200: productResponse },
+  responses: { 200: productResponse },
   problems: [
     'not-found',
     'precondition-failed',
@@ -122,24 +127,24 @@ const changeEndpoint = {
 
 /** The admin endpoints that list, read and change products of any status. */
 export const productRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/products', {
+  administrator('catalog:read').get('/api/admin/products', {
     summary: 'Products of every status',
     query: adminProductsQuery,
-    answers: { 200: productList },
+    responses: { 200: productList },
     handler: ({ shop, query }) =>
       shop.responses.jsonText(serializeProductList(shop.node.catalog, query, query.status)),
   }),
-  administrator.get('/api/admin/products/{handle}', {
+  administrator('catalog:read').get('/api/admin/products/{handle}', {
     summary: 'One product of any status',
-    answers: { 200: productResponse, 304: 'Not changed' },
+    responses: { 200: productResponse, 304: 'Not changed' },
     problems: ['not-found'],
     handler: ({ shop, context }) => {
       const text = shop.node.catalog.productJson(pathHandle(context))
       if (text === null) throw productNotFound()
-      return productAnswer(shop, context, text)
+      return toProductResponse(shop, context, text)
     },
   }),
-  administrator.put('/api/admin/products/{handle}', {
+  administrator('catalog:write').put('/api/admin/products/{handle}', {
     ...changeEndpoint,
     summary: 'Creates or replaces a product',
     body: productBody,
@@ -156,7 +161,7 @@ export const productRoutes: readonly Endpoint[] = [
       return changedProductResponse(request, handle, changed)
     },
   }),
-  administrator.patch('/api/admin/products/{handle}', {
+  administrator('catalog:write').patch('/api/admin/products/{handle}', {
     ...changeEndpoint,
     summary: 'Changes a product (JSON Merge Patch, RFC 7396)',
     body: productPatchBody,
@@ -176,10 +181,10 @@ export const productRoutes: readonly Endpoint[] = [
       return changedProductResponse(request, handle, changed)
     },
   }),
-  administrator.delete('/api/admin/products/{handle}', {
+  administrator('catalog:write').delete('/api/admin/products/{handle}', {
     ...changeEndpoint,
     summary: 'Deletes a product',
-    answers: { 204: 'Deleted' },
+    responses: { 204: 'Deleted' },
     handler: async (request) => {
       const handle = pathHandle(request.context)
       const { outcome } = await run(request, { op: 'delete', handle, ...parsePrecondition(request, handle) })

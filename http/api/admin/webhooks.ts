@@ -121,15 +121,15 @@ const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
 
 /** The endpoints that manage, test and replay webhooks. */
 export const webhookRoutes: readonly Endpoint[] = [
-  administrator.get('/api/admin/webhooks', {
+  administrator('system').get('/api/admin/webhooks', {
     summary: 'Programs elsewhere that the shop tells what happens, and how far each is',
-    answers: { 200: z.object({ items: z.array(webhookResponseSchema) }) },
+    responses: { 200: z.object({ items: z.array(webhookResponseSchema) }) },
     handler: async ({ shop }) =>
       shop.responses.json({ items: (await shop.node.webhooks.list()).map(serializeWebhook) }),
   }),
-  administrator.get('/api/admin/webhooks/{name}', {
+  administrator('system').get('/api/admin/webhooks/{name}', {
     summary: 'One of them, with its last deliveries and their answers',
-    answers: { 200: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }) },
+    responses: { 200: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }) },
     problems: ['not-found'],
     handler: async ({ shop, context }) => {
       const found = await shop.node.webhooks.find(webhookName(context))
@@ -140,11 +140,11 @@ export const webhookRoutes: readonly Endpoint[] = [
       })
     },
   }),
-  administrator.put('/api/admin/webhooks/{name}', {
+  administrator('system').put('/api/admin/webhooks/{name}', {
     summary:
       'Makes a webhook, which hears of everything from now on, or changes one. Its name has small letters, digits and dashes',
     body: webhookBody,
-    answers: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
+    responses: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
     problems: ['not-found', ...writeProblems],
     handler: async ({ shop, context, body }) => {
       const { url, events, enabled } = body
@@ -160,35 +160,35 @@ export const webhookRoutes: readonly Endpoint[] = [
         : shop.responses.json({ ...document, secret }, 201)
     },
   }),
-  administrator.delete('/api/admin/webhooks/{name}', {
+  administrator('system').delete('/api/admin/webhooks/{name}', {
     summary: 'Deletes a webhook, also when it is not there',
-    answers: { 204: 'Deleted' },
+    responses: { 204: 'Deleted' },
     problems: writeProblems,
     handler: async ({ shop, context }) => {
       await shop.node.webhooks.delete(webhookName(context))
       return shop.responses.empty(204)
     },
   }),
-  administrator.post('/api/admin/webhooks/{name}/secret', {
+  administrator('system').post('/api/admin/webhooks/{name}/secret', {
     summary: 'Makes another secret. For a day the old one signs, too',
-    answers: { 200: secretResponseSchema },
+    responses: { 200: secretResponseSchema },
     problems: ['not-found', ...writeProblems],
     handler: async ({ shop, context }) =>
       shop.responses.json({ secret: await shop.node.webhooks.rotateSecret(webhookName(context)) }),
   }),
-  administrator.post('/api/admin/webhooks/{name}/replay', {
+  administrator('system').post('/api/admin/webhooks/{name}/replay', {
     summary: 'Sends everything after an event once more, under the same ids',
     body: replayBody,
-    answers: { 204: 'It begins' },
+    responses: { 204: 'It begins' },
     problems: ['not-found', 'too-old', 'other-timeline', ...writeProblems],
     handler: async ({ shop, context, body: { after } }) => {
       await shop.node.webhooks.replay(webhookName(context), parseFeedCursor(after))
       return shop.responses.empty(204)
     },
   }),
-  administrator.post('/api/admin/webhooks/{name}/test', {
+  administrator('system').post('/api/admin/webhooks/{name}/test', {
     summary: 'Sends an event `webhook.test` from this node, and waits up to 15 seconds for the answer',
-    answers: { 200: deliveryResponseSchema },
+    responses: { 200: deliveryResponseSchema },
     problems: ['not-found'],
     handler: async ({ shop, context }) =>
       shop.responses.json(serializeDelivery(await shop.node.webhooks.test(webhookName(context)))),

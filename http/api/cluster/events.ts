@@ -4,7 +4,7 @@ import { anybody } from '../endpoint.ts'
 import { clusterEventsResponse } from './response-schemas.ts'
 import type { ServerSentEvent } from '../../common/event-streams.ts'
 import { parseTimestamp, clusterEventsQuery } from '../../common/request-schemas.ts'
-import { openStream, streamEndpoint } from '../store/events.ts'
+import { openStream, streamEndpoint } from '../streams.ts'
 
 /** Uses the timestamp as the event id, so that a client can resume the stream at any node. */
 function toServerSentEvent(event: ClusterEvent): ServerSentEvent {
@@ -17,7 +17,7 @@ export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
     'Recent cluster events with their causes, the newest last. With `Accept: text/event-stream` as server-sent events that go on',
   query: clusterEventsQuery,
   headers: streamEndpoint.headers,
-  answers: { 200: { 'application/json': clusterEventsResponse, ...streamEndpoint.answers[200] } },
+  responses: { 200: { 'application/json': clusterEventsResponse, ...streamEndpoint.responses[200] } },
   problems: ['overloaded', 'too-many-requests'],
   handler: ({ shop, context, query: { after, limit } }) => {
     const { clusterEvents: events } = shop.node

@@ -27,13 +27,13 @@ const memberChangeSpec = {
 export const clusterRoutes: readonly Endpoint[] = [
   anybody.get('/api/cluster', {
     summary: 'The cluster as this node sees it',
-    answers: { 200: clusterResponse },
+    responses: { 200: clusterResponse },
     handler: ({ shop }) => shop.responses.json(shop.node.cluster.view()),
   }),
-  administrator.get('/api/admin/backup', {
+  administrator('system').get('/api/admin/backup', {
     summary:
       'The whole shop as one file, streamed: catalog, pictures, orders, accounts and carts. `souk restore` begins a shop with it',
-    answers: { 200: { 'application/octet-stream': z.string() } },
+    responses: { 200: { 'application/octet-stream': z.string() } },
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, context }) =>
       shop.responses.download(context, 'shop.backup', await shop.node.backups.take(), {
@@ -43,23 +43,23 @@ export const clusterRoutes: readonly Endpoint[] = [
   clusterEvents,
   anybody.get('/api/cluster/history', {
     summary: 'How all members fared in the last hour, as this node heard it',
-    answers: { 200: clusterHistoryResponse },
+    responses: { 200: clusterHistoryResponse },
     handler: ({ shop }) => shop.responses.json(shop.node.history.read()),
   }),
-  administrator.post('/api/admin/cluster/primary', {
+  administrator('system').post('/api/admin/cluster/primary', {
     summary: 'Hands the lease over, to the node named or the best one',
     body: primaryTransferBody,
     isBodyOptional: true,
-    answers: { 200: primaryTransferResponse },
+    responses: { 200: primaryTransferResponse },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, body }) =>
       shop.responses.json(await shop.node.cluster.handOver(body.node ?? null)),
   }),
-  administrator.patch('/api/admin/cluster/members/{node}', {
+  administrator('system').patch('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary: 'Changes a member',
     body: memberBody,
-    answers: { 200: memberResponse },
+    responses: { 200: memberResponse },
     handler: async ({ shop, context, query, body }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
       const patch = omitUndefined(body)
@@ -73,21 +73,21 @@ export const clusterRoutes: readonly Endpoint[] = [
       )
     },
   }),
-  administrator.put('/api/admin/cluster/members/{node}/log-level', {
+  administrator('system').put('/api/admin/cluster/members/{node}/log-level', {
     summary: 'Changes the log level of a member, until it ends or reads its files again',
     body: logLevelBody,
-    answers: { 200: logLevelBody },
+    responses: { 200: logLevelBody },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body: { level } }) => {
       await shop.node.cluster.setLogLevel(pathId(context, 'node', parseNodeName, 'member'), level)
       return shop.responses.json({ level })
     },
   }),
-  administrator.delete('/api/admin/cluster/members/{node}', {
+  administrator('system').delete('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary:
       'Removes a member for good. While other members still copy its data, the answer is `conflict` with `awaitedBy`',
-    answers: { 204: 'Removed' },
+    responses: { 204: 'Removed' },
     handler: async ({ shop, context, query }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
       await shop.node.cluster.removeMember(node, query.confirm !== undefined, query.confirm === 'data-loss')

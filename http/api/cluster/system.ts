@@ -38,13 +38,13 @@ function collectHttpMetrics({
 export const systemRoutes: readonly Endpoint[] = [
   anybody.get('/healthz', {
     summary: 'The process answers',
-    answers: { 200: z.object({ status: z.literal('ok') }) },
+    responses: { 200: z.object({ status: z.literal('ok') }) },
     handler: ({ shop }) => shop.responses.json({ status: 'ok' }),
   }),
   anybody.get('/readyz', {
     summary: 'A balancer may send requests to this node: it is a member, up to date, and not being stopped',
     query: readyQuery,
-    answers: { 200: z.object({ status: z.literal('ready') }) },
+    responses: { 200: z.object({ status: z.literal('ready') }) },
     problems: ['no-primary'],
     handler: ({ shop, query }) => {
       const { ready, reason } = shop.node.cluster.ready()
@@ -58,21 +58,21 @@ export const systemRoutes: readonly Endpoint[] = [
   }),
   anybody.get('/metrics', {
     summary: 'Metrics in the Prometheus text format',
-    answers: { 200: { 'text/plain': z.string() } },
+    responses: { 200: { 'text/plain': z.string() } },
     handler: async ({ shop }) => {
       const { text, contentType } = await shop.metrics.text(collectHttpMetrics(shop))
       return shop.responses.raw(text, 200, { 'Content-Type': contentType, 'Cache-Control': 'no-store' })
     },
   }),
-  administrator.get('/api/admin/log-level', {
+  administrator('system').get('/api/admin/log-level', {
     summary: 'The log level of this node',
-    answers: { 200: logLevelBody },
+    responses: { 200: logLevelBody },
     handler: ({ shop }) => shop.responses.json({ level: shop.logger.level }),
   }),
-  administrator.put('/api/admin/log-level', {
+  administrator('system').put('/api/admin/log-level', {
     summary: 'Changes the log level of this node, until it ends or reads its files again',
     body: logLevelBody,
-    answers: { 200: logLevelBody },
+    responses: { 200: logLevelBody },
     handler: ({ shop, body: { level } }) => {
       shop.logger.level = level
       return shop.responses.json({ level })
@@ -80,7 +80,7 @@ export const systemRoutes: readonly Endpoint[] = [
   }),
   anybody.get('/openapi.json', {
     summary: 'This document',
-    answers: { 200: z.looseObject({ openapi: z.string() }) },
+    responses: { 200: z.looseObject({ openapi: z.string() }) },
     handler: ({ shop }) => shop.responses.json(openApiDocument(shop)),
   }),
 ]

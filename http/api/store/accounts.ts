@@ -9,11 +9,10 @@ import { isGuest } from '../../../node/util/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { anybody, shopper } from '../endpoint.ts'
 import type { Shopper } from '../../security/auth.ts'
-import { getIncoming } from '../../security/client-ip.ts'
 import { withHomeHeader } from '../../security/home-header.ts'
 import type { SessionClaims } from '../../security/tokens.ts'
 import { currentSessionResponse, sessionResponse } from '../../common/response-schemas.ts'
-import { computeCommandId, idempotencyKey } from '../../common/input.ts'
+import { computeCommandId, idempotencyKey, getIncoming } from '../../common/input.ts'
 import {
   accountBody,
   deleteAccountBody,
@@ -184,14 +183,14 @@ const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome
 export const accountRoutes: readonly Endpoint[] = [
   anybody.post('/api/guests', {
     summary: 'A new guest with a session',
-    answers: { 201: sessionResponse },
+    responses: { 201: sessionResponse },
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: async ({ shop, context }) => sessionAnswer(shop, context, 201, await createGuest(shop, context)),
   }),
   anybody.post('/api/accounts', {
     summary: 'A new account with a session; the cart of a guest is merged, and the guest’s token ends',
     body: accountBody,
-    answers: { 201: sessionResponse },
+    responses: { 201: sessionResponse },
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
       sessionAnswer(shop, context, 201, await register(shop, context, body, idempotencyKey(context))),
@@ -199,7 +198,7 @@ export const accountRoutes: readonly Endpoint[] = [
   anybody.post('/api/session', {
     summary: 'Log on; the cart of a guest is merged, and the guest’s token ends',
     body: loginBody,
-    answers: { 200: sessionResponse },
+    responses: { 200: sessionResponse },
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
       sessionAnswer(shop, context, 200, await logIn(shop, context, body)),
@@ -209,7 +208,7 @@ export const accountRoutes: readonly Endpoint[] = [
       'For a shopper who forgot the password: the feed tells `account.password-forgotten` with a link to mail. The answer doesn’t say whether there is such an account',
     headers: keyHeader,
     body: resetRequestBody,
-    answers: { 204: 'If there is such an account, and it didn’t ask too often, the feed tells it' },
+    responses: { 204: 'If there is such an account, and it didn’t ask too often, the feed tells it' },
     problems: ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) => {
       await requestPasswordReset(shop, context, body, idempotencyKey(context))
@@ -219,14 +218,14 @@ export const accountRoutes: readonly Endpoint[] = [
   anybody.post('/api/password-resets/finish', {
     summary: 'A new password, with the `token` of the mailed link; all sessions end, the answer is a new one',
     body: resetBody,
-    answers: { 200: sessionResponse },
+    responses: { 200: sessionResponse },
     problems: ['forbidden', 'unauthorized', ...accountProblems],
     handler: async ({ shop, context, body }) =>
       sessionAnswer(shop, context, 200, await resetPassword(shop, context, body)),
   }),
   shopper.get('/api/session', {
     summary: 'The session: user, home, server set',
-    answers: { 200: currentSessionResponse },
+    responses: { 200: currentSessionResponse },
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
       const { user, assignment } = await shop.node.users.describe(claims.user)
@@ -236,7 +235,7 @@ export const accountRoutes: readonly Endpoint[] = [
   shopper.delete('/api/session', {
     summary: 'Log off: the token, or all of the user, is refused everywhere from now on',
     query: logoutQuery,
-    answers: { 204: 'Logged off' },
+    responses: { 204: 'Logged off' },
     problems: ['no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, query, session: { claims } }) => {
       if (query.everywhere === true) await logOutEverywhere(shop, claims)
@@ -247,7 +246,7 @@ export const accountRoutes: readonly Endpoint[] = [
   shopper.put('/api/account/password', {
     summary: 'Another password; all other sessions of the account end, the answer is a new one',
     body: passwordBody,
-    answers: { 200: currentSessionResponse },
+    responses: { 200: currentSessionResponse },
     problems: accountProblems,
     handler: async ({ shop, context, body, session }) => {
       const fresh = await changePassword(shop, context, session.claims.user, body)
@@ -264,7 +263,7 @@ export const accountRoutes: readonly Endpoint[] = [
     summary:
       'Erase the account with its personal data; its orders stay, and lose contact, note and shipment once they are closed',
     body: deleteAccountBody,
-    answers: { 204: 'Erased' },
+    responses: { 204: 'Erased' },
     problems: accountProblems,
     handler: async ({ shop, context, body, user }) => {
       await deleteAccount(shop, context, user, body)

@@ -20,14 +20,14 @@ function parseAddressId(raw: string | undefined): string {
 export const addressRoutes: readonly Endpoint[] = [
   shopper.get('/api/account/addresses', {
     summary: 'The address book of the account; empty for a guest',
-    answers: { 200: addressListResponse },
+    responses: { 200: addressListResponse },
     problems: ['no-primary'],
     handler: async ({ shop, user }) => shop.responses.json({ items: await shop.node.addresses.list(user) }),
   }),
   shopper.put('/api/account/addresses/{id}', {
     summary: 'Saves an address under an id that the client chooses; an account has up to 20',
     body: addressBody,
-    answers: { 200: addressResponse },
+    responses: { 200: addressResponse },
     problems: ['not-found', 'conflict', ...writeProblems],
     handler: async ({ shop, context, user, body }) => {
       const address = { ...omitUndefined(body), id: parseAddressId(context.req.param('id')) }
@@ -38,7 +38,7 @@ export const addressRoutes: readonly Endpoint[] = [
   }),
   shopper.delete('/api/account/addresses/{id}', {
     summary: 'Deletes an address, also when it is not there',
-    answers: { 204: 'Deleted' },
+    responses: { 204: 'Deleted' },
     problems: writeProblems,
     handler: async ({ shop, context, user }) => {
       await shop.node.addresses.delete(user, parseAddressId(context.req.param('id')))

@@ -52,7 +52,7 @@ async function respondToChange({ shop, context, user }: CartRequest, change: Car
 
 const changeEndpoint = {
   headers: keyHeader,
-  answers: { 200: cartResponse },
+  responses: { 200: cartResponse },
   problems: ['no-home', 'outcome-unknown', 'key-reused', 'overloaded', 'disk-full'],
 } as const
 const addEndpoint = {
@@ -64,7 +64,7 @@ const addEndpoint = {
 export const cartRoutes: readonly Endpoint[] = [
   shopper.get('/api/cart', {
     summary: 'The cart',
-    answers: { 200: cartResponse },
+    responses: { 200: cartResponse },
     problems: ['no-home'],
     handler: async ({ shop, user }) =>
       shop.responses.json(serializeCart(await shop.node.carts.view(user), shop.node.catalog.currency())),

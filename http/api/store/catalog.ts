@@ -14,11 +14,12 @@ import {
   productResponse,
 } from '../../common/response-schemas.ts'
 import { nearestSchema, suggestionsSchema } from './catalog-schemas.ts'
-import { readHeader, pathHandle } from '../../common/input.ts'
+import { pathHandle } from '../../common/input.ts'
 import { productsQuery, suggestionsQuery } from '../../common/request-schemas.ts'
 import { serializeProduct } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
-import { suggest } from '../../storefront/catalog/suggestions.ts'
+import { suggest } from './suggestions.ts'
+import { isUnchanged } from '../../common/versions.ts'
 
 /** Response schema of a page of products. */
 export const productList = createListSchema(productResponse, {
@@ -75,14 +76,8 @@ export function isActive(productText: string): boolean {
   return (JSON.parse(productText) as { status: string }).status === 'active'
 }
 
-/** Returns whether If-None-Match matches `etag`, by weak comparison (RFC 9110, section 13.1.2). */
-export function isUnchanged(context: Context, etag: string): boolean {
-  const tags = readHeader(context, 'if-none-match')?.split(',') ?? []
-  return tags.some((tag) => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === etag)
-}
-
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */
-export function productAnswer(shop: AppContext, context: Context, text: string): Response {
+export function toProductResponse(shop: AppContext, context: Context, text: string): Response {
   const headers = { ETag: `"${extractCatalogVersion(text)}"`, ...revalidate }
   if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
   return shop.responses.jsonText(serializeProduct(text, shop.node.catalog.currency()), 200, headers)
@@ -100,7 +95,7 @@ export const catalogRoutes: readonly Endpoint[] = [
   anybody.get('/api/products', {
     summary: 'Active products: search, filter, sort',
     query: productsQuery,
-    answers: { 200: productList },
+    responses: { 200: productList },
     handler: ({ shop, query }) =>
       shop.responses.jsonText(serializeProductList(shop.node.catalog, query, 'active'), 200, {
         ...revalidate,
@@ -108,20 +103,20 @@ export const catalogRoutes: readonly Endpoint[] = [
   }),
   anybody.get('/api/products/{handle}', {
     summary: 'One active product',
-    answers: { 200: productResponse, 304: 'Not changed since the ETag in If-None-Match' },
+    responses: { 200: productResponse, 304: 'Not changed since the ETag in If-None-Match' },
     problems: ['not-found'],
-    handler: ({ shop, context }) => productAnswer(shop, context, activeProduct(shop, context)),
+    handler: ({ shop, context }) => toProductResponse(shop, context, activeProduct(shop, context)),
   }),
   anybody.get('/api/suggestions', {
     summary: 'A few products and categories that match while a shopper types',
     query: suggestionsQuery,
-    answers: { 200: suggestionsSchema },
+    responses: { 200: suggestionsSchema },
     handler: ({ shop, query }) =>
       shop.responses.json(suggest(shop.node.catalog, query.q), 200, { ...revalidate }),
   }),
   anybody.get('/api/categories', {
     summary: 'Categories of active products, with their counts',
-    answers: { 200: categoriesResponse },
+    responses: { 200: categoriesResponse },
     handler: ({ shop }) =>
       shop.responses.json({ items: shop.node.catalog.categories() }, 200, { ...revalidate }),
   }),

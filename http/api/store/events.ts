@@ -1,78 +1,9 @@
-/** Helpers for server-sent event streams, and the shopper's stream of cart and order events. */
-import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import { isGuest } from '../../../node/util/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
-import { getIncoming } from '../../security/client-ip.ts'
-import type { Channel, EventStream, ServerSentEvent, StreamClient } from '../../common/event-streams.ts'
-import type { AppContext } from '../../context.ts'
+import type { ServerSentEvent } from '../../common/event-streams.ts'
 import { serializeCart, serializeOrderForShopper } from '../../common/serializers.ts'
-
-/** The part of an endpoint definition that all event streams share. */
-export const streamEndpoint = {
-  headers: z.object({ 'Last-Event-ID': z.string().optional() }),
-  answers: { 200: { 'text/event-stream': z.string() } },
-} as const
-
-/**
- * Opens an event stream that starts with the frames `first`. `listen` attaches the source and returns its unsubscribe
- * function.
- */
-export function openStream(
-  shop: AppContext,
-  context: Context,
-  listener: Omit<StreamClient, 'address'>,
-  first: readonly ServerSentEvent[],
-  listen: (stream: EventStream) => () => void,
-): Response {
-  const headers = {
-    'Content-Type': 'text/event-stream',
-    'Cache-Control': 'no-store',
-    'X-Accel-Buffering': 'no',
-  }
-  // A HEAD response has no body, so its stream would never be closed.
-  if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
-  const address = shop.clientIps.resolve(getIncoming(context))
-  const isGood = listener.kind === 'administrator' ? shop.auth.createKeyCheck(context) : listener.isGood
-  const stream = shop.streams.open({ ...listener, isGood, address }, () => end())
-  const end = listen(stream)
-  for (const frame of first) stream.send(frame)
-  if (first.length === 0) stream.sendKeepAlive()
-  return shop.responses.raw(stream.body, 200, headers)
-}
-
-type Source = Omit<StreamClient, 'address'> & {
-  readonly subscribe: (channel: Channel) => () => void
-  readonly snapshot: () => Promise<Omit<ServerSentEvent, 'id'>[]>
-}
-
-/** Opens an event stream that starts with the events missed since Last-Event-ID, or else with a snapshot. */
-export async function eventStreamResponse(
-  shop: AppContext,
-  context: Context,
-  source: Source,
-): Promise<Response> {
-  const { channels } = shop
-  const { subject, subscribe, snapshot } = source
-  const channel = channels.get(subject, subscribe)
-  // Read the id before the snapshot, so that a concurrent event is duplicated and not lost.
-  const id = channel.newest
-  const now = await snapshot()
-  const missed = channel.since(context.req.header('last-event-id') ?? '')
-  const first = missed ?? [
-    ...now.map((frame) => ({ ...frame, id })),
-    ...(channel.since(id) ?? channel.buffered),
-  ]
-  return openStream(shop, context, source, first, (stream) => {
-    channel.add(stream)
-    channels.touch(subject)
-    return () => {
-      channel.remove(stream)
-      channels.touch(subject)
-    }
-  })
-}
+import { streamEndpoint, eventStreamResponse } from '../streams.ts'
 
 function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
   return { event, data: JSON.stringify(data) }

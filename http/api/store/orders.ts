@@ -6,14 +6,13 @@ import { SoukError } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { shopper, shopperOrAdministrator } from '../endpoint.ts'
-import { getIncoming } from '../../security/client-ip.ts'
 import {
   orderResponse,
   orderReadResponse,
   orderListResponse,
   staleHeader,
 } from '../../common/response-schemas.ts'
-import { idempotencyKey, invalidRequest, pathOrder } from '../../common/input.ts'
+import { idempotencyKey, invalidRequest, pathOrder, getIncoming } from '../../common/input.ts'
 import { keyHeader, orderBody, ordersQuery } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import {
@@ -104,7 +103,7 @@ export const orderRoutes: readonly Endpoint[] = [
     summary: 'Orders the cart, once for each Idempotency-Key',
     headers: keyHeader.required(),
     body: orderBody,
-    answers: { 201: orderResponse, 202: orderResponse },
+    responses: { 201: orderResponse, 202: orderResponse },
     problems: [
       'no-home',
       'no-primary',
@@ -138,7 +137,7 @@ export const orderRoutes: readonly Endpoint[] = [
   shopper.get('/api/orders', {
     summary: 'Orders of the user, newest first',
     query: ordersQuery,
-    answers: { 200: orderListResponse },
+    responses: { 200: orderListResponse },
     responseHeaders: staleHeader,
     problems: ['no-primary', 'no-home'],
     handler: async ({ shop, user, query }) =>
@@ -148,9 +147,9 @@ export const orderRoutes: readonly Endpoint[] = [
         serializeOrderForShopper,
       ),
   }),
-  shopperOrAdministrator.get('/api/orders/{id}', {
+  shopperOrAdministrator('orders:read').get('/api/orders/{id}', {
     summary: 'One order of the user; any for the administrator',
-    answers: { 200: orderReadResponse },
+    responses: { 200: orderReadResponse },
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user }) =>
@@ -162,7 +161,7 @@ export const orderRoutes: readonly Endpoint[] = [
   }),
   shopper.post('/api/orders/{id}/cancel', {
     summary: 'Cancels an order that is not shipped',
-    answers: { 200: orderResponse },
+    responses: { 200: orderResponse },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, user }) =>
       shop.responses.json(

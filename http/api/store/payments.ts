@@ -19,7 +19,7 @@ const paymentResponseSchema = visibleOrderSchema
 export const paymentRoutes: readonly Endpoint[] = [
   anybody.get('/api/payments/{reference}', {
     summary: 'The payment behind the reference in the address of the payment page',
-    answers: { 200: paymentResponseSchema },
+    responses: { 200: paymentResponseSchema },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => {
       const { payments, node } = shop

@@ -11,42 +11,42 @@ import type { Html, View } from '../../ui/layout.ts'
 import type { Page, Visit } from '../../ui/pages.ts'
 import { readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { alert } from '../../ui/components.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { addressFields, addressHtml, validateAddress, addressToFormValues } from './address.ts'
 
 const addressBookPath = '/account/addresses'
 
 /** Renders the saved addresses with edit, delete and add controls. */
-export function addressList(words: Words, saved: readonly SavedAddress[]): Html {
+export function addressList(i18n: I18n, saved: readonly SavedAddress[]): Html {
   return html`<ul class="addresses">
       ${saved.map(
         ({ id, ...address }) =>
           html`<li>
-            ${addressHtml(words, address)}
+            ${addressHtml(i18n, address)}
             <div class="toolbar">
-              <a href="${addressBookPath}/${id}">${words.say('address.edit')}</a>
+              <a href="${addressBookPath}/${id}">${i18n.t('address.edit')}</a>
               <form method="post" action="${addressBookPath}/${id}/delete">
-                <button class="link">${words.say('address.delete')}</button>
+                <button class="link">${i18n.t('address.delete')}</button>
               </form>
             </div>
           </li>`,
       )}
     </ul>
-    <p><a role="button" class="secondary" href="${addressBookPath}/new">${words.say('address.add')}</a></p>`
+    <p><a role="button" class="secondary" href="${addressBookPath}/new">${i18n.t('address.add')}</a></p>`
 }
 
 type AddressForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string }
 
-function addressView(words: Words, id: string, { typed, errors = {}, message }: AddressForm): View {
-  const title = words.say('address.title')
+function addressView(i18n: I18n, id: string, { typed, errors = {}, message }: AddressForm): View {
+  const title = i18n.t('address.title')
   const body = html`<article class="narrow">
     <h1>${title}</h1>
     ${alert(message ?? null)}
     <form method="post" action="${addressBookPath}/${id}" novalidate>
-      ${addressFields(words, { typed, errors, optional: words.say('address.optional') })}
-      <button>${words.say('address.save')}</button>
+      ${addressFields(i18n, { typed, errors, optional: i18n.t('address.optional') })}
+      <button>${i18n.t('address.save')}</button>
     </form>
-    <p><a href="/account">${words.say('address.back')}</a></p>
+    <p><a href="/account">${i18n.t('address.back')}</a></p>
   </article>`
   return { title, body }
 }
@@ -79,17 +79,17 @@ function requireAccount(run: (visit: Visit, shopper: Shopper) => Promise<View | 
 }
 
 async function saveAddress({ shop, context }: Visit, { claims }: Shopper): Promise<View | Response> {
-  const { words } = shop
+  const { i18n } = shop
   const id = context.req.param('address') ?? ''
   const typed = await readForm(context)
-  const { address, errors } = validateAddress(words, typed)
-  if (hasErrors(errors)) return { ...addressView(words, id, { typed, errors }), status: 422 }
+  const { address, errors } = validateAddress(i18n, typed)
+  if (hasErrors(errors)) return { ...addressView(i18n, id, { typed, errors }), status: 422 }
   try {
     await shop.node.addresses.save(claims.user, { ...address, id })
     return seeOther(shop, '/account')
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'conflict') throw error
-    return { ...addressView(words, id, { typed, message: words.say('address.many') }), status: 409 }
+    return { ...addressView(i18n, id, { typed, message: i18n.t('address.many') }), status: 409 }
   }
 }
 
@@ -99,7 +99,7 @@ export const addressPages: readonly Page[] = [
     `${addressBookPath}/new`,
     requireAccount(async (visit, shopper) =>
       // The id is generated with the form, so submitting it twice adds only one address.
-      addressView(visit.shop.words, randomUUID(), {
+      addressView(visit.shop.i18n, randomUUID(), {
         typed: addressToFormValues(await loadOrderAddress(visit, shopper)),
       }),
     ),
@@ -108,7 +108,7 @@ export const addressPages: readonly Page[] = [
     `${addressBookPath}/:address`,
     requireAccount(async (visit, shopper) => {
       const typed = addressToFormValues(await loadSavedAddress(visit, shopper))
-      return addressView(visit.shop.words, visit.context.req.param('address') ?? '', { typed })
+      return addressView(visit.shop.i18n, visit.context.req.param('address') ?? '', { typed })
     }),
   ),
   visitors.post(`${addressBookPath}/:address`, requireAccount(saveAddress)),

@@ -5,7 +5,7 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { field } from '../../ui/fields.ts'
 import type { Errors, FormState, FormValues } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import {
   countryName,
   countryOptions,
@@ -31,23 +31,23 @@ const fieldNames = Object.keys(maxLengths) as FieldName[]
 /** Deliberately loose: accepts digits with the separators that are common in any country. */
 const phonePattern = /^\+?[\d\s()/.-]{5,}$/
 
-function validateField(words: Words, name: FieldName, text: string, country: string): string | null {
+function validateField(i18n: I18n, name: FieldName, text: string, country: string): string | null {
   const isRequired = name === 'postalCode' ? hasPostalCode(country) : name !== 'region' && name !== 'phone'
-  if (text === '') return isRequired ? words.say(`address.${name}Missing`) : null
-  if (text.length > maxLengths[name]) return words.say('address.tooLong', { length: maxLengths[name] })
-  if (name === 'country' && !isCountry(text)) return words.say('address.countryMissing')
-  if (name === 'phone' && !phonePattern.test(text)) return words.say('address.phoneWrong')
+  if (text === '') return isRequired ? i18n.t(`address.${name}Missing`) : null
+  if (text.length > maxLengths[name]) return i18n.t('address.tooLong', { length: maxLengths[name] })
+  if (name === 'country' && !isCountry(text)) return i18n.t('address.countryMissing')
+  if (name === 'phone' && !phonePattern.test(text)) return i18n.t('address.phoneWrong')
   return null
 }
 
 /** Validates the submitted address fields. `errors` is empty when the address is valid. */
-export function validateAddress(words: Words, typed: FormValues): { address: Address; errors: Errors } {
+export function validateAddress(i18n: I18n, typed: FormValues): { address: Address; errors: Errors } {
   const texts = Object.fromEntries(fieldNames.map((name) => [name, (typed[name] ?? '').trim()])) as Record<
     FieldName,
     string
   >
   const found = fieldNames.flatMap((name) => {
-    const error = validateField(words, name, texts[name], texts.country)
+    const error = validateField(i18n, name, texts[name], texts.country)
     return error === null ? [] : [[name, error] as const]
   })
   const given = Object.entries(texts).filter(([, text]) => text !== '')
@@ -60,7 +60,7 @@ export function addressToFormValues(address: Address): FormValues {
 }
 
 /** Renders the input fields of an address, with their values and errors. */
-export function addressFields(words: Words, filled: FormState): Html {
+export function addressFields(i18n: I18n, filled: FormState): Html {
   const { typed } = filled
   const text = (
     name: FieldName,
@@ -69,17 +69,17 @@ export function addressFields(words: Words, filled: FormState): Html {
   ): Html =>
     field(filled, {
       name,
-      label: words.say(`address.${name}`),
+      label: i18n.t(`address.${name}`),
       autocomplete,
       lengthMax: maxLengths[name],
       ...more,
     })
   const country = field(filled, {
     name: 'country',
-    label: words.say('address.country'),
+    label: i18n.t('address.country'),
     autocomplete: 'country',
     lengthMax: maxLengths.country,
-    options: countryOptions(words, typed['country'] ?? defaultCountry(words)),
+    options: countryOptions(i18n, typed['country'] ?? defaultCountry(i18n)),
   })
   return html`<div class="fields address">
     ${country} ${text('name', 'name')} ${text('address', 'street-address', { rows: 2 })}
@@ -89,9 +89,9 @@ export function addressFields(words: Words, filled: FormState): Html {
 }
 
 /** Formats an address as the lines of a shipping label, in the order that its country uses. */
-export function addressLines(words: Words, given: Address): string[] {
+export function addressLines(i18n: I18n, given: Address): string[] {
   const { name, address, postalCode, city, region, country } = given
-  const isLocal = country === defaultCountry(words)
+  const isLocal = country === defaultCountry(i18n)
   const localityParts = isCityFirst(country ?? '')
     ? [[city, region].filter(Boolean).join(', '), postalCode]
     : [postalCode, city, region]
@@ -99,12 +99,12 @@ export function addressLines(words: Words, given: Address): string[] {
     name,
     ...(address ?? '').split('\n'),
     localityParts.filter(Boolean).join(' '),
-    country === undefined || isLocal ? undefined : countryName(words, country),
+    country === undefined || isLocal ? undefined : countryName(i18n, country),
   ]
   return lines.flatMap((line) => (line === undefined || line.trim() === '' ? [] : [line.trim()]))
 }
 
 /** Renders an address as an `<address>` element. */
-export function addressHtml(words: Words, address: Address): Html {
-  return html`<address>${addressLines(words, address).map((line) => html`${line}<br />`)}</address>`
+export function addressHtml(i18n: I18n, address: Address): Html {
+  return html`<address>${addressLines(i18n, address).map((line) => html`${line}<br />`)}</address>`
 }

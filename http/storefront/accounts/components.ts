@@ -6,7 +6,7 @@ import { field } from '../../ui/fields.ts'
 import type { Errors, FormState } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { bestEffort } from './prefill.ts'
 
 const passwordLengthMin = 8
@@ -16,7 +16,7 @@ type PasswordField = { readonly name: string; readonly label: string; readonly i
 
 /** Renders a password input. With `isNew`, it adds the length hint and the `new-password` autocomplete token. */
 export function passwordField(
-  words: Words,
+  i18n: I18n,
   filled: FormState,
   { name, label, isNew = false }: PasswordField,
 ): Html {
@@ -26,20 +26,20 @@ export function passwordField(
     type: 'password',
     autocomplete: isNew ? 'new-password' : 'current-password',
     lengthMax: passwordLengthMax,
-    ...(isNew ? { hint: words.say('entry.passwordHint', { length: passwordLengthMin }) } : {}),
+    ...(isNew ? { hint: i18n.t('entry.passwordHint', { length: passwordLengthMin }) } : {}),
   })
 }
 
 /** Returns the validation message for a new password, or null if it is valid. */
-export function passwordError(words: Words, password = ''): string | null {
+export function passwordError(i18n: I18n, password = ''): string | null {
   if (accountBody.shape.password.safeParse(password).success) return null
-  if (password.length > passwordLengthMax) return words.say('entry.passwordLong')
-  return words.say('entry.passwordShort', { length: passwordLengthMin })
+  if (password.length > passwordLengthMax) return i18n.t('entry.passwordLong')
+  return i18n.t('entry.passwordShort', { length: passwordLengthMin })
 }
 
 /** Returns the validation message for an email, or null if it is valid. */
-export function emailError(words: Words, email = ''): string | null {
-  return accountBody.shape.email.safeParse(email).success ? null : words.say('entry.emailWrong')
+export function emailError(i18n: I18n, email = ''): string | null {
+  return accountBody.shape.email.safeParse(email).success ? null : i18n.t('entry.emailWrong')
 }
 
 /** Drops the fields whose message is null. */

@@ -1,7 +1,7 @@
 /** Country codes, their localized names and their postal conventions. */
 import { html, raw } from 'hono/html'
 import type { Html } from '../../ui/layout.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 
 /** ISO 3166-1 alpha-2. `Intl` can translate these codes but cannot list them. */
 const codes =
@@ -40,7 +40,7 @@ export function isCityFirst(country: string): boolean {
 }
 
 /** Returns the country implied by the shop's locale, or `US` if it implies none. */
-export function defaultCountry({ locale }: Words): string {
+export function defaultCountry({ locale }: I18n): string {
   const region = new Intl.Locale(locale).maximize().region ?? ''
   return isCountry(region) ? region : 'US'
 }
@@ -49,29 +49,29 @@ type CountryNames = {
   readonly names: Intl.DisplayNames
   readonly sorted: readonly (readonly [string, string])[]
 }
-const countryNamesCache = new WeakMap<Words, CountryNames>()
+const countryNamesCache = new WeakMap<I18n, CountryNames>()
 
-function getCountryNames(words: Words): CountryNames {
-  const cached = countryNamesCache.get(words)
+function getCountryNames(i18n: I18n): CountryNames {
+  const cached = countryNamesCache.get(i18n)
   if (cached !== undefined) return cached
-  const names = new Intl.DisplayNames(words.locales, { type: 'region' })
-  const { compare } = new Intl.Collator(words.locales)
+  const names = new Intl.DisplayNames(i18n.locales, { type: 'region' })
+  const { compare } = new Intl.Collator(i18n.locales)
   const sorted = codes
     .map((code) => [code, names.of(code) ?? code] as const)
     .toSorted(([, one], [, other]) => compare(one, other))
   const fresh = { names, sorted }
-  countryNamesCache.set(words, fresh)
+  countryNamesCache.set(i18n, fresh)
   return fresh
 }
 
 /** Returns a country's name in the shop's language, or `code` itself if it is unknown. */
-export function countryName(words: Words, code: string): string {
-  return isCountry(code) ? (getCountryNames(words).names.of(code) ?? code) : code
+export function countryName(i18n: I18n, code: string): string {
+  return isCountry(code) ? (getCountryNames(i18n).names.of(code) ?? code) : code
 }
 
 /** Renders an `<option>` per country. The CSS shows the region field only for options of class `with-region`. */
-export function countryOptions(words: Words, chosen: string): Html {
-  return html`${getCountryNames(words).sorted.map(([code, name]) => {
+export function countryOptions(i18n: I18n, chosen: string): Html {
+  return html`${getCountryNames(i18n).sorted.map(([code, name]) => {
     const more = `${withRegion.has(code) ? ' class="with-region"' : ''}${code === chosen ? ' selected' : ''}`
     return html`<option value="${code}" ${raw(more)}>${name}</option>`
   })}`

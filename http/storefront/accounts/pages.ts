@@ -14,10 +14,10 @@ import type { Errors, FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import type { Page, Visit } from '../../ui/pages.ts'
-import { readForm, seeOther, visitors } from '../../ui/pages.ts'
+import { readForm, seeOther, visitors, movedPage } from '../../ui/pages.ts'
 import { withProblemStatus } from '../../ui/problem-view.ts'
 import { alert, hidden } from '../../ui/components.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { addressList, addressPages } from './address-pages.ts'
 import { passwordResetPages } from './password-reset-pages.ts'
 import { prefillContact, savedAddresses } from './prefill.ts'
@@ -25,34 +25,34 @@ import { loginCookies, emailError, collectErrors, passwordError, passwordField }
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../../api/store/accounts.ts'
 
 /** Returns the message for an error that the shopper can correct in the form, or null for any other error. */
-function formErrorMessage(words: Words, { code }: SoukError): string | null {
+function formErrorMessage(i18n: I18n, { code }: SoukError): string | null {
   switch (code) {
     case 'unauthorized':
-      return words.say('entry.wrong')
+      return i18n.t('entry.wrong')
     case 'forbidden':
-      return words.say('account.passwordWrong')
+      return i18n.t('account.passwordWrong')
     case 'email-taken':
-      return words.say('entry.taken')
+      return i18n.t('entry.taken')
     case 'too-many-requests':
-      return words.say('entry.often')
+      return i18n.t('entry.often')
     case 'conflict':
-      return words.say('account.changedMeanwhile')
+      return i18n.t('account.changedMeanwhile')
     case 'invalid-request':
-      return words.say('entry.incomplete')
+      return i18n.t('entry.incomplete')
     default:
       return null
   }
 }
 
 async function withFormErrors(
-  words: Words,
+  i18n: I18n,
   work: () => Promise<Response>,
   form: (message: string) => View | Promise<View>,
 ): Promise<View | Response> {
   try {
     return await work()
   } catch (error) {
-    const text = isSoukError(error) ? formErrorMessage(words, error) : null
+    const text = isSoukError(error) ? formErrorMessage(i18n, error) : null
     if (!isSoukError(error) || text === null) throw error
     return withProblemStatus(await form(text), error)
   }
@@ -66,100 +66,99 @@ function safeRedirectPath(raw: string | undefined): string {
 type AuthFormKind = 'log-on' | 'register'
 type AuthForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string | null }
 
-function authView(words: Words, kind: AuthFormKind, { typed, errors = {}, message = null }: AuthForm): View {
+function authView(i18n: I18n, kind: AuthFormKind, { typed, errors = {}, message = null }: AuthForm): View {
   const isNew = kind === 'register'
-  const title = words.say(isNew ? 'entry.register' : 'entry.logOn')
+  const title = i18n.t(isNew ? 'entry.register' : 'entry.logOn')
   const next = safeRedirectPath(typed['next'])
-  const filled = { typed, errors, optional: words.say('address.optional') }
+  const filled = { typed, errors, optional: i18n.t('address.optional') }
   const other = isNew
-    ? html`<a href="/log-on${toQueryString({ next })}">${words.say('entry.logOn')}</a>`
-    : html`<a href="/register${toQueryString({ next })}">${words.say('entry.register')}</a>`
-  const name = { name: 'name', label: words.say('entry.name'), autocomplete: 'name', lengthMax: 200 }
-  const email = { name: 'email', label: words.say('entry.email'), autocomplete: 'email', lengthMax: 254 }
+    ? html`<a href="/log-on${toQueryString({ next })}">${i18n.t('entry.logOn')}</a>`
+    : html`<a href="/register${toQueryString({ next })}">${i18n.t('entry.register')}</a>`
+  const name = { name: 'name', label: i18n.t('entry.name'), autocomplete: 'name', lengthMax: 200 }
+  const email = { name: 'email', label: i18n.t('entry.email'), autocomplete: 'email', lengthMax: 254 }
   const body = html`<article class="narrow">
     <h1>${title}</h1>
     ${alert(message)}
     <form method="post" action="/${kind}" novalidate>
       ${hidden({ next, key: randomUUID() })} ${isNew ? field(filled, { ...name, isOptional: true }) : ''}
       ${field(filled, { ...email, type: 'email' })}
-      ${passwordField(words, filled, { name: 'password', label: words.say('entry.password'), isNew })}
+      ${passwordField(i18n, filled, { name: 'password', label: i18n.t('entry.password'), isNew })}
       <button>${title}</button>
     </form>
-    ${isNew ? '' : html`<p><a href="/forgot">${words.say('forgot.title')}</a></p>`}
-    <p>${words.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link: other })}</p>
-    <p><small>${words.say('entry.cartComes')}</small></p>
+    ${isNew ? '' : html`<p><a href="/forgot">${i18n.t('forgot.title')}</a></p>`}
+    <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link: other })}</p>
+    <p><small>${i18n.t('entry.cartComes')}</small></p>
   </article>`
   return { title, body }
 }
 
-function validateRegistration(words: Words, { email, password }: FormValues): Errors {
-  return collectErrors({ email: emailError(words, email), password: passwordError(words, password) })
+function validateRegistration(i18n: I18n, { email, password }: FormValues): Errors {
+  return collectErrors({ email: emailError(i18n, email), password: passwordError(i18n, password) })
 }
 
 function authPages(
   kind: AuthFormKind,
-  validate: (words: Words, typed: FormValues) => Errors,
+  validate: (i18n: I18n, typed: FormValues) => Errors,
   authenticate: (visit: Visit, typed: FormValues) => Promise<AuthenticatedUser>,
 ): Page[] {
   return [
     visitors.get(`/${kind}`, async ({ shop, context, shopper }) => {
       const { next = '/', ended } = context.req.query()
       const { name = '', email = '' } = shopper === null ? {} : await prefillContact(shop, shopper)
-      const message = ended === 'true' ? shop.words.say('entry.ended') : null
-      return authView(shop.words, kind, { typed: { next, name, email }, message })
+      const message = ended === 'true' ? shop.i18n.t('entry.ended') : null
+      return authView(shop.i18n, kind, { typed: { next, name, email }, message })
     }),
     visitors.post(`/${kind}`, async (visit) => {
       const { shop, context } = visit
-      const { words } = shop
+      const { i18n } = shop
       const typed = await readForm(context)
-      const errors = validate(words, typed)
-      if (hasErrors(errors)) return { ...authView(words, kind, { typed, errors }), status: 400 }
+      const errors = validate(i18n, typed)
+      if (hasErrors(errors)) return { ...authView(i18n, kind, { typed, errors }), status: 400 }
       const submit = async (): Promise<Response> => {
         const cookies = await loginCookies(visit, await authenticate(visit, typed))
         return seeOther(shop, safeRedirectPath(typed['next']), ...cookies)
       }
-      return await withFormErrors(words, submit, (message) => authView(words, kind, { typed, message }))
+      return await withFormErrors(i18n, submit, (message) => authView(i18n, kind, { typed, message }))
     }),
   ]
 }
 
 async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''): Promise<View> {
-  const { words } = shop
+  const { i18n } = shop
   const filled = { typed: {}, optional: '' }
   const password = (name: string, label: string, isNew = false): Html =>
-    passwordField(words, filled, { name, label, isNew })
+    passwordField(i18n, filled, { name, label, isNew })
   const { email = '' } = await prefillContact(shop, shopper)
   // The hidden username lets password managers match the password to the account.
   const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
   const body = html`<article class="narrow account">
-    <h1>${words.say('account.title')}</h1>
-    <form class="whose" method="post" action="/log-off">
-      <span>${email}</span> <button class="link">${words.say('frame.logOff')}</button>
+    <h1>${i18n.t('account.title')}</h1>
+    <form class="whose" method="post" action="/logout">
+      <span>${email}</span> <button class="link">${i18n.t('frame.logOff')}</button>
     </form>
     ${message}
-    <h2>${words.say('account.addresses')}</h2>
-    ${addressList(words, await savedAddresses(shop, shopper))}
-    <h2>${words.say('account.password')}</h2>
+    <h2>${i18n.t('account.addresses')}</h2>
+    ${addressList(i18n, await savedAddresses(shop, shopper))}
+    <h2>${i18n.t('account.password')}</h2>
     <form method="post" action="/account/password">
-      ${usernameField} ${password('current', words.say('account.passwordNow'))}
-      ${password('password', words.say('account.passwordNew'), true)}
-      <button>${words.say('account.passwordChange')}</button>
-      <small>${words.say('account.passwordText')}</small>
+      ${usernameField} ${password('current', i18n.t('account.passwordNow'))}
+      ${password('password', i18n.t('account.passwordNew'), true)}
+      <button>${i18n.t('account.passwordChange')}</button>
+      <small>${i18n.t('account.passwordText')}</small>
     </form>
-    <h2>${words.say('account.devices')}</h2>
+    <h2>${i18n.t('account.devices')}</h2>
     <form method="post" action="/account/log-off">
-      <button class="secondary">${words.say('account.logOffAll')}</button>
-      <small>${words.say('account.logOffAllText')}</small>
+      <button class="secondary">${i18n.t('account.logOffAll')}</button>
+      <small>${i18n.t('account.logOffAllText')}</small>
     </form>
-    <h2>${words.say('account.delete')}</h2>
+    <h2>${i18n.t('account.delete')}</h2>
     <form method="post" action="/account/delete">
-      ${usernameField}
-      ${passwordField(words, filled, { name: 'password', label: words.say('entry.password') })}
-      <button class="secondary">${words.say('account.deleteDo')}</button>
-      <small>${words.say('account.deleteText')}</small>
+      ${usernameField} ${passwordField(i18n, filled, { name: 'password', label: i18n.t('entry.password') })}
+      <button class="secondary">${i18n.t('account.deleteDo')}</button>
+      <small>${i18n.t('account.deleteText')}</small>
     </form>
   </article>`
-  return { title: words.say('account.title'), body }
+  return { title: i18n.t('account.title'), body }
 }
 
 function hasAccount(shopper: Shopper | null): shopper is Shopper {
@@ -176,7 +175,7 @@ function accountForm(
     if (!hasAccount(shopper)) return seeOther(shop, '/log-on?next=/account&ended=true')
     const typed = await readForm(context)
     const work = async (): Promise<Response> => await run(visit, shopper, typed)
-    return await withFormErrors(shop.words, work, (message) => accountView(visit, shopper, alert(message)))
+    return await withFormErrors(shop.i18n, work, (message) => accountView(visit, shopper, alert(message)))
   })
 }
 
@@ -200,7 +199,8 @@ export const accountPages: readonly Page[] = [
     const account = name.trim() === '' ? typed : { ...typed, name }
     return await register(shop, context, checkForm(accountBody, account), key)
   }),
-  visitors.post('/log-off', (visit) => {
+  movedPage('post', '/log-off', '/logout'),
+  visitors.post('/logout', (visit) => {
     const { shop, shopper } = visit
     if (shopper !== null) shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
     return loggedOutResponse(visit)
@@ -209,7 +209,7 @@ export const accountPages: readonly Page[] = [
     const { shop, context, shopper } = visit
     if (!hasAccount(shopper)) return seeOther(shop, '/log-on?next=/account')
     const isChanged = context.req.query('changed') === 'password'
-    const notice = html`<p class="notice" role="status">${shop.words.say('account.passwordChanged')}</p>`
+    const notice = html`<p class="notice" role="status">${shop.i18n.t('account.passwordChanged')}</p>`
     return await accountView(visit, shopper, isChanged ? notice : '')
   }),
   accountForm('/account/password', async ({ shop, context }, { claims }, typed) => {

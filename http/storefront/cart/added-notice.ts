@@ -6,12 +6,12 @@ import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { AppContext } from '../../context.ts'
 
-async function noticeFragment({ responses: answers, words }: AppContext, content: Html): Promise<Response> {
+async function noticeFragment({ responses, i18n }: AppContext, content: Html): Promise<Response> {
   const text = await html`<div class="added">
     ${content}
-    <button class="close" type="button" aria-label="${words.say('cart.close')}">×</button>
+    <button class="close" type="button" aria-label="${i18n.t('cart.close')}">×</button>
   </div>`
-  return answers.html(text.toString())
+  return responses.html(text.toString())
 }
 
 /** Responds with the fragment that confirms an addition to the cart. */
@@ -21,18 +21,18 @@ export async function addedNotice(
   sku: Sku,
   quantity: number,
 ): Promise<Response> {
-  const { words } = shop
+  const { i18n } = shop
   const item = cart.items.find((one) => one.sku === sku)
   const title = item?.title ?? sku
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
-      <strong>${words.say('cart.added')}</strong><br />
+      <strong>${i18n.t('cart.added')}</strong><br />
       ${quantity} × ${title}<br />
-      <small>${words.say('cart.totalNow', { total: words.money(cart.total, cart.currency) })}</small>
+      <small>${i18n.t('cart.totalNow', { total: i18n.money(cart.total, cart.currency) })}</small>
     </p>
     <div class="next">
-      <a role="button" class="secondary outline" href="/cart">${words.say('cart.show')}</a>
-      <a role="button" href="/checkout">${words.say('cart.checkout')}</a>
+      <a role="button" class="secondary outline" href="/cart">${i18n.t('cart.show')}</a>
+      <a role="button" href="/checkout">${i18n.t('cart.checkout')}</a>
     </div>`
   return await noticeFragment(shop, content)
 }

@@ -18,7 +18,7 @@ import type { Page } from '../../ui/pages.ts'
 import { renderStorefront, readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { alert, hidden } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { addedNotice, addFailedNotice } from './added-notice.ts'
 import { itemCountCookie } from './item-count.ts'
 import { changeCart, deriveIdempotencyKey, quantityChange } from '../../api/store/cart.ts'
@@ -56,14 +56,14 @@ function cartChangeForm(content: Html): Html {
   </form>`
 }
 
-function quantityField(words: Words, { sku, title, quantity: count, forSale }: CartItemView): Html {
+function quantityField(i18n: I18n, { sku, title, quantity: count, forSale }: CartItemView): Html {
   const id = encodeURIComponent(sku)
   const step = (value: string, sign: string, label: string): Html =>
     html`<button id="step${value}-${id}" class="step" name="step" value="${value}" aria-label="${label}">
       ${sign}
     </button>`
-  const stepper = html`<button class="apply">${words.say('cart.apply')}</button>
-    ${step('-1', '−', words.say('cart.less', { title }))}
+  const stepper = html`<button class="apply">${i18n.t('cart.apply')}</button>
+    ${step('-1', '−', i18n.t('cart.less', { title }))}
     <input
       id="quantity-${id}"
       type="number"
@@ -72,9 +72,9 @@ function quantityField(words: Words, { sku, title, quantity: count, forSale }: C
       min="0"
       max="${quantityMax}"
       required
-      aria-label="${words.say('cart.quantityOf', { title })}"
+      aria-label="${i18n.t('cart.quantityOf', { title })}"
     />
-    ${step('1', '+', words.say('cart.more', { title }))}`
+    ${step('1', '+', i18n.t('cart.more', { title }))}`
   return cartChangeForm(
     html`${hidden({ key: randomUUID(), sku, title, was: String(count) })}
       ${forSale ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
@@ -84,17 +84,17 @@ function quantityField(words: Words, { sku, title, quantity: count, forSale }: C
         name="remove"
         value="true"
         formnovalidate
-        aria-label="${words.say('cart.removeItem', { title })}"
+        aria-label="${i18n.t('cart.removeItem', { title })}"
       >
-        ${words.say('cart.remove')}
+        ${i18n.t('cart.remove')}
       </button>`,
   )
 }
 
-function itemRow(words: Words, item: CartItemView, currency: string): Html {
+function itemRow(i18n: I18n, item: CartItemView, currency: string): Html {
   const { sku, title, forSale, previousPrice } = item
-  const was = previousPrice === undefined ? null : words.money(previousPrice, currency)
-  const remark = forSale ? was !== null && words.say('cart.priceWas', { price: was }) : words.say('cart.gone')
+  const was = previousPrice === undefined ? null : i18n.money(previousPrice, currency)
+  const remark = forSale ? was !== null && i18n.t('cart.priceWas', { price: was }) : i18n.t('cart.gone')
   const href = `/products/${encodeURIComponent(item.handle)}`
   return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="gone"')}>
     <a class="thumb" href="${href}" tabindex="-1" aria-hidden="true"
@@ -102,45 +102,45 @@ function itemRow(words: Words, item: CartItemView, currency: string): Html {
     >
     <div class="what">
       <a href="${href}">${title}</a>
-      <small>${words.say('cart.each', { price: words.money(item.unitPrice, currency) })}</small>
+      <small>${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
       ${remark === false ? '' : html`<small class="remark">${remark}</small>`}
     </div>
-    ${quantityField(words, item)}
-    <strong class="sum">${words.money(item.lineTotal, currency)}</strong>
+    ${quantityField(i18n, item)}
+    <strong class="sum">${i18n.money(item.lineTotal, currency)}</strong>
   </li>`
 }
 
-function notices(words: Words, { complete, merged, ordering, items }: CartView): Html {
+function notices(i18n: I18n, { complete, merged, ordering, items }: CartView): Html {
   const notice = (text: Html | string): Html => html`<p class="notice">${text}</p>`
   const findTitle = (sku: string): string => items.find((item) => item.sku === sku)?.title ?? sku
   const listed = (some: readonly { sku: string; quantity: number }[]): string =>
     some.map(({ sku, quantity: count }) => `${count} × ${findTitle(sku)}`).join(', ')
-  return html`${complete ? '' : notice(words.say('cart.incomplete'))}
-  ${merged.length === 0 ? '' : notice(words.say('cart.merged', { items: listed(merged) }))}
+  return html`${complete ? '' : notice(i18n.t('cart.incomplete'))}
+  ${merged.length === 0 ? '' : notice(i18n.t('cart.merged', { items: listed(merged) }))}
   ${ordering.map(({ order, items: ordered }) => {
-    const link = html`<a href="/orders/${order}">${words.say('cart.orderingLink')}</a>`
-    return notice(words.write('cart.ordering', { items: listed(ordered), link }))
+    const link = html`<a href="/orders/${order}">${i18n.t('cart.orderingLink')}</a>`
+    return notice(i18n.write('cart.ordering', { items: listed(ordered), link }))
   })}`
 }
 
-function emptyCart(words: Words): Html {
-  return html`<p>${words.say('cart.empty')}</p>
-    <p><a role="button" href="/">${words.say('cart.look')}</a></p>`
+function emptyCart(i18n: I18n): Html {
+  return html`<p>${i18n.t('cart.empty')}</p>
+    <p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
 }
 
-function cartList(words: Words, { items, total, currency }: CartView): Html {
+function cartList(i18n: I18n, { items, total, currency }: CartView): Html {
   const isForSale = items.every(({ forSale }) => forSale)
   return html`<ul class="cart">
-      ${items.map((item) => itemRow(words, item, currency))}
+      ${items.map((item) => itemRow(i18n, item, currency))}
     </ul>
     <div class="cart-end">
-      <p>${words.say('cart.total')} <strong id="total">${words.money(total, currency)}</strong></p>
+      <p>${i18n.t('cart.total')} <strong id="total">${i18n.money(total, currency)}</strong></p>
       ${
         isForSale
-          ? html`<a role="button" id="checkout" href="/checkout">${words.say('cart.checkout')}</a>`
-          : html`<p class="remark">${words.say('cart.goneFirst')}</p>`
+          ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
+          : html`<p class="remark">${i18n.t('cart.goneFirst')}</p>`
       }
-      <a href="/">${words.say('cart.look')}</a>
+      <a href="/">${i18n.t('cart.look')}</a>
     </div>`
 }
 
@@ -150,26 +150,26 @@ type CartMessages = {
   readonly done?: Html | string
 }
 
-function cartView(words: Words, cart: CartView, { error: wrong, done = '' }: CartMessages = {}): View {
+function cartView(i18n: I18n, cart: CartView, { error: wrong, done = '' }: CartMessages = {}): View {
   const body = html`<section id="cart">
-    <h1 tabindex="-1">${words.say('cart.title')}</h1>
+    <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
     <div class="said" role="status">${done}</div>
-    ${alert(wrong ?? null)} ${notices(words, cart)}
-    ${cart.items.length === 0 ? emptyCart(words) : cartList(words, cart)}
+    ${alert(wrong ?? null)} ${notices(i18n, cart)}
+    ${cart.items.length === 0 ? emptyCart(i18n) : cartList(i18n, cart)}
   </section>`
-  return { title: words.say('cart.title'), body }
+  return { title: i18n.t('cart.title'), body }
 }
 
 /** Returns the shopper-facing message for a cart error, or null if the error gets the generic error page. */
-function cartErrorMessage(words: Words, { code }: SoukError): string | null {
+function cartErrorMessage(i18n: I18n, { code }: SoukError): string | null {
   switch (code) {
     case 'not-for-sale':
     case 'not-found':
-      return words.say('cart.notForSale')
+      return i18n.t('cart.notForSale')
     case 'too-large':
-      return words.say('cart.full')
+      return i18n.t('cart.full')
     case 'invalid-request':
-      return words.say('cart.quantityWrong', { max: quantityMax })
+      return i18n.t('cart.quantityWrong', { max: quantityMax })
     default:
       return null
   }
@@ -218,10 +218,10 @@ async function cartErrorResult(
   error: unknown,
   renderFragment: (view: View, text: string) => View | Promise<Response>,
 ): Promise<CartFormResult> {
-  const text = isSoukError(error) ? cartErrorMessage(shop.words, error) : null
+  const text = isSoukError(error) ? cartErrorMessage(shop.i18n, error) : null
   if (text === null) throw error
   const cart = await shop.node.carts.view(shopper.claims.user)
-  const view = cartView(shop.words, cart, { error: text })
+  const view = cartView(shop.i18n, cart, { error: text })
   if (wantsFragment(context)) return { cart, response: await renderFragment(view, text) }
   const status = isSoukError(error) && error.code === 'invalid-request' ? 400 : 409
   return { cart, response: { ...view, status } }
@@ -249,17 +249,17 @@ async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<
 }
 
 /** Describes the change. After a removal it adds an undo button. */
-function changedText(words: Words, cart: CartView, { sku, title, was }: z.output<typeof changeForm>): Html {
-  const total = words.money(cart.total, cart.currency)
+function changedText(i18n: I18n, cart: CartView, { sku, title, was }: z.output<typeof changeForm>): Html {
+  const total = i18n.money(cart.total, cart.currency)
   const item = cart.items.find((one) => one.sku === sku)
   if (item !== undefined)
-    return html`${words.say('cart.changed', { title: item.title, quantity: item.quantity, total })}`
+    return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
   const back = cartChangeForm(
     html`${hidden({ key: randomUUID(), sku, title, was: '0', quantity })}
-      <button class="link" id="put-back">${words.say('cart.putBack')}</button>`,
+      <button class="link" id="put-back">${i18n.t('cart.putBack')}</button>`,
   )
-  return html`<span>${words.say('cart.removed', { title, total })}</span> ${back}`
+  return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${back}`
 }
 
 async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
@@ -271,10 +271,10 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
     const idempotencyKey = deriveIdempotencyKey(key, String(count))
     const user = shopper.claims.user
     const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), idempotencyKey)
-    const done = changedText(shop.words, cart, form)
+    const done = changedText(shop.i18n, cart, form)
     return {
       cart,
-      response: wantsFragment(context) ? cartView(shop.words, cart, { done }) : seeOther(shop, '/cart'),
+      response: wantsFragment(context) ? cartView(shop.i18n, cart, { done }) : seeOther(shop, '/cart'),
     }
   } catch (error) {
     return await cartErrorResult(request, error, (view) => view)
@@ -284,16 +284,16 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
 /** The `/cart` page and the routes of its forms. */
 export const cartPages: readonly Page[] = [
   visitors.get('/cart', async ({ shop, context, shopper }) => {
-    const { words } = shop
+    const { i18n } = shop
     if (shopper === null)
       return {
-        title: words.say('cart.title'),
-        body: html`<h1>${words.say('cart.title')}</h1>
-          ${emptyCart(words)}`,
+        title: i18n.t('cart.title'),
+        body: html`<h1>${i18n.t('cart.title')}</h1>
+          ${emptyCart(i18n)}`,
       }
     const cart = await shop.node.carts.view(shopper.claims.user)
     const leftOut = context.req.query('missing') === 'true'
-    const view = cartView(words, cart, leftOut ? { error: words.say('cart.leftOut') } : {})
+    const view = cartView(i18n, cart, leftOut ? { error: i18n.t('cart.leftOut') } : {})
     return { ...view, headers: { 'Set-Cookie': itemCountCookie(shop, context, cart) } }
   }),
   cartForm('/cart/items', addForm, add),

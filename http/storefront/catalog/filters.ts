@@ -8,7 +8,7 @@ import type { productsQuery } from '../../common/request-schemas.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html } from '../../ui/layout.ts'
 import { hidden } from '../../ui/components.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 
 /** The active filters, as URL query parameters. */
@@ -18,7 +18,7 @@ export type FacetPanel = {
   readonly path: string
   readonly filter: Filter
   readonly currency: Currency
-  readonly words: Words
+  readonly i18n: I18n
 }
 type Facet = 'category' | 'vendor' | 'tag'
 
@@ -79,22 +79,22 @@ function menu(title: string, choices: Html): Html {
 
 function facetMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]): Html | '' {
   if (counts.length === 0) return ''
-  const { words } = panel
+  const { i18n } = panel
   return menu(
-    words.say(`catalog.${name}`),
+    i18n.t(`catalog.${name}`),
     html`<ul>
-      ${filterLink(panel, { [name]: '' }, words.say('catalog.any'), null)}
+      ${filterLink(panel, { [name]: '' }, i18n.t('catalog.any'), null)}
       ${counts.map(({ name: value, count }) => filterLink(panel, { [name]: value }, value, count))}
     </ul>`,
   )
 }
 
 function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' {
-  const { path, currency, words } = panel
+  const { path, currency, i18n } = panel
   const { minPrice, maxPrice, ...others } = panel.filter
   if (price === null && minPrice === undefined && maxPrice === undefined) return ''
   const bands = (price?.bands ?? []).map(({ count, ...band }) => {
-    const [from, to] = [words.money(band.minPrice, currency.code), words.money(band.maxPrice, currency.code)]
+    const [from, to] = [i18n.money(band.minPrice, currency.code), i18n.money(band.maxPrice, currency.code)]
     const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
     return filterLink(panel, range, from === to ? from : `${from} – ${to}`, count)
   })
@@ -107,15 +107,14 @@ function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' 
       value="${amount === undefined ? '' : formatPrice(Number(amount), currency.digits)}"
     />`
   return menu(
-    words.say('catalog.price'),
+    i18n.t('catalog.price'),
     html`<ul>
         ${bands}
       </ul>
       <form class="price-range" method="get" action="${path}">
-        ${hidden(others)}
-        ${field('from', words.say('catalog.priceFrom'), words.say('catalog.from'), minPrice)}
-        ${field('to', words.say('catalog.priceTo'), words.say('catalog.to'), maxPrice)}
-        <button class="secondary outline">${words.say('catalog.go')}</button>
+        ${hidden(others)} ${field('from', i18n.t('catalog.priceFrom'), i18n.t('catalog.from'), minPrice)}
+        ${field('to', i18n.t('catalog.priceTo'), i18n.t('catalog.to'), maxPrice)}
+        <button class="secondary outline">${i18n.t('catalog.go')}</button>
       </form>`,
   )
 }
@@ -126,17 +125,17 @@ export function facetPanel(panel: FacetPanel, facets: ProductFacets): Html {
   ${facetMenu(panel, 'vendor', facets.vendor)} ${facetMenu(panel, 'tag', facets.tag)}`
 }
 
-function priceRange({ filter: { minPrice, maxPrice }, currency, words }: FacetPanel): string | undefined {
-  const money = (amount: string): string => words.money(Number(amount), currency.code)
+function priceRange({ filter: { minPrice, maxPrice }, currency, i18n }: FacetPanel): string | undefined {
+  const money = (amount: string): string => i18n.money(Number(amount), currency.code)
   if (minPrice === undefined)
-    return maxPrice === undefined ? undefined : words.say('catalog.upTo', { price: money(maxPrice) })
-  if (maxPrice === undefined) return words.say('catalog.over', { price: money(minPrice) })
+    return maxPrice === undefined ? undefined : i18n.t('catalog.upTo', { price: money(maxPrice) })
+  if (maxPrice === undefined) return i18n.t('catalog.over', { price: money(minPrice) })
   return `${money(minPrice)} – ${money(maxPrice)}`
 }
 
 /** Renders the active filters, each as a link that removes it. */
 export function activeFilters(panel: FacetPanel): Html | '' {
-  const { path, filter, words } = panel
+  const { path, filter, i18n } = panel
   const { category, vendor, tag } = filter
   const made = Object.entries({ category, vendor, tag, price: priceRange(panel) })
   if (made.every(([, text]) => text === undefined)) return ''
@@ -146,7 +145,7 @@ export function activeFilters(panel: FacetPanel): Html | '' {
       const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
       return html`<a
         href="${path}${toQueryString({ ...filter, ...none })}"
-        aria-label="${words.say('catalog.without', { choice: text })}"
+        aria-label="${i18n.t('catalog.without', { choice: text })}"
         >${text} ×</a
       > `
     })}

@@ -12,23 +12,24 @@ import type { Html, View } from '../../ui/layout.ts'
 import { visitors } from '../../ui/pages.ts'
 import type { Page, Visit } from '../../ui/pages.ts'
 import { hidden, select } from '../../ui/components.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import type { Filter, FacetPanel } from './filters.ts'
 import { activeFilters, facetPanel, parseFilterParams, toFilter } from './filters.ts'
-import { findLowestPrice, formatListPrice } from './price.ts'
+import { formatListPrice } from './price.ts'
 import { productPage } from './product-page.ts'
 import { toProductQuery } from '../../api/store/catalog.ts'
 import { suggestionsList } from './suggestions.ts'
+import { findLowestPrice } from '../../common/price.ts'
 
 const suggestedCategoriesMax = 12
 
-function card(words: Words, product: Product): Html {
+function card(i18n: I18n, product: Product): Html {
   const image = product.images[0]
   return html`<a class="card" href="/products/${encodeURIComponent(product.handle)}">
     ${productImage(image?.src, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
-      <span class="card-price">${formatListPrice(words, findLowestPrice(product))}</span>
+      <span class="card-price">${formatListPrice(i18n, findLowestPrice(product))}</span>
     </span>
   </a>`
 }
@@ -36,13 +37,13 @@ function card(words: Words, product: Product): Html {
 /** htmx attributes that replace only the result list, leaving the rest of the page in place. */
 const swaps = html`hx-target="#results" hx-select="#results" hx-swap="outerMorph"`
 
-function sortForm(words: Words, { sort, ...rest }: Filter): Html {
+function sortForm(i18n: I18n, { sort, ...rest }: Filter): Html {
   const sorts = [
-    ['', words.say('catalog.best')],
-    ['title', words.say('catalog.byTitle')],
-    ['price', words.say('catalog.cheapest')],
-    ['-price', words.say('catalog.dearest')],
-    ['newest', words.say('catalog.newest')],
+    ['', i18n.t('catalog.best')],
+    ['title', i18n.t('catalog.byTitle')],
+    ['price', i18n.t('catalog.cheapest')],
+    ['-price', i18n.t('catalog.dearest')],
+    ['newest', i18n.t('catalog.newest')],
   ] as const
   const offered = rest['q'] === undefined ? sorts.slice(1) : sorts
   return html`<form
@@ -58,10 +59,9 @@ function sortForm(words: Words, { sort, ...rest }: Filter): Html {
   >
     ${hidden(rest)}
     <label
-      ><span>${words.say('catalog.sort')}</span>
-      ${select('sort', words.say('catalog.sort'), offered, sort)}</label
+      ><span>${i18n.t('catalog.sort')}</span> ${select('sort', i18n.t('catalog.sort'), offered, sort)}</label
     >
-    <noscript><button>${words.say('catalog.go')}</button></noscript>
+    <noscript><button>${i18n.t('catalog.go')}</button></noscript>
   </form>`
 }
 
@@ -70,7 +70,7 @@ function sortForm(words: Words, { sort, ...rest }: Filter): Html {
  * it switches to cursor pagination.
  */
 function pagination(
-  words: Words,
+  i18n: I18n,
   filter: Filter,
   shown: ProductPage,
   query: { limit: number; cursor?: string | undefined },
@@ -78,18 +78,18 @@ function pagination(
   const { next, total, items } = shown
   const { limit, cursor } = query
   const first =
-    cursor === undefined ? '' : html`<a href="/${toQueryString(filter)}">${words.say('catalog.first')}</a>`
+    cursor === undefined ? '' : html`<a href="/${toQueryString(filter)}">${i18n.t('catalog.first')}</a>`
   const isLong = limit >= listLimitMax
   const more = isLong
     ? { ...filter, cursor: next ?? '' }
     : { ...filter, cursor, limit: String(Math.min(listLimitMax, limit + listLimitDefault)) }
-  const count = words.say('catalog.shown', { shown: items.length, total })
+  const count = i18n.t('catalog.shown', { shown: items.length, total })
   const link = html`<a
     role="button"
     class="next"
     href="/${toQueryString(more)}${isLong ? '' : `#product-${items.length}`}"
     ${isLong ? '' : html`hx-get="/${toQueryString(more)}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
-    >${words.say(isLong ? 'catalog.next' : 'catalog.more')}</a
+    >${i18n.t(isLong ? 'catalog.next' : 'catalog.more')}</a
   >`
   return html`<nav class="pages">
     ${first} ${cursor === undefined ? html`<span>${count}</span>` : ''} ${next === null ? '' : link}
@@ -111,7 +111,7 @@ function categoryLinks(categories: readonly FacetCount[]): Html {
 /** Renders the empty state: a link to the search without filters, and suggested categories. */
 function noResults(
   catalog: NodeApi['catalog'],
-  words: Words,
+  i18n: I18n,
   { q, sort, limit }: ProductQuery,
   filter: Filter,
 ): Html {
@@ -124,12 +124,12 @@ function noResults(
   })
   const isTooNarrow = total > 0 && Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
   const message = isTooNarrow
-    ? words.say('catalog.noneFiltered')
+    ? i18n.t('catalog.noneFiltered')
     : q === undefined
-      ? words.say('catalog.empty')
-      : words.say('catalog.none', { q })
+      ? i18n.t('catalog.empty')
+      : i18n.t('catalog.none', { q })
   const everywhere = html`<p>
-    <a role="button" href="/${toQueryString({ q })}">${words.say('catalog.everywhere', { count: total })}</a>
+    <a role="button" href="/${toQueryString({ q })}">${i18n.t('catalog.everywhere', { count: total })}</a>
   </p>`
   const categories = catalog.categories()
   return html`<div class="nothing">
@@ -138,49 +138,49 @@ function noResults(
     ${
       categories.length === 0
         ? ''
-        : html`<p>${words.say('catalog.tips')}</p>
+        : html`<p>${i18n.t('catalog.tips')}</p>
             ${categoryLinks(categories)}`
     }
   </div>`
 }
 
-function correctionNotice(words: Words, q: string, { nearest }: ProductPage): Html | '' {
+function correctionNotice(i18n: I18n, q: string, { nearest }: ProductPage): Html | '' {
   if (nearest === null) return ''
   const text =
     nearest.fits === 'all'
-      ? words.say('catalog.spelled', { q, other: nearest.q })
-      : words.say('catalog.some', { q })
+      ? i18n.t('catalog.spelled', { q, other: nearest.q })
+      : i18n.t('catalog.some', { q })
   return html`<p class="notice" role="status">${text}</p>`
 }
 
 function browse({ shop, context }: Visit): View {
-  const { words, node } = shop
+  const { i18n, node } = shop
   const { catalog } = node
   const currency = catalog.currency()
   const query = checkQuery(parseFilterParams(context.req.url, currency), productsQuery)
   const wanted = { ...toProductQuery(query, 'active'), nearest: true }
   const found = catalog.products(wanted)
   const filter = toFilter(query)
-  const panel: FacetPanel = { path: '/', filter, currency, words }
+  const panel: FacetPanel = { path: '/', filter, currency, i18n }
   const q = query.q?.trim() ?? ''
   const named = query.category ?? query.tag ?? query.vendor
-  const title = q === '' ? (named ?? words.say('catalog.title')) : words.say('catalog.quoted', { q })
+  const title = q === '' ? (named ?? i18n.t('catalog.title')) : i18n.t('catalog.quoted', { q })
   const body = html`<section id="results">
     <div class="results-head">
       <h1>
         ${q === '' ? html`<span class="name">${title}</span>` : title}
-        <small>${words.say('catalog.count', { count: found.total })}</small>
+        <small>${i18n.t('catalog.count', { count: found.total })}</small>
       </h1>
     </div>
-    <section class="facets" aria-label="${words.say('catalog.filters')}">
-      ${facetPanel(panel, catalog.facets(wanted))} ${found.total === 0 ? '' : sortForm(words, filter)}
+    <section class="facets" aria-label="${i18n.t('catalog.filters')}">
+      ${facetPanel(panel, catalog.facets(wanted))} ${found.total === 0 ? '' : sortForm(i18n, filter)}
     </section>
-    ${activeFilters(panel)} ${correctionNotice(words, q, found)}
-    ${found.total === 0 ? noResults(catalog, words, wanted, filter) : ''}
+    ${activeFilters(panel)} ${correctionNotice(i18n, q, found)}
+    ${found.total === 0 ? noResults(catalog, i18n, wanted, filter) : ''}
     <ul class="grid-cards">
-      ${found.items.map((text, place) => html`<li id="product-${place}">${card(words, JSON.parse(text) as Product)}</li>`)}
+      ${found.items.map((text, place) => html`<li id="product-${place}">${card(i18n, JSON.parse(text) as Product)}</li>`)}
     </ul>
-    ${found.total === 0 ? '' : pagination(words, filter, found, query)}
+    ${found.total === 0 ? '' : pagination(i18n, filter, found, query)}
   </section>`
   // Only the home page and category pages are indexed by search engines, not searches or other filters.
   const isIndexable = Object.keys(filter).every((name) => name === 'category') && query.cursor === undefined

@@ -11,7 +11,7 @@ import type { Html, View } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
 import { alert, hidden } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { selectVariant, findVariantImage, formatSelection } from './options.ts'
 import type { VariantSelection, OptionChoice } from './options.ts'
 import { activeProduct, isActive } from '../../api/store/catalog.ts'
@@ -31,8 +31,8 @@ function radio(
   </label>`
 }
 
-function optionChoice(words: Words, { name, field, values }: OptionChoice): Html {
-  const missing = html` <small>${words.say('product.missing')}</small>`
+function optionChoice(i18n: I18n, { name, field, values }: OptionChoice): Html {
+  const missing = html` <small>${i18n.t('product.missing')}</small>`
   return html`<fieldset class="option">
     <legend>${name}</legend>
     ${values.map(({ value, isChosen, isThere }) =>
@@ -47,21 +47,21 @@ function optionChoice(words: Words, { name, field, values }: OptionChoice): Html
   </fieldset>`
 }
 
-function variantChoice(words: Words, product: Product, { variant, options }: VariantSelection): Html {
+function variantChoice(i18n: I18n, product: Product, { variant, options }: VariantSelection): Html {
   if (product.variants.length === 1) return html`${hidden({ sku: variant.sku })}`
   if (options !== null)
-    return html`${hidden({ product: product.handle })} ${options.map((option) => optionChoice(words, option))}`
+    return html`${hidden({ product: product.handle })} ${options.map((option) => optionChoice(i18n, option))}`
   return html`<fieldset class="option">
-    <legend>${words.say('product.choose')}</legend>
+    <legend>${i18n.t('product.choose')}</legend>
     ${product.variants.map(({ sku, title }) => radio('sku', sku, sku === variant.sku, '', title || sku))}
   </fieldset>`
 }
 
 /** With JavaScript, changing an option updates price and image at once. Without it, the variant is resolved on submit. */
-function buyForm(words: Words, product: Product, chosen: VariantSelection, quantity = '1'): Html {
+function buyForm(i18n: I18n, product: Product, chosen: VariantSelection, quantity = '1'): Html {
   const path = productPath(product.handle)
   const { price } = chosen.variant
-  return html`<p class="price" aria-live="polite">${words.money(price.amount, price.currency)}</p>
+  return html`<p class="price" aria-live="polite">${i18n.money(price.amount, price.currency)}</p>
     <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
         class="options"
@@ -73,7 +73,7 @@ function buyForm(words: Words, product: Product, chosen: VariantSelection, quant
         hx-select="#product"
         hx-swap="outerMorph"
       >
-        ${variantChoice(words, product, chosen)}
+        ${variantChoice(i18n, product, chosen)}
       </div>
       ${hidden({ key: randomUUID() })}
       <div class="buy">
@@ -85,15 +85,15 @@ function buyForm(words: Words, product: Product, chosen: VariantSelection, quant
           max="999"
           hx-morph-skip
           required
-          aria-label="${words.say('product.quantity')}"
+          aria-label="${i18n.t('product.quantity')}"
         />
-        <button id="add">${words.say('product.add')}</button>
+        <button id="add">${i18n.t('product.add')}</button>
       </div>
     </form>`
 }
 
 function substitutionMessage(
-  words: Words,
+  i18n: I18n,
   product: Product,
   chosen: VariantSelection,
   query: { [name: string]: string },
@@ -102,21 +102,21 @@ function substitutionMessage(
   const { title, sku } = chosen.variant
   const wanted = formatSelection(product, query) || (query['sku'] ?? '')
   const instead = ['', singleVariantTitle].includes(title) ? sku : title
-  return words.say('product.adjusted', { wanted, instead })
+  return i18n.t('product.adjusted', { wanted, instead })
 }
 
 /** Renders a product with the variant that the query selects. @throws `not-found` */
 export function productPage({ shop, context }: Visit): View {
-  const { words } = shop
+  const { i18n } = shop
   const product = JSON.parse(activeProduct(shop, context)) as Product
   const { handle, title, category, tags, vendor } = product
   const query = context.req.query()
   const chosen = selectVariant(product, query)
   const image = findVariantImage(product, chosen.variant)
   const others = product.images.filter((one) => one !== image)
-  const body = html`<nav class="crumbs" aria-label="${words.say('product.crumbs')}">
+  const body = html`<nav class="crumbs" aria-label="${i18n.t('product.crumbs')}">
       <ul>
-        <li><a href="/">${words.say('catalog.home')}</a></li>
+        <li><a href="/">${i18n.t('catalog.home')}</a></li>
         ${category === '' ? '' : html`<li><a href="/${toQueryString({ category })}">${category}</a></li>`}
       </ul>
     </nav>
@@ -130,13 +130,13 @@ export function productPage({ shop, context }: Visit): View {
           <h1>${title}</h1>
           ${vendor === '' ? '' : html`<p><a href="/${toQueryString({ vendor })}">${vendor}</a></p>`}
         </hgroup>
-        ${alert(substitutionMessage(words, product, chosen, query))}
-        ${buyForm(words, product, chosen, query['quantity'])}
+        ${alert(substitutionMessage(i18n, product, chosen, query))}
+        ${buyForm(i18n, product, chosen, query['quantity'])}
         <div class="description">${safeDescription(product.description)}</div>
         ${
           tags.length === 0
             ? ''
-            : html`<nav class="tags" aria-label="${words.say('product.topics')}">
+            : html`<nav class="tags" aria-label="${i18n.t('product.topics')}">
                 ${tags.map((tag) => html`<a href="/${toQueryString({ tag })}">${tag}</a> `)}
               </nav>`
         }

@@ -24,7 +24,7 @@ import { readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { withProblemStatus } from '../../ui/problem-view.ts'
 import { alert, hidden } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { placeOrder } from '../../api/store/orders.ts'
 
 /** The value of the `to` field for a newly entered address. No saved address id can contain a plus sign. */
@@ -44,7 +44,7 @@ type Form = {
 }
 
 /** Renders a choice between the saved addresses and the input fields, which the CSS hides unless they are selected. */
-function addressChoice(words: Words, { saved, typed }: Form, fields: Html): Html {
+function addressChoice(i18n: I18n, { saved, typed }: Form, fields: Html): Html {
   const chosen = typed['to'] ?? saved[0]?.id ?? newAddress
   const choice = (value: string, text: Html | string): Html =>
     html`<label class="choice">
@@ -52,82 +52,80 @@ function addressChoice(words: Words, { saved, typed }: Form, fields: Html): Html
       <span>${text}</span>
     </label>`
   if (saved.length === 0) return html`${hidden({ to: newAddress })} ${fields}`
-  return html`${saved.map(({ id, ...address }) => choice(id, addressLines(words, address).join(', ')))}
-    ${choice(newAddress, words.say('checkout.elsewhere'))}
+  return html`${saved.map(({ id, ...address }) => choice(id, addressLines(i18n, address).join(', ')))}
+    ${choice(newAddress, i18n.t('checkout.elsewhere'))}
     <div class="elsewhere">${fields}</div>`
 }
 
-function contactFields(words: Words, form: Form): Html {
+function contactFields(i18n: I18n, form: Form): Html {
   const { typed, errors = {}, isGuest: isForGuest } = form
-  const filled: FormState = { typed, errors, optional: words.say('address.optional') }
+  const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
   const save = html`<label>
     <input type="checkbox" name="save" value="true" ${raw(typed['save'] === 'true' ? 'checked' : '')} />
-    ${words.say('checkout.save')}
+    ${i18n.t('checkout.save')}
   </label>`
-  const loginLink = html`<a href="/log-on?next=/checkout">${words.say('checkout.logOnLink')}</a>`
+  const loginLink = html`<a href="/log-on?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
   return html`<fieldset>
-      <legend>${words.say('checkout.contact')}</legend>
-      ${isForGuest ? html`<p><small>${words.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
+      <legend>${i18n.t('checkout.contact')}</legend>
+      ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
       ${field(filled, {
         name: 'email',
-        label: words.say('checkout.email'),
+        label: i18n.t('checkout.email'),
         type: 'email',
         autocomplete: 'email',
         lengthMax: 254,
-        hint: words.say('checkout.emailHint'),
+        hint: i18n.t('checkout.emailHint'),
       })}
     </fieldset>
     <fieldset>
-      <legend>${words.say('checkout.address')}</legend>
-      ${addressChoice(words, form, html`${addressFields(words, filled)} ${isForGuest ? '' : save}`)}
+      <legend>${i18n.t('checkout.address')}</legend>
+      ${addressChoice(i18n, form, html`${addressFields(i18n, filled)} ${isForGuest ? '' : save}`)}
     </fieldset>
     ${field(filled, {
       name: 'note',
-      label: words.say('checkout.note'),
+      label: i18n.t('checkout.note'),
       lengthMax: noteLengthMax,
       rows: 2,
       isOptional: true,
     })}`
 }
 
-function summary(words: Words, { items, total, currency }: CartView): Html {
-  return html`<h2>${words.say('checkout.summary')}</h2>
+function summary(i18n: I18n, { items, total, currency }: CartView): Html {
+  return html`<h2>${i18n.t('checkout.summary')}</h2>
     <ul>
       ${items.map(({ title, image, quantity, unitPrice, lineTotal, previousPrice, forSale }) => {
-        const was = previousPrice !== undefined && words.money(previousPrice, currency)
-        const remark = forSale ? was && words.say('cart.priceWas', { price: was }) : words.say('cart.gone')
+        const was = previousPrice !== undefined && i18n.money(previousPrice, currency)
+        const remark = forSale ? was && i18n.t('cart.priceWas', { price: was }) : i18n.t('cart.gone')
         return html`<li>
           ${productImage(image, '', 'thumbnail')}
           <span class="what">
             ${title}<br />
-            <small>${quantity} × ${words.money(unitPrice, currency)}</small>
+            <small>${quantity} × ${i18n.money(unitPrice, currency)}</small>
             ${remark === false ? '' : html`<small class="remark">${remark}</small>`}
           </span>
-          <span class="sum">${words.money(lineTotal, currency)}</span>
+          <span class="sum">${i18n.money(lineTotal, currency)}</span>
         </li>`
       })}
     </ul>
-    <p class="total">
-      ${words.say('cart.total')} <strong id="total">${words.money(total, currency)}</strong>
-    </p>
-    <p><a href="/cart">${words.say('checkout.changeCart')}</a></p>`
+    <p class="total">${i18n.t('cart.total')} <strong id="total">${i18n.money(total, currency)}</strong></p>
+    <p><a href="/cart">${i18n.t('checkout.changeCart')}</a></p>`
 }
 
-function checkoutView({ words, payments }: AppContext, cart: CartView, form: Form): View {
-  const title = words.say('checkout.title')
+function checkoutView({ i18n, payments }: AppContext, cart: CartView, form: Form): View {
+  const title = i18n.t('checkout.title')
   const { message = null, errors = {}, attempt } = form
   const count = Object.keys(errors).length
-  const wrong = count > 0 ? words.say('checkout.wrong', { count }) : message
+  const wrong = count > 0 ? i18n.t('checkout.wrong', { count }) : message
   const order = html`<form class="checkout" method="post" action="/checkout" novalidate data-keep="checkout">
     ${hidden(attempt ?? { key: randomUUID(), hash: cart.hash })}
-    <div class="checkout-fields">${contactFields(words, form)}</div>
-    <aside class="summary" aria-label="${words.say('checkout.summary')}">
-      ${summary(words, cart)}
-      <button id="order">${words.say('checkout.order')}</button>
-      ${payments.requiresPrepayment ? html`<p class="pay-next">${words.say('checkout.payNext')}</p>` : ''}
+    <div class="checkout-fields">${contactFields(i18n, form)}</div>
+    <aside class="summary" aria-label="${i18n.t('checkout.summary')}">
+      ${summary(i18n, cart)}
+      <button id="order">${i18n.t('checkout.order')}</button>
+      ${payments.requiresPrepayment ? html`<p class="pay-next">${i18n.t('checkout.payNext')}</p>` : ''}
     </aside>
   </form>`
-  const nothing = html`<p><a role="button" href="/">${words.say('cart.look')}</a></p>`
+  const nothing = html`<p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
   const body = html`<h1>${title}</h1>
     ${alert(wrong === null ? null : html`<p>${wrong}</p>`)}
     ${cart.items.length === 0 && attempt === undefined ? nothing : order}`
@@ -147,30 +145,30 @@ const finalErrorCodes: ReadonlySet<ErrorCode> = new Set([
   'key-reused',
 ])
 
-function checkoutErrorMessage(words: Words, { code, data }: SoukError): Html | string {
+function checkoutErrorMessage(i18n: I18n, { code, data }: SoukError): Html | string {
   const order = data['order']
   const link = html`<a href="/orders${typeof order === 'string' ? `/${order}` : ''}"
-    >${words.say('checkout.orderedLink')}</a
+    >${i18n.t('checkout.orderedLink')}</a
   >`
   switch (code) {
     case 'price-changed':
-      return words.say('checkout.priceChanged')
+      return i18n.t('checkout.priceChanged')
     case 'cart-changed':
-      return words.say('checkout.cartChanged')
+      return i18n.t('checkout.cartChanged')
     case 'not-for-sale':
-      return words.say('checkout.notForSale')
+      return i18n.t('checkout.notForSale')
     case 'already-sold':
     case 'key-reused':
-      return words.write('checkout.ordered', { link })
+      return i18n.write('checkout.ordered', { link })
     case 'empty-cart':
     case 'conflict':
-      return words.say('checkout.nothing')
+      return i18n.t('checkout.nothing')
     case 'too-many-requests':
-      return words.say('problem.oftenText')
+      return i18n.t('problem.oftenText')
     case 'outcome-unknown':
-      return words.say('checkout.unknown')
+      return i18n.t('checkout.unknown')
     default:
-      return words.say('checkout.later')
+      return i18n.t('checkout.later')
   }
 }
 
@@ -180,20 +178,18 @@ function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Add
 
 type ValidatedContact = { readonly contact: Contact; readonly errors: Errors }
 
-function validateContact(words: Words, typed: FormValues, saved: readonly SavedAddress[]): ValidatedContact {
+function validateContact(i18n: I18n, typed: FormValues, saved: readonly SavedAddress[]): ValidatedContact {
   const email = emailField.safeParse(typed['email'] ?? '')
   const emailError = (typed['email'] ?? '').trim() === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
   const chosen = saved.find(({ id }) => id === typed['to'])
-  const { address, errors } = chosen === undefined ? validateAddress(words, typed) : fromSavedAddress(chosen)
+  const { address, errors } = chosen === undefined ? validateAddress(i18n, typed) : fromSavedAddress(chosen)
   const note = typed['note'] ?? ''
   return {
     contact: { ...address, ...(email.success ? { email: email.data } : {}) },
     errors: {
-      ...(email.success ? {} : { email: words.say(emailError) }),
+      ...(email.success ? {} : { email: i18n.t(emailError) }),
       ...errors,
-      ...(note.length > noteLengthMax
-        ? { note: words.say('address.tooLong', { length: noteLengthMax }) }
-        : {}),
+      ...(note.length > noteLengthMax ? { note: i18n.t('address.tooLong', { length: noteLengthMax }) } : {}),
     },
   }
 }
@@ -215,12 +211,12 @@ async function saveAddress(
 }
 
 async function submitOrder({ shop, context }: Visit, shopper: Shopper): Promise<View | Response> {
-  const { words, node } = shop
+  const { i18n, node } = shop
   const { user } = shopper.claims
   const typed = await readForm(context)
   const { key, hash } = check(keyForm, typed, 'form')
   const form = { typed, saved: await savedAddresses(shop, shopper), isGuest: isGuest(user) }
-  const { contact, errors } = validateContact(words, typed, form.saved)
+  const { contact, errors } = validateContact(i18n, typed, form.saved)
   if (hasErrors(errors))
     return { ...checkoutView(shop, await node.carts.view(user), { ...form, errors }), status: 422 }
   const note = typed['note']?.trim() === '' ? undefined : typed['note']
@@ -239,7 +235,7 @@ async function submitOrder({ shop, context }: Visit, shopper: Shopper): Promise<
     const view = checkoutView(shop, cart, {
       ...form,
       ...attempt,
-      message: checkoutErrorMessage(words, error),
+      message: checkoutErrorMessage(i18n, error),
     })
     return withProblemStatus(view, error)
   }

@@ -3,59 +3,59 @@ import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { addressHtml } from '../accounts/address.ts'
 import type { Html } from '../../ui/layout.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 
 /** Renders an order's status as a badge. */
-export function statusBadge(words: Words, { status }: Pick<OrderRecord, 'status'>): Html {
-  return html`<span class="badge ${status}">${words.say(`order.${status}`)}</span>`
+export function statusBadge(i18n: I18n, { status }: Pick<OrderRecord, 'status'>): Html {
+  return html`<span class="badge ${status}">${i18n.t(`order.${status}`)}</span>`
 }
 
 /** Renders a warning if the order was read without a quorum and may be stale. */
-export function staleNotice(words: Words, { stale }: { readonly stale: boolean }): Html | '' {
-  return stale ? html`<p class="notice" role="status">${words.say('order.stale')}</p>` : ''
+export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }): Html | '' {
+  return stale ? html`<p class="notice" role="status">${i18n.t('order.stale')}</p>` : ''
 }
 
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
-export function orderLines(words: Words, { lines, total, currency }: OrderRecord): Html | '' {
+export function orderLines(i18n: I18n, { lines, total, currency }: OrderRecord): Html | '' {
   if (lines.length === 0) return ''
   return html`<ul class="lines">
       ${lines.map(
         ({ title, quantity, unitPrice }) =>
           html`<li>
-            <span>${title}<br /><small>${quantity} × ${words.money(unitPrice, currency)}</small></span>
-            <span class="sum">${words.money(unitPrice * quantity, currency)}</span>
+            <span>${title}<br /><small>${quantity} × ${i18n.money(unitPrice, currency)}</small></span>
+            <span class="sum">${i18n.money(unitPrice * quantity, currency)}</span>
           </li>`,
       )}
     </ul>
-    <p class="total">${words.say('cart.total')} <strong>${words.money(total, currency)}</strong></p>`
+    <p class="total">${i18n.t('cart.total')} <strong>${i18n.money(total, currency)}</strong></p>`
 }
 
 /** Renders an order's status history. */
-export function orderHistory(words: Words, { history }: OrderRecord): Html {
+export function orderHistory(i18n: I18n, { history }: OrderRecord): Html {
   // Further `shipped` entries only correct the tracking number, so show just the first.
   const shipped = history.findIndex(({ status }) => status === 'shipped')
   const shown = history.filter(({ status }, index) => status !== 'shipped' || index === shipped)
-  return html`<h2>${words.say('order.history')}</h2>
+  return html`<h2>${i18n.t('order.history')}</h2>
     <ol class="history">
       ${shown.map(
         ({ status, at }) =>
           html`<li>
-            ${words.say(`order.${status}`)} <small><time datetime="${at}">${words.time(at)}</time></small>
+            ${i18n.t(`order.${status}`)} <small><time datetime="${at}">${i18n.time(at)}</time></small>
           </li>`,
       )}
     </ol>`
 }
 
 /** Renders the recipient and the shopper's note. */
-export function orderContact(words: Words, { contact, note }: OrderRecord): Html {
+export function orderContact(i18n: I18n, { contact, note }: OrderRecord): Html {
   const { email, phone, ...address } = contact ?? {}
   const reached = [email, phone].filter((text) => text !== undefined)
   return html`${
     contact === undefined
       ? ''
-      : html`<h2>${words.say('order.for')}</h2>
-          ${addressHtml(words, address)}
+      : html`<h2>${i18n.t('order.for')}</h2>
+          ${addressHtml(i18n, address)}
           <p>${reached.join(' · ')}</p>`
   }
-  ${note === undefined ? '' : html`<p class="note">${words.say('order.note', { note })}</p>`}`
+  ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
 }

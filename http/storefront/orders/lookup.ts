@@ -3,7 +3,6 @@ import { html } from 'hono/html'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { normalizeEmail } from '../../../node/util/ids.ts'
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
-import { getIncoming } from '../../security/client-ip.ts'
 import { field } from '../../ui/fields.ts'
 import type { FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
@@ -12,38 +11,39 @@ import { readForm, visitors } from '../../ui/pages.ts'
 import { withProblemStatus } from '../../ui/problem-view.ts'
 import { alert } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { paymentNotice } from './pay.ts'
 import { shipmentHtml } from './shipment.ts'
 import { orderHistory, orderLines, staleNotice, statusBadge } from './components.ts'
+import { getIncoming } from '../../common/input.ts'
 
 const numberLengthMax = 40
 
 /** Renders the order lookup form. The default heading suits embedding it in another page. */
 export function lookupForm(
-  words: Words,
+  i18n: I18n,
   typed: FormValues = {},
-  title = html`<h2>${words.say('find.title')}</h2>`,
+  title = html`<h2>${i18n.t('find.title')}</h2>`,
 ): Html {
   const filled = { typed, optional: '' }
   return html`<form class="narrow find-order" method="post" action="/find-order">
     ${title}
-    <p>${words.say('find.text')}</p>
-    ${field(filled, { name: 'number', label: words.say('find.number'), lengthMax: numberLengthMax })}
+    <p>${i18n.t('find.text')}</p>
+    ${field(filled, { name: 'number', label: i18n.t('find.number'), lengthMax: numberLengthMax })}
     ${field(filled, {
       name: 'email',
-      label: words.say('find.email'),
+      label: i18n.t('find.email'),
       type: 'email',
       autocomplete: 'email',
       lengthMax: 254,
     })}
-    <button>${words.say('find.do')}</button>
+    <button>${i18n.t('find.do')}</button>
   </form>`
 }
 
-function formView(words: Words, typed: FormValues, message: string | null): View {
-  const title = words.say('find.title')
-  return { title, body: html`${alert(message)} ${lookupForm(words, typed, html`<h1>${title}</h1>`)}` }
+function formView(i18n: I18n, typed: FormValues, message: string | null): View {
+  const title = i18n.t('find.title')
+  return { title, body: html`${alert(message)} ${lookupForm(i18n, typed, html`<h1>${title}</h1>`)}` }
 }
 
 /**
@@ -65,22 +65,22 @@ async function findOrder({ node }: AppContext, typed: FormValues): Promise<Order
  * details.
  */
 function foundView(shop: AppContext, found: OrderReadResult): View {
-  const { words } = shop
+  const { i18n } = shop
   const { order } = found
   const { number } = order
   const body = html`<section class="order" data-status="${order.status}">
-    ${staleNotice(words, found)}
-    <h1>${words.say('order.titleNumber', { number: number ?? '' })} ${statusBadge(words, order)}</h1>
-    ${paymentNotice(shop, order)} ${shipmentHtml(words, order)} ${orderLines(words, order)}
-    ${orderHistory(words, order)}
-    <p><small>${words.say('find.less')}</small></p>
+    ${staleNotice(i18n, found)}
+    <h1>${i18n.t('order.titleNumber', { number: number ?? '' })} ${statusBadge(i18n, order)}</h1>
+    ${paymentNotice(shop, order)} ${shipmentHtml(i18n, order)} ${orderLines(i18n, order)}
+    ${orderHistory(i18n, order)}
+    <p><small>${i18n.t('find.less')}</small></p>
   </section>`
   return { title: number ?? '', body }
 }
 
-function lookupErrorMessage(words: Words, { code }: SoukError): string | null {
-  if (code === 'not-found') return words.say('find.none')
-  return code === 'too-many-requests' ? words.say('find.often') : null
+function lookupErrorMessage(i18n: I18n, { code }: SoukError): string | null {
+  if (code === 'not-found') return i18n.t('find.none')
+  return code === 'too-many-requests' ? i18n.t('find.often') : null
 }
 
 async function find({ shop, context }: Visit): Promise<View> {
@@ -89,14 +89,14 @@ async function find({ shop, context }: Visit): Promise<View> {
   try {
     return foundView(shop, await shop.attempts.withOrderNumber(address, () => findOrder(shop, typed)))
   } catch (error) {
-    const text = isSoukError(error) ? lookupErrorMessage(shop.words, error) : null
+    const text = isSoukError(error) ? lookupErrorMessage(shop.i18n, error) : null
     if (!isSoukError(error) || text === null) throw error
-    return withProblemStatus(formView(shop.words, typed, text), error)
+    return withProblemStatus(formView(shop.i18n, typed, text), error)
   }
 }
 
 /** The `/find-order` page. */
 export const lookupPages: readonly Page[] = [
-  visitors.get('/find-order', ({ shop }) => formView(shop.words, {}, null)),
+  visitors.get('/find-order', ({ shop }) => formView(shop.i18n, {}, null)),
   visitors.post('/find-order', find),
 ]

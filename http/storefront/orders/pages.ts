@@ -12,8 +12,7 @@ import { savedAddresses } from '../accounts/prefill.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 import { changeCart, deriveIdempotencyKey } from '../../api/store/cart.ts'
 import type { Shopper } from '../../security/auth.ts'
-import { getIncoming } from '../../security/client-ip.ts'
-import { check, pathOrder, readQuery } from '../../common/input.ts'
+import { check, pathOrder, readQuery, getIncoming } from '../../common/input.ts'
 import { keyField, ordersQuery } from '../../common/request-schemas.ts'
 import { staleHeaders } from '../../common/serializers.ts'
 import { toQueryString } from '../../ui/format.ts'
@@ -22,7 +21,7 @@ import type { Page, Visit } from '../../ui/pages.ts'
 import { readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { alert, hidden, nextPageLink, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
-import type { Words } from '../../i18n/messages.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { checkoutPages } from './checkout.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
 import { orderContact, orderHistory, orderLines, staleNotice, statusBadge } from './components.ts'
@@ -49,44 +48,42 @@ function confirmation(
   order: OrderRecord,
   { isGuest: isForGuest, paying }: OrderViewOptions,
 ): Html {
-  const { words, payments } = shop
+  const { i18n, payments } = shop
   const { id, status, number, contact } = order
   const name = contact?.name
   const isToPay = payments.urlFor(order) !== null
   const isPending = status === 'pending'
-  const register = html`<a href="/register?next=/orders/${id}">${words.say('order.registerLink')}</a>`
-  return html`<h1>
-      ${name === undefined ? words.say('order.thanksAll') : words.say('order.thanks', { name })}
-    </h1>
+  const register = html`<a href="/register?next=/orders/${id}">${i18n.t('order.registerLink')}</a>`
+  return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
     <p role="status">
-      ${isPending ? words.say('order.arriving') : words.write('order.arrived', { number: html`<strong>${number}</strong>` })}
+      ${isPending ? i18n.t('order.arriving') : i18n.write('order.arrived', { number: html`<strong>${number}</strong>` })}
     </p>
     ${paymentNotice(shop, order, paying > 0)}
-    <h2>${words.say('order.next')}</h2>
+    <h2>${i18n.t('order.next')}</h2>
     <ol>
-      <li>${words.say(isToPay ? 'order.nextPay' : 'order.nextPack')}</li>
-      <li>${words.say('order.nextShip')}</li>
-      <li>${words.say(isForGuest ? 'order.nextFind' : 'order.nextList')}</li>
+      <li>${i18n.t(isToPay ? 'order.nextPay' : 'order.nextPack')}</li>
+      <li>${i18n.t('order.nextShip')}</li>
+      <li>${i18n.t(isForGuest ? 'order.nextFind' : 'order.nextList')}</li>
     </ol>
-    ${isForGuest ? html`<p class="notice no-print">${words.write('order.register', { link: register })}</p>` : ''}`
+    ${isForGuest ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>` : ''}`
 }
 
 /** The cancel button is inside a `<details>` element, which serves as the confirmation step. */
-function cancelForm(words: Words, { id, payment }: OrderRecord): Html {
+function cancelForm(i18n: I18n, { id, payment }: OrderRecord): Html {
   return html`<details class="ask">
-    <summary role="button" class="secondary outline">${words.say('order.cancel')}</summary>
+    <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
     <form method="post" action="/orders/${id}/cancel">
-      <p>${words.say('order.cancelAsk')} ${payment === undefined ? '' : words.say('order.cancelPaid')}</p>
-      <button class="secondary">${words.say('order.cancelDo')}</button>
+      <p>${i18n.t('order.cancelAsk')} ${payment === undefined ? '' : i18n.t('order.cancelPaid')}</p>
+      <button class="secondary">${i18n.t('order.cancelDo')}</button>
     </form>
   </details>`
 }
 
-function headline(words: Words, order: OrderRecord): Html {
+function headline(i18n: I18n, order: OrderRecord): Html {
   const { number, reason } = order
-  const title = number === null ? words.say('order.title') : words.say('order.titleNumber', { number })
-  return html`<h1>${title} ${statusBadge(words, order)}</h1>
-    ${reason === undefined ? '' : html`<p class="notice">${words.say(`order.because.${reason}`)}</p>`}`
+  const title = number === null ? i18n.t('order.title') : i18n.t('order.titleNumber', { number })
+  return html`<h1>${title} ${statusBadge(i18n, order)}</h1>
+    ${reason === undefined ? '' : html`<p class="notice">${i18n.t(`order.because.${reason}`)}</p>`}`
 }
 
 /**
@@ -109,7 +106,7 @@ function pollingAttributes(
 }
 
 function orderView(shop: AppContext, found: OrderReadResult, shown: OrderViewOptions): View {
-  const { words } = shop
+  const { i18n } = shop
   const { order } = found
   const { id, number, status } = order
   const isOpen = status === 'pending' || status === 'placed' || status === 'paid'
@@ -124,39 +121,39 @@ function orderView(shop: AppContext, found: OrderReadResult, shown: OrderViewOpt
     hx-select="#order"
     hx-swap="outerMorph"
   >
-    ${staleNotice(words, found)} ${alert(shown.message ?? null)}
-    ${isNew ? confirmation(shop, order, shown) : html`${headline(words, order)} ${paymentNotice(shop, order, shown.paying > 0)}`}
-    ${shipmentHtml(words, order)} ${orderLines(words, order)} ${orderContact(words, order)}
+    ${staleNotice(i18n, found)} ${alert(shown.message ?? null)}
+    ${isNew ? confirmation(shop, order, shown) : html`${headline(i18n, order)} ${paymentNotice(shop, order, shown.paying > 0)}`}
+    ${shipmentHtml(i18n, order)} ${orderLines(i18n, order)} ${orderContact(i18n, order)}
     ${
       shown.isAddressNew
-        ? html`<p><a href="/account/addresses/new?order=${id}">${words.say('order.saveAddress')}</a></p>`
+        ? html`<p><a href="/account/addresses/new?order=${id}">${i18n.t('order.saveAddress')}</a></p>`
         : ''
     }
-    ${isNew ? '' : orderHistory(words, order)}
+    ${isNew ? '' : orderHistory(i18n, order)}
     <div class="toolbar">
       ${
         isRepeatable
           ? html`<form method="post" action="/orders/${id}/again">
               ${hidden({ key: randomUUID() })}
-              <button class="secondary">${words.say('order.again')}</button>
+              <button class="secondary">${i18n.t('order.again')}</button>
             </form>`
           : ''
       }
-      ${isOpen ? cancelForm(words, order) : ''}
+      ${isOpen ? cancelForm(i18n, order) : ''}
     </div>
     <p class="toolbar no-print">
-      ${isNew ? html`<a href="/">${words.say('cart.look')}</a>` : ''}
-      <a href="/orders">${words.say('order.all')}</a>
+      ${isNew ? html`<a href="/">${i18n.t('cart.look')}</a>` : ''}
+      <a href="/orders">${i18n.t('order.all')}</a>
     </p>
   </section>`
-  return { title: number ?? words.say('order.title'), body, headers: staleHeaders(found) }
+  return { title: number ?? i18n.t('order.title'), body, headers: staleHeaders(found) }
 }
 
 async function isAddressNew(shop: AppContext, shopper: Shopper, { contact }: OrderRecord): Promise<boolean> {
   if (isGuest(shopper.claims.user) || contact?.city === undefined) return false
-  const lines = addressLines(shop.words, contact).join('\n')
+  const lines = addressLines(shop.i18n, contact).join('\n')
   const saved = await savedAddresses(shop, shopper)
-  return saved.every((address) => addressLines(shop.words, address).join('\n') !== lines)
+  return saved.every((address) => addressLines(shop.i18n, address).join('\n') !== lines)
 }
 
 async function orderPage({ shop, context }: Visit, shopper: Shopper, message?: string): Promise<View> {
@@ -171,38 +168,38 @@ async function orderPage({ shop, context }: Visit, shopper: Shopper, message?: s
 }
 
 /** A guest may also have orders under another device's session. */
-function otherOrders(words: Words, hasOrders: boolean): Html {
-  return hasOrders ? html`<p><a href="/find-order">${words.say('find.other')}</a></p>` : lookupForm(words)
+function otherOrders(i18n: I18n, hasOrders: boolean): Html {
+  return hasOrders ? html`<p><a href="/find-order">${i18n.t('find.other')}</a></p>` : lookupForm(i18n)
 }
 
 async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {
-  const { words } = shop
+  const { i18n } = shop
   const query = { user: claims.user, ...omitUndefined(readQuery(context, ordersQuery)) }
   const found = await shop.node.orders.list(query)
   const rows = found.items.map((order) => [
-    html`<a href="/orders/${order.id}">${order.number ?? words.say('order.title')}</a>`,
-    words.day(order.createdAt),
-    html`${statusBadge(words, order)} ${payLink(shop, order, false)}`,
-    order.lines.length === 0 ? '' : words.money(order.total, order.currency),
+    html`<a href="/orders/${order.id}">${order.number ?? i18n.t('order.title')}</a>`,
+    i18n.day(order.createdAt),
+    html`${statusBadge(i18n, order)} ${payLink(shop, order, false)}`,
+    order.lines.length === 0 ? '' : i18n.money(order.total, order.currency),
   ])
-  const heads = (['number', 'day', 'status', 'total'] as const).map((name) => words.say(`orders.${name}`))
-  const body = html`<h1>${words.say('orders.title')}</h1>
-    ${staleNotice(words, found)}
-    ${rows.length === 0 ? html`<p>${words.say('orders.none')}</p>` : table('amounts', heads, rows)}
-    ${nextPageLink('/orders', {}, found.next, words.say('catalog.next'))}
-    ${isGuest(claims.user) ? otherOrders(words, rows.length > 0) : ''}`
-  return { title: words.say('orders.title'), body, headers: staleHeaders(found) }
+  const heads = (['number', 'day', 'status', 'total'] as const).map((name) => i18n.t(`orders.${name}`))
+  const body = html`<h1>${i18n.t('orders.title')}</h1>
+    ${staleNotice(i18n, found)}
+    ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
+    ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
+    ${isGuest(claims.user) ? otherOrders(i18n, rows.length > 0) : ''}`
+  return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
 }
 
 /** Without a session, offers login and the guest order lookup. */
-function anonymousView({ shop: { words }, context }: Visit): View {
+function anonymousView({ shop: { i18n }, context }: Visit): View {
   const link = html`<a href="/log-on${toQueryString({ next: context.req.path })}"
-    >${words.say('orders.logOnLink')}</a
+    >${i18n.t('orders.logOnLink')}</a
   >`
-  const body = html`<h1>${words.say('orders.title')}</h1>
-    <p>${words.write('orders.logOn', { link })}</p>
-    ${lookupForm(words)}`
-  return { title: words.say('orders.title'), body }
+  const body = html`<h1>${i18n.t('orders.title')}</h1>
+    <p>${i18n.write('orders.logOn', { link })}</p>
+    ${lookupForm(i18n)}`
+  return { title: i18n.t('orders.title'), body }
 }
 
 const reorderForm = z.object({ key: keyField })
@@ -269,7 +266,7 @@ export const orderPages: readonly Page[] = [
       return seeOther(shop, `/orders/${id}`)
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'conflict') throw error
-      return { ...(await orderPage(visit, shopper, shop.words.say('order.cancelLate'))), status: 409 }
+      return { ...(await orderPage(visit, shopper, shop.i18n.t('order.cancelLate'))), status: 409 }
     }
   }),
   visitors.post('/orders/:id/again', (visit) =>

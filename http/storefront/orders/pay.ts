@@ -12,12 +12,12 @@ import { requireOrder } from '../../api/store/orders.ts'
  * Renders "Pay now" if the order is payable. It is a link because the CSP's `form-action` blocks forms that lead to another
  * site.
  */
-export function payLink({ words, payments }: AppContext, order: OrderRecord, isButton = true): Html | '' {
+export function payLink({ i18n, payments }: AppContext, order: OrderRecord, isButton = true): Html | '' {
   const url = payments.urlFor(order)
   if (url === null) return ''
   return isButton
-    ? html`<a role="button" class="pay" href="${url}">${words.say('pay.now')}</a>`
-    : html`<a href="${url}">${words.say('pay.now')}</a>`
+    ? html`<a role="button" class="pay" href="${url}">${i18n.t('pay.now')}</a>`
+    : html`<a href="${url}">${i18n.t('pay.now')}</a>`
 }
 
 /**
@@ -25,28 +25,28 @@ export function payLink({ words, payments }: AppContext, order: OrderRecord, isB
  * its way.
  */
 export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
-  const { words, payments } = shop
+  const { i18n, payments } = shop
   const { payment } = order
-  if (payment === 'refund-due') return html`<p class="notice">${words.say('pay.back')}</p>`
+  if (payment === 'refund-due') return html`<p class="notice">${i18n.t('pay.back')}</p>`
   if (payment === 'paid' && isAwaited)
-    return html`<p class="notice" role="status">${words.say('pay.arrived')}</p>`
+    return html`<p class="notice" role="status">${i18n.t('pay.arrived')}</p>`
   if (payments.urlFor(order) === null) return ''
   if (!isAwaited)
-    return html`<p class="notice to-pay no-print">${words.say('pay.open')} ${payLink(shop, order)}</p>`
+    return html`<p class="notice to-pay no-print">${i18n.t('pay.open')} ${payLink(shop, order)}</p>`
   return html`<p class="notice no-print" role="status">
-    ${words.say('pay.awaited')}
-    <small>${words.write('pay.failed', { link: payLink(shop, order, false) })}</small>
+    ${i18n.t('pay.awaited')}
+    <small>${i18n.write('pay.failed', { link: payLink(shop, order, false) })}</small>
   </p>`
 }
 
 /** Redirects to the payment page with a Refresh header, with a link as the fallback. */
 function paymentRedirectView(shop: AppContext, order: OrderRecord, url: string): View {
-  const { words } = shop
-  const body = html`<h1>${words.say('pay.title')}</h1>
-    <p>${words.write('order.arrived', { number: html`<strong>${order.number}</strong>` })}</p>
-    <p>${words.say('pay.onward')}</p>
+  const { i18n } = shop
+  const body = html`<h1>${i18n.t('pay.title')}</h1>
+    <p>${i18n.write('order.arrived', { number: html`<strong>${order.number}</strong>` })}</p>
+    <p>${i18n.t('pay.onward')}</p>
     <p>${payLink(shop, order)}</p>`
-  return { title: words.say('pay.title'), body, headers: { Refresh: `0; url=${url}` } }
+  return { title: i18n.t('pay.title'), body, headers: { Refresh: `0; url=${url}` } }
 }
 
 /** The page that forwards the shopper from checkout to payment. */

@@ -15,7 +15,7 @@ export class AdminClient {
 
   static async at(app: TestNode, name = 'Zoë'): Promise<AdminClient> {
     const clerk = new AdminClient(app)
-    await clerk.post('/admin/log-on', { token: adminToken, name })
+    await clerk.post('/admin/login', { token: adminToken, name })
     return clerk
   }
 

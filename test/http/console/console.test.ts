@@ -24,7 +24,7 @@ async function operator(app: TestNode): Promise<{
   cookie: string
   post: (path: string, body?: string) => Promise<TestResponse>
 }> {
-  const path = '/admin/log-on'
+  const path = '/admin/login'
   const entered = await fetchFrom(app, path, { headers: browser, type: form, body: `token=${adminToken}` })
   const cookie = entered.headers.get('set-cookie')?.split(';')[0] ?? ''
   const headers = { ...browser, cookie }
@@ -87,7 +87,7 @@ test('an action on a member needs the admin token and a confirmation', async () 
   const { app } = await startShop({ nodes: 2 })
   const drain = '/admin/cluster/n2/drain'
   const stranger = await fetchFrom(app, drain, { type: form, body: '', headers: browser })
-  expect([stranger.status, stranger.headers.get('location')]).toEqual([303, '/admin/log-on'])
+  expect([stranger.status, stranger.headers.get('location')]).toEqual([303, '/admin/login'])
   const { cookie, post } = await operator(app)
   expect(await page(app, drain, cookie)).toContain('<h1>Drain n2?</h1>')
   const isDraining = (): boolean | undefined =>
@@ -111,7 +111,7 @@ test('the login redirects to the requested page, but never outside the admin', a
   expect(await page(app, entry)).toContain('name="next" value="/admin/cluster/n1/drain"')
   const { post } = await operator(app)
   const after = async (next: string): Promise<string | null> =>
-    (await post('/admin/log-on', `token=${adminToken}&next=${encodeURIComponent(next)}`)).headers.get(
+    (await post('/admin/login', `token=${adminToken}&next=${encodeURIComponent(next)}`)).headers.get(
       'location',
     )
   expect(await after('/admin/cluster/n1/drain')).toBe('/admin/cluster/n1/drain')

@@ -3,7 +3,7 @@ import { IntlMessageFormat } from 'intl-messageformat'
 import { expect, test } from 'vitest'
 import de from '../../../http/i18n/de.json' with { type: 'json' }
 import en from '../../../http/i18n/en.json' with { type: 'json' }
-import { Words } from '../../../http/i18n/messages.ts'
+import { I18n } from '../../../http/i18n/messages.ts'
 
 /** Returns the names of a message's placeholders. */
 function listPlaceholders(text: string): string[] {
@@ -21,20 +21,20 @@ test('every language has every message, with the same placeholders', () => {
 })
 
 test('money and dates follow the locale, and overrides replace built-in messages', () => {
-  const words = new Words('de-AT', () => 2, { 'frame.cart': 'Wagerl' })
-  expect([words.say('frame.cart'), words.say('frame.search')]).toEqual(['Wagerl', 'Suchen'])
-  expect(words.money(123_456, 'EUR').replace(/\s/, ' ')).toBe('€ 1.234,56')
-  expect(words.day('2026-12-24T12:00:00Z')).toBe('24. Dezember 2026')
-  expect(new Words('fr', () => 2).say('frame.cart')).toBe('Cart')
+  const i18n = new I18n('de-AT', () => 2, { 'frame.cart': 'Wagerl' })
+  expect([i18n.t('frame.cart'), i18n.t('frame.search')]).toEqual(['Wagerl', 'Suchen'])
+  expect(i18n.money(123_456, 'EUR').replace(/\s/, ' ')).toBe('€ 1.234,56')
+  expect(i18n.day('2026-12-24T12:00:00Z')).toBe('24. Dezember 2026')
+  expect(new I18n('fr', () => 2).t('frame.cart')).toBe('Cart')
 })
 
 test('amounts have the digits of the shop, whatever the runtime assumes for the currency', () => {
-  const money = (digits: number): string => new Words('en', () => digits).money(499_050, 'HUF')
+  const money = (digits: number): string => new I18n('en', () => digits).money(499_050, 'HUF')
   expect([0, 2].map((digits) => money(digits).slice(4))).toEqual(['499,050', '4,990.50'])
 })
 
 test('user input in a message is HTML-escaped', async () => {
-  const words = new Words('en', () => 2, { 'frame.cart': 'See {link} of {name}' })
-  const written = words.write('frame.cart', { link: html`<a href="/cart">the cart</a>`, name: '<b>' })
+  const i18n = new I18n('en', () => 2, { 'frame.cart': 'See {link} of {name}' })
+  const written = i18n.write('frame.cart', { link: html`<a href="/cart">the cart</a>`, name: '<b>' })
   expect((await written).toString()).toBe('See <a href="/cart">the cart</a> of &lt;b&gt;')
 })

@@ -119,7 +119,7 @@ test('a key cannot create a more powerful key, or one with a misleading name', a
 test('staff log in with their key, see what their role allows, and are told when the key is no longer valid', async () => {
   const { app } = await stockedShop()
   const clerk = new AdminClient(app)
-  await clerk.post('/admin/log-on', { token: await createKey(app, 'Zo%C3%AB', 'catalog') })
+  await clerk.post('/admin/login', { token: await createKey(app, 'Zo%C3%AB', 'catalog') })
   expect((await clerk.get('/admin')).headers.get('location')).toBe('/admin/products')
   const products = await clerk.get('/admin/products')
   expect(products.text).toContain('href="/admin/import"')
@@ -130,10 +130,10 @@ test('staff log in with their key, see what their role allows, and are told when
   expect([refused.status, refused.text]).toEqual([403, expect.stringContaining('It has the role catalog.')])
   await fetchFrom(app, `${keys}/Zo%C3%AB`, { method: 'DELETE', headers: asAdmin })
   const gone = await clerk.get('/admin/products')
-  expect(gone.headers.get('location')).toBe('/admin/log-on?next=%2Fadmin%2Fproducts&over=true')
+  expect(gone.headers.get('location')).toBe('/admin/login?next=%2Fadmin%2Fproducts&over=true')
   const entry = await clerk.get(String(gone.headers.get('location')))
   expect(entry.text).toContain('You are logged off, because your key is no longer valid.')
-  const wrong = await clerk.post('/admin/log-on', {
+  const wrong = await clerk.post('/admin/login', {
     token: 'souk_wrong',
     name: 'Ada',
     next: '/admin/products',

@@ -84,9 +84,9 @@ describe('the administrator token', () => {
     const cookie = { cookie: 'souk_admin=a-wrong-token' }
     expect((await fetchFrom(app, '/admin', { headers: cookie, from })).status).toBe(303)
     const form = { body: 'token=a-wrong-token-too', type: 'application/x-www-form-urlencoded', from }
-    expect((await fetchFrom(app, '/admin/log-on', form)).status).toBe(401)
+    expect((await fetchFrom(app, '/admin/login', form)).status).toBe(401)
     expect(await guess(app, from, adminToken)).toBe(429)
-    expect((await fetchFrom(app, '/admin/log-on', form)).status).toBe(429)
+    expect((await fetchFrom(app, '/admin/login', form)).status).toBe(429)
     expect((await fetchFrom(app, '/admin', { headers: cookie, from })).status).toBe(429)
     // Store endpoints are throttled too, because their response would also reveal a correct token.
     expect((await fetchFrom(app, '/api/cart', { token: adminToken, from })).status).toBe(429)

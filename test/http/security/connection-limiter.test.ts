@@ -9,8 +9,11 @@ import { defaultTimeouts } from '../../../http/common/limits.ts'
 test('the write timeout counts from when the connection opened, also if the first response is one large write', () => {
   const quiet = (): void => undefined
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }
-  const clients = new ClientIpResolver({ trustedProxies: new BlockList(), isPublicUrlSecure: false }, logger)
-  const connections = new ConnectionLimiter({ clients, logger }, 1, defaultTimeouts)
+  const clientIps = new ClientIpResolver(
+    { trustedProxies: new BlockList(), isPublicUrlSecure: false },
+    logger,
+  )
+  const connections = new ConnectionLimiter({ clientIps, logger }, 1, defaultTimeouts)
   const destroy = vi.fn<() => void>()
   const waiting = { remoteAddress: '192.0.2.1', bytesWritten: 1_000, writableLength: 1_000, destroy }
   const clock = vi.spyOn(performance, 'now').mockReturnValue(3_600_000)

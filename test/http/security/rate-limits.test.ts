@@ -60,7 +60,7 @@ describe('routes', () => {
       const [method = '', path = ''] = route.split(' ')
       const { status, headers, json } = await fetchFrom(app, fill(path), { method, token })
       const isForStaff =
-        headers.get('location')?.startsWith('/admin/log-on') ??
+        headers.get('location')?.startsWith('/admin/login') ??
         (status === 403 && json['detail'] === 'this is for administrators')
       expect({ route, isForStaff }).toEqual({ route, isForStaff: true })
     }

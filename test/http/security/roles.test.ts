@@ -1,8 +1,6 @@
 /** The permissions of each role for every endpoint and page. Add each new route here with its roles. */
 import { expect, test } from 'vitest'
-import { adminContentPages } from '../../../http/admin/content-pages.ts'
-import { brandPages } from '../../../http/admin/brand.ts'
-import { roles, rolesFor } from '../../../http/security/roles.ts'
+import { roles, rolesByPermission } from '../../../http/security/roles.ts'
 import type { Role } from '../../../http/security/roles.ts'
 import { adminPages } from '../../../http/admin/admin.ts'
 import { asAdmin, fetchFrom, startShop } from '../../fixtures/shop.ts'
@@ -44,6 +42,7 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     ocor GET /api/admin/export
     ocor GET /api/admin/synonyms
     oc-- PUT /api/admin/synonyms
+    oc-- POST /api/admin/images
     oc-- POST /api/admin/pictures
     o-or GET /api/admin/orders
     o-or GET /api/admin/orders/export
@@ -97,10 +96,9 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
 })
 
 test('admin pages have the same permissions as the API', () => {
-  const pages = [...adminPages, ...brandPages, ...adminContentPages].filter(
-    ({ path }) => !/log-o(n|ff)$/.test(path),
+  const lines = adminPages.flatMap(({ method, path, permission }) =>
+    permission === undefined ? [] : [formatRoute(method, path, rolesByPermission[permission])],
   )
-  const lines = pages.map(({ method, path }) => formatRoute(method, path, rolesFor(method, path)))
   expect(lines.join('\n')).toMatchInlineSnapshot(`
     "o-or GET /admin
     ocor GET /admin/search

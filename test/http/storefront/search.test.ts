@@ -164,7 +164,7 @@ test('synonyms are parsed by line, and an error names the line', () => {
 
 test('saved synonyms apply to the next search', async () => {
   const { app } = await stockedShop()
-  const entered = await post(app, '/admin/log-on', `token=${adminToken}`)
+  const entered = await post(app, '/admin/login', `token=${adminToken}`)
   const cookie = (entered.headers.get('set-cookie') ?? '').split(';')[0] ?? ''
   expect((await fetchFrom(app, '/api/products?q=luminaire')).json['total']).toBe(0)
   const saved = await post(app, '/admin/synonyms', 'revision=0&text=lamp+%3D+luminaire', cookie)

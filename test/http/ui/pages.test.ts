@@ -75,7 +75,7 @@ describe('storefront', () => {
   test('cross-site forms are rejected (CSRF)', async () => {
     const { post, app } = await shop()
     const foreign = { 'sec-fetch-site': 'cross-site', origin: 'http://evil.test' }
-    for (const path of ['/cart/items', '/checkout', '/log-on', '/log-off', '/admin/log-on', '/admin/import'])
+    for (const path of ['/cart/items', '/checkout', '/log-on', '/logout', '/admin/login', '/admin/import'])
       expect((await post(path, 'sku=LAMP&quantity=1&key=c', foreign)).status).toBe(403)
     expect((await fetchFrom(app, '/cart/items', { json: {}, headers: browser })).status).toBe(415)
   })
@@ -93,7 +93,7 @@ describe('storefront', () => {
     expect((await post('/register', 'email=ada%40example.org&password=correct+horse&key=z')).status).toBe(409)
     expect((await post('/register', 'email=x&password=y')).status).toBe(400)
     expect(
-      (await fetchFrom(app, '/log-off', { body: '', type: form, headers: { cookie } })).headers.get(
+      (await fetchFrom(app, '/logout', { body: '', type: form, headers: { cookie } })).headers.get(
         'set-cookie',
       ),
     ).toContain('Max-Age=0')
@@ -161,7 +161,7 @@ describe('storefront', () => {
 describe('admin and console', () => {
   async function office() {
     const made = await shop()
-    const entered = await made.post('/admin/log-on', `token=${adminToken}`)
+    const entered = await made.post('/admin/login', `token=${adminToken}`)
     expect(entered.headers.get('set-cookie')).toMatch(/Path=\/admin; HttpOnly; SameSite=Strict/)
     const cookie = readCookie(entered.headers)
     const look = async (path: string) => await fetchFrom(made.app, path, { headers: { ...browser, cookie } })
@@ -171,8 +171,8 @@ describe('admin and console', () => {
   test('the admin requires a login, and the admin API never accepts its cookie', async () => {
     const { get, post, cookie, app } = await office()
     for (const path of ['/admin', '/admin/orders', '/admin/export'])
-      expect((await get(path)).headers.get('location')).toMatch(/^\/admin\/log-on/)
-    expect((await post('/admin/log-on', 'token=wrong')).status).toBe(401)
+      expect((await get(path)).headers.get('location')).toMatch(/^\/admin\/login/)
+    expect((await post('/admin/login', 'token=wrong')).status).toBe(401)
     expect((await fetchFrom(app, '/api/admin/products', { headers: { cookie } })).status).toBe(401)
   })
 
@@ -210,7 +210,7 @@ describe('admin and console', () => {
     expect((await fetchFrom(app, `/admin/orders/${order?.id}`, ship)).status).toBe(303)
     expect((await fetchFrom(app, `/admin/orders/${order?.id}`, ship)).status).toBe(409)
     expect((await look('/admin/orders?status=shipped')).text).toContain('S-000001')
-    const out = await fetchFrom(app, '/admin/log-off', { body: '', type: form, headers: { cookie } })
+    const out = await fetchFrom(app, '/admin/logout', { body: '', type: form, headers: { cookie } })
     expect(out.headers.get('set-cookie')).toContain('Max-Age=0')
   })
 })
@@ -219,4 +219,15 @@ test('errors are JSON unless the client accepts HTML', async () => {
   const { app } = await shop()
   const missing = await fetchFrom(app, '/api/nothing', { headers: { ...browser, ...asAdmin } })
   expect(missing.headers.get('content-type')).toBe('application/problem+json')
+})
+
+test.each([
+  ['POST', '/log-off', '/logout'],
+  ['GET', '/admin/log-on?next=%2Fadmin%2Forders', '/admin/login?next=%2Fadmin%2Forders'],
+  ['POST', '/admin/log-on', '/admin/login'],
+  ['POST', '/admin/log-off', '/admin/logout'],
+])('%s %s redirects permanently to %s', async (method, path, target) => {
+  const { app } = await shop()
+  const { status, headers } = await fetchFrom(app, path, { method })
+  expect([status, headers.get('location')]).toEqual([308, target])
 })

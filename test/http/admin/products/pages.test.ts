@@ -190,7 +190,7 @@ test('requires a login and a same-origin request', async () => {
   const { app, post } = await setUp()
   for (const path of ['/admin/products/lamp', '/admin/new'])
     expect((await fetchFrom(app, path)).headers.get('location')).toBe(
-      `/admin/log-on?next=${encodeURIComponent(path)}`,
+      `/admin/login?next=${encodeURIComponent(path)}`,
     )
   const foreign = { accept: 'text/html', 'sec-fetch-site': 'cross-site' }
   for (const path of ['/admin/products/lamp', '/admin/products/lamp/delete', '/admin/new'])

@@ -166,7 +166,7 @@ describe('POST /api/admin/products/bulk', () => {
 test('the admin UI previews a bulk change and applies exactly that on confirmation', async () => {
   const { app, prices } = await shop()
   const type = 'application/x-www-form-urlencoded'
-  const entered = await fetchFrom(app, '/admin/log-on', { body: `token=${adminToken}&name=Ada`, type })
+  const entered = await fetchFrom(app, '/admin/login', { body: `token=${adminToken}&name=Ada`, type })
   const cookie = entered.headers
     .getSetCookie()
     .map((one) => one.split(';')[0])
@@ -192,6 +192,6 @@ test('the admin UI previews a bulk change and applies exactly that on confirmati
   ])
     expect((await post(wrong)).status).toBe(400)
   expect((await fetchFrom(app, '/admin/bulk', { body: 'action=active', type })).headers.get('location')).toBe(
-    '/admin/log-on',
+    '/admin/login',
   )
 })

@@ -26,7 +26,7 @@ test('a lagging node waits for the version last seen, and serves its own version
   const { primary } = app.node.cluster.view()
   const other = apps.slice(1).find(({ host }) => host.name !== primary?.node) as TestNode
   const visitor = new Visitor()
-  await visitor.ask(app, '/admin/log-on', `token=${adminToken}`)
+  await visitor.ask(app, '/admin/login', `token=${adminToken}`)
   await visitor.ask(other, '/admin')
   cluster.network.partition([cluster.hosts.filter((host) => host !== other.host).map(({ id }) => id)])
   const made = await visitor.ask(app, '/admin/new', 'handle=cup&title=Cup&sku.0=CUP&price.0=5&status=draft')

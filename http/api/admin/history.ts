@@ -1,0 +1,32 @@
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { administrator } from '../endpoint.ts'
+import { catalogHistoryResponse, createListSchema } from '../../common/response-schemas.ts'
+import { pathHandle } from '../../common/input.ts'
+import { historyQuery, pageQuery } from '../../common/request-schemas.ts'
+
+const historyEndpoint = {
+  responses: { 200: createListSchema(catalogHistoryResponse) },
+  problems: ['no-primary'],
+} as const
+
+/** The endpoints that list the changes of the catalog or of one product. */
+export const historyRoutes: readonly Endpoint[] = [
+  administrator('catalog:read').get('/api/admin/history', {
+    ...historyEndpoint,
+    summary: 'Changes of the catalog, the newest first (the last 200,000 are kept)',
+    query: historyQuery,
+    handler: async ({ shop, query }) =>
+      shop.responses.json(await shop.node.catalog.history(omitUndefined(query))),
+  }),
+  administrator('catalog:read').get('/api/admin/products/{handle}/history', {
+    ...historyEndpoint,
+    summary: 'Changes of one product, the newest first; also of one that is deleted',
+    query: pageQuery,
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context, query }) => {
+      const wanted = { ...omitUndefined(query), handle: pathHandle(context) }
+      return shop.responses.json(await shop.node.catalog.history(wanted))
+    },
+  }),
+]

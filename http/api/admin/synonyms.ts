@@ -1,0 +1,50 @@
+import { z } from '@hono/zod-openapi'
+import {
+  synonymGroupsMax,
+  synonymLengthMax,
+  synonymsPerGroupMax,
+  synonyms,
+} from '../../../node/shop/catalog/synonyms.ts'
+import { administrator } from '../endpoint.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { productSizeBytesMax } from '../../common/limits.ts'
+
+const synonymsBodySchema = z
+  .strictObject({
+    groups: z
+      .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
+      .max(synonymGroupsMax)
+      .openapi({
+        description: 'In each group all texts mean the same',
+        example: [['sofa', 'couch', 'settee']],
+      }),
+    revision: z
+      .int()
+      .min(0)
+      .openapi({ description: 'The one that was read last; 0 when nobody has set any' }),
+  })
+  .openapi('Synonyms')
+
+/** The endpoints that read and replace the search synonyms. */
+export const synonymRoutes: readonly Endpoint[] = [
+  administrator('catalog:read').get('/api/admin/synonyms', {
+    summary: 'Words that mean the same in searches',
+    responses: { 200: synonymsBodySchema },
+    handler: ({ shop }) => {
+      const { value, revision } = shop.node.settings.read(synonyms)
+      return shop.responses.json({ groups: value, revision })
+    },
+  }),
+  administrator('catalog:write').put('/api/admin/synonyms', {
+    summary: 'Replace them all',
+    body: synonymsBodySchema,
+    bodySizeBytesMax: productSizeBytesMax,
+    responses: { 200: synonymsBodySchema },
+    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, body: { groups, revision } }) =>
+      shop.responses.json({
+        groups,
+        revision: await shop.node.settings.write(synonyms, groups, revision),
+      }),
+  }),
+]

@@ -1,0 +1,38 @@
+import type { NodeApi } from '../../../node/api.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import type { FacetCount, SearchFallback } from '../../../node/shop/catalog/queries.ts'
+import type { Money } from '../../../node/util/money.ts'
+import { serializeMoney } from '../../common/serializers.ts'
+import { findLowestPrice } from '../../common/price.ts'
+
+const productsMax = 6
+const categoriesMax = 3
+/** The top products and categories for a partial query. */
+export type Suggestions = {
+  readonly products: readonly {
+    readonly handle: string
+    readonly title: string
+    readonly image: string | null
+    readonly price: Money
+    readonly hasOtherPrices: boolean
+  }[]
+  readonly categories: readonly FacetCount[]
+  readonly total: number
+  readonly nearest: SearchFallback | null
+}
+
+/** Returns the suggestions for a partial query. */
+export function suggest(catalog: NodeApi['catalog'], typed: string): Suggestions {
+  const q = typed.trim()
+  if (q === '') return { products: [], categories: [], total: 0, nearest: null }
+  const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const
+  const { items, total, nearest } = catalog.products(query)
+  const products = items.map((text) => {
+    const product = JSON.parse(text) as Product
+    const { handle, title, images } = product
+    const { price, hasOtherPrices } = findLowestPrice(product)
+    const image = images[0]?.src ?? null
+    return { handle, title, image, price: serializeMoney(price.amount, catalog.currency()), hasOtherPrices }
+  })
+  return { products, categories: catalog.facets(query).category.slice(0, categoriesMax), total, nearest }
+}

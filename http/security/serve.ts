@@ -1,0 +1,55 @@
+import type { Context } from 'hono'
+import { metered, admit } from './metering.ts'
+import { routeCosts, versionWaitCost } from './route-costs.ts'
+import type { Route } from '../common/metrics.ts'
+import type { AppContext } from '../context.ts'
+import type { Incoming } from '../common/input.ts'
+import { readHeader, invalidRequest } from '../common/input.ts'
+import { requireVersion } from '../common/versions.ts'
+
+/** Hono's per-request `env`. */
+export type RequestEnv = { readonly incoming?: Incoming; route?: Route }
+/**
+ * Registers a route, with rate limiting and the wait for a requested catalog version. `path` has parameters as `{name}` or
+ * `:name`.
+ */
+export function serve(
+  shop: AppContext,
+  method: string,
+  path: string,
+  handler: (context: Context<{ Bindings: RequestEnv }>) => Response | Promise<Response>,
+): void {
+  const { app, metrics } = shop
+  const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
+  const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
+  const charged = cost === 'free' ? handler : metered(shop, cost, handler)
+  // Admin routes have no budget to identify them by, and may list products too.
+  const mayList = cost === 'free' ? route.path.includes('/admin') : cost.budget === 'search'
+  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, charged) : charged)
+  app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: RequestEnv }>) => {
+    context.env.route = route
+    return respond(context)
+  })
+}
+
+type Handler = (context: Context) => Response | Promise<Response>
+
+/**
+ * Wraps a handler, so that it waits until this node has the catalog version in the request's Souk-Catalog-Version header.
+ */
+export function atVersion(shop: AppContext, handler: Handler): Handler {
+  return (context) => {
+    const wanted = readHeader(context, 'souk-catalog-version')
+    if (wanted === undefined) return handler(context)
+    if (!/^\d+$/.test(wanted)) throw invalidRequest('Souk-Catalog-Version: not a version')
+    const version = Number(wanted)
+    if (version <= shop.node.catalog.version()) return handler(context)
+    admit(shop, context, versionWaitCost)
+    return requireVersion(shop, version).then(() => handler(context))
+  }
+}
+
+/** Delays a handler that may list products while many are being read into memory. */
+function afterListsPrepared({ node }: AppContext, handler: Handler): Handler {
+  return (context) => node.catalog.preparingLists()?.then(() => handler(context)) ?? handler(context)
+}

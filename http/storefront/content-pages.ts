@@ -1,0 +1,38 @@
+import type { Context } from 'hono'
+import { html } from 'hono/html'
+import { SoukError } from '../../node/util/errors.ts'
+import { safeDescription } from '../ui/format.ts'
+import type { View } from '../ui/layout.ts'
+import type { Page } from '../ui/pages.ts'
+import { visitors } from '../ui/pages.ts'
+import { plainText } from '../ui/seo.ts'
+import type { AppContext } from '../context.ts'
+import { contentPageHref } from '../brand/content-page.ts'
+import type { ContentPage } from '../brand/content-page.ts'
+
+type PageRequest = { readonly shop: AppContext; readonly context: Context }
+
+/** Returns the content page that the path names, or null. */
+export function findPage({ shop, context }: PageRequest): ContentPage | null {
+  return shop.branding.pages.find(({ name }) => name === context.req.param('name')) ?? null
+}
+
+/** Returns the content page that the path names. @throws `not-found` */
+export function requirePage(request: PageRequest): ContentPage {
+  const found = findPage(request)
+  if (found === null) throw new SoukError('not-found', 'there is no such page')
+  return found
+}
+
+function contentPageView(page: ContentPage): View {
+  const body = html`<section class="own-page">
+    <h1>${page.title}</h1>
+    ${safeDescription(page.text)}
+  </section>`
+  return { title: page.title, canonical: contentPageHref(page), description: plainText(page.text), body }
+}
+
+/** The storefront route that shows a content page. */
+export const storefrontContentPages: readonly Page[] = [
+  visitors.get('/pages/:name', (visit) => contentPageView(requirePage(visit))),
+]

@@ -37,7 +37,7 @@ export type NodeApi = {
   readonly timelineOffset: () => number
   readonly catalog: CatalogService
   readonly settings: SettingsService
-  readonly users: Omit<UserService, 'start' | 'erased'>
+  readonly users: Omit<UserService, 'start' | 'erased' | 'endSessions' | 'verifyPassword'>
   readonly addresses: AddressBook
   readonly carts: Pick<CartProxy, 'view' | 'change'> &
     Pick<CartService, 'localView'> & { readonly homeOf: Homes['getHomeAddress'] }
@@ -45,7 +45,7 @@ export type NodeApi = {
     Pick<OrderService, 'get' | 'list' | 'listLocal' | 'cancel' | 'change' | 'summary'> & {
       readonly computeId: typeof computeOrderId
     }
-  readonly erasures: Pick<ErasureService, 'preview' | 'erase'>
+  readonly erasures: Pick<ErasureService, 'preview' | 'erase' | 'deleteAccount'>
   readonly feed: Pick<EventFeed, 'read' | 'follow'>
   readonly webhooks: Omit<WebhookService, 'start' | 'counts'>
   readonly imports: ImportFinder

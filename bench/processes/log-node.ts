@@ -101,7 +101,7 @@ let isPrimary = false
 
 const raftDriver = new RaftDriver({
   ...base,
-  applier: new Applier({ ...stores, ...base, counters }),
+  applier: new Applier({ commands: application.commands, ...stores, ...base, counters }),
   nodeConfig: nodeConfig(),
   limits: productionLimits,
   selfId,
@@ -146,7 +146,7 @@ async function run({ inFlight, seconds }: Workload): Promise<void> {
 }
 
 // The state machine halts at an unknown command, which would hang the benchmark.
-if (readEntry(commandText(0, fill)).kind !== 'command') throw new Error('not a command')
+if (readEntry(application.commands, commandText(0, fill)).kind !== 'command') throw new Error('not a command')
 process.on('message', (work: Workload) => void run(work))
 await transport.start({
   protocol: application,

@@ -8,6 +8,9 @@ import { stateRpcs } from './state/messages.ts'
 import type { Module, Services } from './module.ts'
 import type { Core } from './wiring.ts'
 import type { Fields } from './cluster/fields.ts'
+import { clusterCommands } from './cluster/commands.ts'
+import { CommandTable } from './state/commands.ts'
+import { checkState } from './state/state-digest.ts'
 
 /** The modules that a node runs, and everything that the core derives from them. */
 export type Application<Modules extends readonly Module[] = readonly Module[]> = Protocol & {
@@ -15,6 +18,7 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
   readonly modules: Modules
   /** The fields that the modules add to messages of the core. */
   readonly fields: readonly Fields[]
+  readonly commands: CommandTable
 }
 
 /**
@@ -43,7 +47,12 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
   const topics = [clusterTopics, ...modules.map((module) => module.topics ?? [])]
     .flat()
     .map((topic: Topic) => ({ ...topic, message: withFields(topic.message, fields) }))
-  return { modules, fields, rpcs: indexBy(rpcs, 'kind'), topics: indexBy(topics, 'name') }
+  const commands = new CommandTable([
+    ...clusterCommands,
+    checkState,
+    ...modules.flatMap((module) => module.commands ?? []),
+  ])
+  return { modules, commands, fields, rpcs: indexBy(rpcs, 'kind'), topics: indexBy(topics, 'name') }
 }
 
 function indexBy<Key extends string, Item extends Record<Key, string>>(items: readonly Item[], key: Key) {

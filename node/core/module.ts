@@ -4,6 +4,11 @@ import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
 import type { Core } from './wiring.ts'
 import type { Fields } from './cluster/fields.ts'
+import type { AnyCommand } from './log/commands.ts'
+
+export { command } from './log/commands.ts'
+export { collectEffects, effect, failed, succeeded } from './log/outcome.ts'
+export { query } from './log/reads.ts'
 
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
   all: infer All,
@@ -34,6 +39,8 @@ type ModuleDefinition<Needs extends readonly Module[], Rows, LocalRows, OwnServi
   readonly name: string
   /** The modules whose rows and services this module uses. They must precede it in the application's list. */
   readonly needs?: Needs
+  /** The commands that change the module's rows. Each may use only the rows of the core, of `needs` and of this module. */
+  readonly commands?: readonly AnyCommand[]
   /** The RPCs that the module handles. A node does not start unless each has a handler. */
   readonly rpcs?: readonly Rpc[]
   /** The gossip topics that the module subscribes to. */
@@ -71,6 +78,13 @@ export type Module<Types extends ModuleTypes = ModuleTypes> = ModuleDefinition<
   readonly types?: Types
 }
 
+/** Checks a module's commands in the result type, because TypeScript checks arguments before it has inferred `Rows`. */
+type Checked<Commands, Rows, Types extends ModuleTypes> = [Commands] extends [
+  AnyCommand<Core<Rows>['stores']['shop']>,
+]
+  ? Module<Types>
+  : 'error: a command uses rows that its module neither has nor needs'
+
 /** Defines a feature: its tables, commands, RPCs and services. The core derives everything else from the list of modules. */
 export function defineModule<
   const Needs extends readonly Module[] = [],
@@ -78,13 +92,20 @@ export function defineModule<
   LocalRows = object,
   OwnServices extends Services = Services,
   Ports = object,
+  Commands extends AnyCommand = never,
 >(
-  definition: ModuleDefinition<Needs, Rows, LocalRows, OwnServices, Ports>,
-): Module<{
-  rows: Combined<Needs, 'rows'> & Rows
-  localRows: Combined<Needs, 'localRows'> & LocalRows
-  services: OwnServices
-  ports: Ports
-}> {
-  return definition as Module<never>
+  definition: ModuleDefinition<Needs, Rows, LocalRows, OwnServices, Ports> & {
+    readonly commands?: readonly Commands[]
+  },
+): Checked<
+  Commands,
+  Combined<Needs, 'rows'> & Rows,
+  {
+    rows: Combined<Needs, 'rows'> & Rows
+    localRows: Combined<Needs, 'localRows'> & LocalRows
+    services: OwnServices
+    ports: Ports
+  }
+> {
+  return definition as never
 }

@@ -59,6 +59,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     const { core, background } = wireCore({
       limits: productionLimits,
       ...options,
+      commands: application.commands,
       incarnations: this.#incarnations,
       rpc: this.#rpc,
       fields: new MessageFields(application.fields),

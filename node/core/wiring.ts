@@ -28,7 +28,7 @@ import type { Limits } from './log/limits.ts'
 import { RpcRouter } from './network/rpc.ts'
 import type { CoreOptions } from './options.ts'
 import { Applier } from './state/applier.ts'
-import { commandChecks } from './state/commands.ts'
+import type { CommandTable } from './state/commands.ts'
 import { ConsistencyChecker } from './state/consistency-check.ts'
 import type { Stores } from './state/databases.ts'
 import { Purger } from './state/purge.ts'
@@ -40,6 +40,7 @@ import type { MessageFields } from './cluster/fields.ts'
 type Options = CoreOptions &
   Environment & {
     readonly limits: Limits
+    readonly commands: CommandTable
     readonly incarnations: IncarnationTracker
     readonly rpc: RpcRouter
     readonly fields: MessageFields
@@ -76,7 +77,7 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
   })
   failureDetector.report(() => ({ loadPercent: Math.max(0, base.loadPercent()) }))
   const cluster = { ...base, members, announcer, primaryTracker, failureDetector }
-  const log = new LogClient({ ...cluster, checks: commandChecks(base.shop) })
+  const log = new LogClient({ ...cluster, checks: base.commands.checks(base.shop) })
   const admission = new Admission({ ...cluster, log })
   const discovery = new Discovery({ ...cluster, log })
   const draining = new DrainTracker({ ...cluster, local: base.stores.local })

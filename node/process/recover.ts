@@ -12,6 +12,7 @@ import { Counters } from '../util/counters.ts'
 import type { RecoveryMarker } from '../core/state/storage.ts'
 import type { LogStart, RecoveryStores } from '../core/state/recovery.ts'
 import type { Logger, Random } from '../util/clock.ts'
+import { application } from '../shop/modules.ts'
 
 /** Hex digits of the cluster id that the operator must type to confirm. */
 const confirmationDigits = 8
@@ -152,7 +153,7 @@ export function describeSurvivor(survivor: Survivor): string[] {
 }
 
 function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Logger): void {
-  const applier = new Applier({ log, shop, logger, counters: new Counters() })
+  const applier = new Applier({ commands: application.commands, log, shop, logger, counters: new Counters() })
   while (applier.applied.index < index) {
     if (applier.applyNext(index).length > 0) continue
     refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)

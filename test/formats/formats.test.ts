@@ -14,7 +14,6 @@ import { application } from '../../node/shop/modules.ts'
 import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frames.ts'
 import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
-import { rules } from '../../node/core/state/commands.ts'
 import { localSchema } from '../../node/shop/schema/local.ts'
 import { shopSchema } from '../../node/shop/schema/shop.ts'
 
@@ -75,7 +74,7 @@ describe('formats', () => {
   })
 
   it('keeps the commands of the log, and their feature levels', async () => {
-    const bodies = Object.entries(rules).map(
+    const bodies = [...application.commands.byKind].map(
       ([kind, { level, body }]) => [kind, { level, body: toJsonSchema(body) }] as const,
     )
     const shared = toEntries({ '(envelope)': envelopeSchema, '(result)': commandResultSchema })

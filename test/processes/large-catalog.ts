@@ -1,13 +1,15 @@
 /** Seeds a large catalog directly into a stopped node's databases, because importing 100,000 products takes a minute. */
 import { randomBytes } from 'node:crypto'
 import { commandVersion } from '../../node/core/log/commands.ts'
-import type { Command, CommandBody } from '../../node/core/log/commands.ts'
+import type { Command } from '../../node/core/log/commands.ts'
 import type { ProductChange, ProductFields } from '../../node/shop/catalog/product.ts'
 import { applyEntry } from '../../node/core/state/apply.ts'
 import { createIncarnationId } from '../../node/util/ids.ts'
 import type { CommandId, Handle, Sku } from '../../node/util/ids.ts'
 import type { OpenedStores } from '../../node/core/state/databases.ts'
 import { openStores } from '../../node/core/state/databases.ts'
+import type { CommandBody } from '../fixtures/stores.ts'
+import { application } from '../../node/shop/modules.ts'
 
 const productsPerVersion = 200
 const words =
@@ -46,7 +48,7 @@ function apply(stores: OpenedStores, body: CommandBody): void {
   const atMs = Date.UTC(2026, 0, 1)
   const command: Command = { v: commandVersion, id, atMs, logTimeMs: atMs, body }
   stores.shop.transaction((tables) => {
-    const { result } = applyEntry(tables, command, index + 1)
+    const { result } = applyEntry(application.commands, tables, command, index + 1)
     if (!result.ok) throw new Error(`a seeded product was refused: ${result.message}`)
     stores.shop.setApplied({ index: index + 1, term, config })
   })

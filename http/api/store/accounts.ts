@@ -153,7 +153,7 @@ export async function deleteAccount(
   { password }: z.output<typeof deleteAccountBody>,
 ): Promise<void> {
   await shop.attempts.withPassword(user, clientIp(shop, context), 'forbidden', () =>
-    shop.node.users.deleteAccount({ user, password }),
+    shop.node.erasures.deleteAccount({ user, password }),
   )
 }
 

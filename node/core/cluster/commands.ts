@@ -1,36 +1,153 @@
+/** The commands that create a cluster and change its members. */
 import { z } from 'zod'
+import type { LogIndex, MemberId } from '../../util/ids.ts'
+import { commonFeatureLevel, command } from '../log/commands.ts'
+import type { EntryPosition } from '../log/commands.ts'
+import { succeeded, failed, effect } from '../log/outcome.ts'
+import type { ApplyOutcome } from '../log/outcome.ts'
+import type { MemberJoin, MemberRecord } from './member.ts'
+import type { ClusterRows } from './members-table.ts'
 import { memberIdSchema } from '../../util/id-schemas.ts'
 import { currencyDigitsSchema, currencySchema } from '../../util/money.ts'
-import type { BodiesOf, CommandRules } from '../log/commands.ts'
-import {
-  applyClusterBegin,
-  applyMemberDeclare,
-  applyMemberJoin,
-  applyMemberRemove,
-  applyMemberRetire,
-  applyMemberSettled,
-  applyMemberUpdate,
-  applyMemberWeigh,
-} from './apply.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
-import type { ClusterRows } from './members-table.ts'
+
+/** Reports that the member list has changed. */
+export const membersChanged = effect()
 
 /** For the command kinds that predate zones. */
 const withoutZone = memberJoinSchema.omit({ zone: true })
 
-const bodies = {
-  /** The first command of a cluster. */
-  'cluster.create': z.object({
+type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
+
+function saveMember(tables: ClusterRows, member: MemberRecord, index: LogIndex): MemberOutcome {
+  tables.members.put(member)
+  tables.members.setVersion(index)
+  return succeeded({ member }, membersChanged())
+}
+
+function isSameMember(a: MemberRecord, b: MemberRecord): boolean {
+  return (
+    a.node === b.node &&
+    a.url === b.url &&
+    a.p2p === b.p2p &&
+    a.eligible === b.eligible &&
+    a.draining === b.draining &&
+    a.capacity === b.capacity &&
+    a.level === b.level &&
+    a.zone === b.zone &&
+    a.replaceable === b.replaceable &&
+    a.capacityShare === b.capacityShare
+  )
+}
+
+/** Adds the first member and sets the currency, unless a restore has already set it. */
+function applyClusterBegin(
+  tables: ClusterRows,
+  begin: { readonly currency: string; readonly currencyDigits?: number; readonly member: MemberJoin },
+  { index }: EntryPosition,
+): MemberOutcome {
+  if (tables.members.all().length > 0) return failed('conflict', 'the cluster has begun already')
+  if (tables.members.currency() === null) tables.members.setCurrency(begin.currency, begin.currencyDigits)
+  return saveMember(tables, { ...begin.member, draining: false, joinedIndex: index }, index)
+}
+
+/** The first command of a cluster. */
+export const createCluster = command('cluster.create', {
+  level: 9,
+  body: z.object({
     currency: currencySchema,
     currencyDigits: currencyDigitsSchema,
     member: memberJoinSchema,
   }),
-  /** The first command of a cluster created before release 0.6.0. */
-  'cluster.begin': z.object({ currency: currencySchema, member: withoutZone }),
-  'member.join': z.object({ member: withoutZone }),
-  /** Adds a member, or updates a member whose flags have changed. */
-  'member.declare': z.object({ member: memberJoinSchema }),
-  'member.update': z.object({
+  apply: applyClusterBegin,
+})
+
+/** The first command of a cluster created before release 0.6.0. */
+const legacyCreateCluster = command('cluster.begin', {
+  level: 1,
+  body: z.object({ currency: currencySchema, member: withoutZone }),
+  apply: applyClusterBegin,
+})
+
+/** Returns why a new node may not take this member's name, or null if an operator marked the member replaceable. */
+export function findNameConflict({ node, replaceable }: MemberRecord): string | null {
+  if (replaceable === true) return null
+  return (
+    `the name ${node} belongs to another member of this cluster. If that one's disk is lost, let this node take its place: ` +
+    `souk replace ${node}; else give this node another --name`
+  )
+}
+
+/**
+ * Adds a member or updates its addresses. A wiped node rejoins with a new id under its old name. If the old member is
+ * marked replaceable, the node inherits its eligibility and capacity, and the old id is banned.
+ */
+function applyMemberJoin(
+  tables: ClusterRows,
+  join: MemberJoin,
+  index: LogIndex,
+  draining = false,
+): MemberOutcome {
+  if (tables.members.currency() === null) return failed('conflict', 'the cluster has not begun')
+  if (tables.members.removed().includes(join.id))
+    return failed(
+      'forbidden',
+      `${join.node} was removed from the cluster; wipe its directory and let it join as a new member`,
+    )
+  const members = tables.members.all()
+  const existing = members.find((member) => member.id === join.id)
+  const replaced = members.find((member) => member.node === join.node && member.id !== join.id)
+  const nameConflict = replaced === undefined ? null : findNameConflict(replaced)
+  if (nameConflict !== null) return failed('conflict', nameConflict)
+  const others = members.filter((member) => member !== replaced)
+  const levelInUse = others.length > 0 ? commonFeatureLevel(others) : (replaced?.level ?? 1)
+  // The log may already hold commands of this feature level. A voter on an older release would halt at them.
+  if (existing === undefined && (join.level ?? 1) < levelInUse)
+    return failed(
+      'conflict',
+      `${join.node} runs an older program than the cluster; start it with a newer one`,
+    )
+  if (replaced !== undefined) tables.members.remove(replaced.id)
+  const inherited = existing ?? replaced
+  const member: MemberRecord = {
+    ...join,
+    eligible: inherited?.eligible ?? join.eligible,
+    capacity: inherited?.capacity ?? join.capacity,
+    draining,
+    joinedIndex: existing?.joinedIndex ?? index,
+  }
+  if (existing?.capacityShare !== undefined) member.capacityShare = existing.capacityShare
+  if (existing !== undefined && replaced === undefined && isSameMember(existing, member))
+    return succeeded({ member: existing })
+  return saveMember(tables, member, index)
+}
+
+/** Superseded by `declareMember`. It remains for old log entries. */
+const legacyJoinMember = command('member.join', {
+  level: 1,
+  body: z.object({ member: withoutZone }),
+  apply: (tables: ClusterRows, { member }, { index }) => applyMemberJoin(tables, member, index),
+})
+
+/** Adds a member, or updates one whose flags have changed. The `draining` flag survives the member's restart. */
+export const declareMember = command('member.declare', {
+  level: 6,
+  body: z.object({ member: memberJoinSchema }),
+  apply(tables: ClusterRows, { member }, { index }) {
+    const existing = tables.members.all().find(({ id }) => id === member.id)
+    return applyMemberJoin(tables, member, index, existing?.draining)
+  },
+})
+
+/** A cluster without an eligible member could never elect a primary again. */
+function isLastEligible(members: readonly MemberRecord[], id: MemberId): boolean {
+  return members.every((member) => !member.eligible || member.id === id)
+}
+
+/** Changes the given fields of a member. Refuses to make the last eligible member ineligible. */
+export const updateMember = command('member.update', {
+  level: 1,
+  body: z.object({
     id: memberIdSchema,
     eligible: z.boolean().optional(),
     draining: z.boolean().optional(),
@@ -40,64 +157,101 @@ const bodies = {
     level: memberRecordSchema.shape.level,
     replaceable: z.boolean().optional(),
   }),
-  /** Makes a member ineligible to vote. `confirmed`: even if that leaves a single replica of the orders. */
-  'member.retire': z.object({ id: memberIdSchema, confirmed: z.boolean() }),
-  /** Sets a member's weight. Proposed by the primary according to load. */
-  'member.weigh': z.object({ id: memberIdSchema, share: z.number().gt(0).max(1) }),
-  'member.remove': z.object({ id: memberIdSchema }),
-  /** Records that the cart hand-off for this version of the member list is complete. */
-  'member.settled': z.object({ version: z.int().min(0) }),
-}
+  apply(tables: ClusterRows, update, { index }) {
+    const members = tables.members.all()
+    const before = members.find((member) => member.id === update.id)
+    if (before === undefined) return failed('not-found', 'no such member')
+    if (update.eligible === false && isLastEligible(members, update.id))
+      return failed('conflict', 'the last eligible member must stay eligible')
+    const member: MemberRecord = {
+      ...before,
+      eligible: update.eligible ?? before.eligible,
+      draining: update.draining ?? before.draining,
+      capacity: update.capacity ?? before.capacity,
+      url: update.url ?? before.url,
+      p2p: update.p2p ?? before.p2p,
+      level: update.level ?? before.level,
+    }
+    // Setting the capacity resets the weight to 1.
+    if (update.capacity !== undefined) delete member.capacityShare
+    if (update.replaceable === true) member.replaceable = true
+    if (update.replaceable === false) delete member.replaceable
+    if (isSameMember(before, member)) return succeeded({ member: before })
+    return saveMember(tables, member, index)
+  },
+})
 
-declare module '../log/commands.ts' {
-  interface Commands extends BodiesOf<typeof bodies> {}
-}
+/**
+ * Makes a member ineligible, and requires confirmation if only one eligible member would remain. The check runs in the
+ * state machine because only the log serializes concurrent requests.
+ */
+export const retireMember = command('member.retire', {
+  level: 4,
+  body: z.object({ id: memberIdSchema, confirmed: z.boolean() }),
+  apply(tables: ClusterRows, retire, position) {
+    const eligible = tables.members.all().filter((member) => member.eligible)
+    const left = eligible.filter(({ id }) => id !== retire.id)
+    if (left.length === 1 && eligible.length === 2 && !retire.confirmed)
+      return failed('needs-confirmation', `orders would be on one disk, that of ${left[0]?.node}`, {
+        confirm: 'one-disk',
+      })
+    return updateMember.apply(tables, { id: retire.id, eligible: false }, position)
+  },
+})
 
-/** The log commands that create a cluster and change its members. */
-export const clusterCommands: CommandRules<keyof typeof bodies, ClusterRows> = {
-  'cluster.create': {
-    level: 9,
-    body: bodies['cluster.create'],
-    apply: (rows, body, { index }) => applyClusterBegin(rows, body, index),
+/** Sets a member's weight. The primary proposes it according to load. */
+export const weighMember = command('member.weigh', {
+  level: 3,
+  body: z.object({ id: memberIdSchema, share: z.number().gt(0).max(1) }),
+  apply(tables: ClusterRows, { id, share }, { index }) {
+    const before = tables.members.all().find((member) => member.id === id)
+    if (before === undefined) return failed('not-found', 'no such member')
+    const member: MemberRecord = { ...before }
+    if (share === 1) delete member.capacityShare
+    else member.capacityShare = share
+    if (isSameMember(before, member)) return succeeded({ member: before })
+    return saveMember(tables, member, index)
   },
-  'cluster.begin': {
-    level: 1,
-    body: bodies['cluster.begin'],
-    apply: (rows, body, { index }) => applyClusterBegin(rows, body, index),
+})
+
+/** Drops the placements older than member list `version`, whose cart hand-off is complete. */
+export const completeHandOff = command('member.settled', {
+  level: 5,
+  body: z.object({ version: z.int().min(0) }),
+  apply(tables: ClusterRows, { version }, { index }) {
+    const placements = tables.members.placements()
+    const needed = placements.findIndex(({ since }) => since <= version) + 1
+    if (needed === 0 || needed === placements.length) return succeeded({})
+    tables.members.setPlacements(placements.slice(0, needed))
+    tables.members.setVersion(index)
+    return succeeded({}, membersChanged())
   },
-  'member.join': {
-    level: 1,
-    body: bodies['member.join'],
-    apply: (rows, { member }, { index }) => applyMemberJoin(rows, member, index),
+})
+
+/** Removes a member permanently: its id can never join again. */
+export const removeMember = command('member.remove', {
+  level: 1,
+  body: z.object({ id: memberIdSchema }),
+  apply(tables: ClusterRows, { id }, { index }) {
+    const members = tables.members.all()
+    if (!members.some((member) => member.id === id)) return failed('not-found', 'no such member')
+    if (members.length === 1) return failed('conflict', 'the last member cannot be removed')
+    if (isLastEligible(members, id)) return failed('conflict', 'the last eligible member cannot be removed')
+    tables.members.remove(id)
+    tables.members.setVersion(index)
+    return succeeded({ id }, membersChanged())
   },
-  'member.declare': {
-    level: 6,
-    body: bodies['member.declare'],
-    apply: (rows, { member }, { index }) => applyMemberDeclare(rows, member, index),
-  },
-  'member.update': {
-    level: 1,
-    body: bodies['member.update'],
-    apply: (rows, body, { index }) => applyMemberUpdate(rows, body, index),
-  },
-  'member.retire': {
-    level: 4,
-    body: bodies['member.retire'],
-    apply: (rows, body, { index }) => applyMemberRetire(rows, body, index),
-  },
-  'member.weigh': {
-    level: 3,
-    body: bodies['member.weigh'],
-    apply: (rows, body, { index }) => applyMemberWeigh(rows, body, index),
-  },
-  'member.remove': {
-    level: 1,
-    body: bodies['member.remove'],
-    apply: (rows, { id }, { index }) => applyMemberRemove(rows, id, index),
-  },
-  'member.settled': {
-    level: 5,
-    body: bodies['member.settled'],
-    apply: (rows, { version }, { index }) => applyMemberSettled(rows, version, index),
-  },
-}
+})
+
+/** All commands that change the member list. */
+export const clusterCommands = [
+  createCluster,
+  legacyCreateCluster,
+  legacyJoinMember,
+  declareMember,
+  updateMember,
+  retireMember,
+  weighMember,
+  completeHandOff,
+  removeMember,
+]

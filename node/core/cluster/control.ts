@@ -4,8 +4,8 @@ import type { Admission } from './joining/admission.ts'
 import type { PrimaryTracker } from './primary-tracker.ts'
 import type { LogClient } from '../log/client.ts'
 import type { Members } from './members.ts'
-import type { CommandBody } from '../log/commands.ts'
 import type { RequestOf, ResponseOf } from '../network/messages.ts'
+import type { CommandDefinition } from '../log/commands.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName, Term } from '../../util/ids.ts'
@@ -16,6 +16,7 @@ import { waitUntilDispensable } from './removal-guard.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import { joinRpc, logLevelRpc, membersRpc, transferPrimaryRpc } from './messages.ts'
 import type { Replication } from './replication.ts'
+import { removeMember, retireMember, updateMember } from './commands.ts'
 
 /** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
 const transferTimeoutMs = 4_000
@@ -141,8 +142,8 @@ export class ClusterControlService {
       await this.#waitUntilDead(id, node)
       await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     }
-    if (patch.eligible === false) await this.#propose({ kind: 'member.retire', id, confirmed })
-    await this.#propose({ kind: 'member.update', id, ...patch }, { waitLocal: true })
+    if (patch.eligible === false) await this.#propose(retireMember, { id, confirmed })
+    await this.#propose(updateMember, { id, ...patch }, { waitLocal: true })
     await this.#refreshMembers(version)
   }
 
@@ -177,18 +178,22 @@ export class ClusterControlService {
     const id = this.#memberId(node)
     const { members } = this.#options
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
-    await this.#propose({ kind: 'member.retire', id, confirmed })
+    await this.#propose(retireMember, { id, confirmed })
     await this.#waitUntilReplaced(id)
     // Check again: the member kept accepting uploads while its vote moved.
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     const version = members.version()
-    await this.#propose({ kind: 'member.remove', id }, { waitLocal: true })
+    await this.#propose(removeMember, { id }, { waitLocal: true })
     await this.#refreshMembers(version)
   }
 
-  async #propose(body: CommandBody, options: { waitLocal?: boolean } = {}): Promise<void> {
+  async #propose<Body extends object>(
+    command: CommandDefinition<never, Body, unknown>,
+    body: NoInfer<Body>,
+    options: { waitLocal?: boolean } = {},
+  ): Promise<void> {
     const { log } = this.#options
-    await this.#withRemedy(() => log.propose(log.freshCommandId(), body, options))
+    await this.#withRemedy(() => log.propose(command, log.freshCommandId(), body, options))
   }
 
   /** Runs `work`. If the quorum is lost, retrying is futile, so `no-primary` gets the remedy and no retry delay. */

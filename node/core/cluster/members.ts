@@ -15,6 +15,8 @@ import type { ClusterClock } from '../log/cluster-clock.ts'
 import { legacyCurrency } from '../../util/currencies.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { membersRpc } from './messages.ts'
+import { collectEffects } from '../log/outcome.ts'
+import { membersChanged } from './commands.ts'
 
 const memberListTimeoutMs = 1_500
 /** Short, because a node serves carts as incomplete until it has received a list. */
@@ -63,7 +65,7 @@ export class Members {
     this.#sources = new TrustedSources({ ...options, members: () => this.#members, isVouchedFor })
     this.#rejections = new RejectionMonitor({ ...options, members: () => this.#members })
     options.raftDriver.applied.on((batch) => {
-      if (batch.some(({ outcome }) => outcome?.membersChanged === true)) this.refresh()
+      if (collectEffects(batch, membersChanged).length > 0) this.refresh()
     })
     options.stores.shop.replaced.on(() => this.refresh())
     options.rpc.connected.on(({ id }) => this.#syncWith(id))

@@ -1,4 +1,3 @@
-import type { Environment } from '../../util/environment.ts'
 import type { ClusterRows, ClusterStores } from './members-table.ts'
 import type { LogClient } from '../log/client.ts'
 import type { Members } from './members.ts'
@@ -15,6 +14,8 @@ import type { RaftDriver } from '../log/driver.ts'
 import { every, noPrimary } from '../../util/timing.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 import { snapshotRequestRpc } from './messages.ts'
+import type { SelfOptions } from './member.ts'
+import { createCluster } from './commands.ts'
 
 /** The reconciler also runs after each applied batch, so a membership change in progress does not wait for a tick. */
 const reconcileIntervalMs = 200
@@ -25,7 +26,7 @@ const recordAcksIntervalMs = 10_000
 /** Backoff after a failed snapshot transfer, for example to a member with a full disk. */
 const snapshotRetryDelayMs = 1_000
 
-type ReconcilerOptions = Environment & {
+type ReconcilerOptions = SelfOptions & {
   shop: ClusterRows
   stores: ClusterStores
   rpc: Pick<RpcRouter, 'handle' | 'disconnected'>
@@ -127,7 +128,7 @@ export class Reconciler {
       shop.members.currencyWithDigits() ?? initialCurrency(nodeConfig.currency)
     const member = describeSelf(this.#options)
     log
-      .propose('cluster.begin' as CommandId, { kind: 'cluster.create', currency, currencyDigits, member })
+      .propose(createCluster, 'cluster.begin' as CommandId, { currency, currencyDigits, member })
       .then(() => logger.info({ currency, currencyDigits }, 'the cluster has begun'))
       .catch((error: unknown) => logger.warn({ reason: String(error) }, 'the cluster could not begin yet'))
       .finally(() => {

@@ -2,6 +2,7 @@ import type { LogIndex, MemberId } from '../../util/ids.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { PlacementVersions } from '../cluster/failure-detector.ts'
 import type { HomeContext } from './context.ts'
+import { completeHandOff } from '../cluster/commands.ts'
 
 type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
@@ -71,7 +72,7 @@ export class HandOffTracker {
     if (!isDue || this.#isProposing) return
     this.#isProposing = true
     log
-      .propose(log.freshCommandId(), { kind: 'member.settled', version })
+      .propose(completeHandOff, log.freshCommandId(), { version })
       .catch((error: unknown) => {
         if (!isSoukError(error)) throw error
         logger.debug({ code: error.code }, 'earlier lists of members could not be forgotten yet')

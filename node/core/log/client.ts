@@ -1,6 +1,5 @@
-import type { z } from 'zod'
 import { commandVersion } from './commands.ts'
-import type { Command, CommandBody, AppliedEntry } from './commands.ts'
+import type { Command, CommandBody, CommandDefinition, AppliedEntry } from './commands.ts'
 import type { CommandResult } from './outcome.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { randomCommandId } from '../../util/ids.ts'
@@ -8,12 +7,13 @@ import type { CommandId, LogIndex, MemberId, Term } from '../../util/ids.ts'
 import { WaiterMap } from './pending.ts'
 import { nextTimestampMs } from './cluster-time.ts'
 import { VoterReads } from './reads.ts'
-import type { LogClientOptions, VoterQueries, VoterQuery, VoterQueryKind } from './reads.ts'
+import type { LogClientOptions, QueryDefinition, QueryOptions } from './reads.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { noPrimary, outcomeUnknown, withTimeout } from '../../util/timing.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import { proposeRpc } from './messages.ts'
+import { compiled } from '../../util/id-schemas.ts'
 
 /** The default timeout of a proposal: longer than an election, shorter than a browser's timeout. */
 const proposeTimeoutMs = 5_000
@@ -59,7 +59,7 @@ export class LogClient {
     })
     options.rpc.handle(
       proposeRpc,
-      async (_from, { id, body, timeoutMs }) => await this.proposeLocally(id, body as CommandBody, timeoutMs),
+      async (_from, { id, body, timeoutMs }) => await this.proposeLocally(id, body, timeoutMs),
     )
   }
 
@@ -95,11 +95,12 @@ export class LogClient {
    * @throws The command's own error; `no-primary` if it was not committed and never will be; `outcome-unknown`;
    * `overloaded`.
    */
-  async propose(
+  async propose<Body extends object, Value>(
+    command: CommandDefinition<never, Body, Value>,
     id: CommandId,
-    body: CommandBody,
+    fields: NoInfer<Body>,
     options: { timeoutMs?: number; waitLocal?: boolean } = {},
-  ): Promise<unknown> {
+  ): Promise<Value> {
     if (this.#proposalCount >= commandsInFlightMax) {
       throw new SoukError(
         'overloaded',
@@ -110,10 +111,13 @@ export class LogClient {
     }
     this.#proposalCount += 1
     try {
+      const body = { kind: command.kind, ...fields }
       const { result, index } = await this.#proposeWithRetry(id, body, options.timeoutMs ?? proposeTimeoutMs)
       if (options.waitLocal === true) await this.#waitForLocalApply(index)
       if (!result.ok) throw new SoukError(result.code, result.message, result.data)
-      return result.value
+      return (
+        command.result === undefined ? result.value : compiled(command.result).parse(result.value)
+      ) as Value
     } finally {
       this.#proposalCount -= 1
     }
@@ -289,17 +293,23 @@ export class LogClient {
   }
 
   /** Registers the handler with which this node, while it is a voter, serves one kind of query. */
-  handleQuery<K extends VoterQueryKind>(
-    kind: K,
-    schema: z.ZodType<VoterQueries[K]>,
-    handler: (query: VoterQueries[K]) => unknown,
+  handleQuery<Request, Response>(
+    query: QueryDefinition<Request, Response>,
+    handler: (request: Request) => NoInfer<Response>,
   ): void {
-    this.#reads.handleQuery(kind, schema, handler)
+    this.#reads.handle(query, handler)
   }
 
-  /** Reads data that only voters hold. The read is linearizable (ReadIndex) with `current`, and may be stale otherwise. */
-  query(query: VoterQuery, options: { current?: boolean; timeoutMs?: number } = {}): Promise<unknown> {
-    return this.#reads.query(query, options)
+  /**
+   * Reads data that only voters hold. The read is linearizable (ReadIndex) unless `current` is false.
+   * @throws `no-primary`, `overloaded` or `invalid-request`
+   */
+  async query<Request extends object, Response>(
+    query: QueryDefinition<Request, Response>,
+    request: NoInfer<Request>,
+    options: QueryOptions = {},
+  ): Promise<Response> {
+    return query.response.parse(await this.#reads.send({ kind: query.kind, ...request }, options))
   }
 
   #waitForPrimary(timeoutMs: number): Promise<void> {

@@ -5,27 +5,15 @@ import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
 import type { AppliedState } from './rows.ts'
 
-/** Maps each command kind to its body type. Modules add their kinds by declaration merging. */
-export interface Commands {}
-/** The name of a command, such as `cluster.begin`. */
-export type CommandKind = keyof Commands
-/** The body of a command of kind `K`, including its `kind` field. */
-export type CommandBodyOf<K extends CommandKind> = { [Kind in K]: { kind: Kind } & Commands[Kind] }[K]
-/** The body of any command. */
-export type CommandBody = CommandBodyOf<CommandKind>
+/** The body of a command in a log entry: its kind, and the fields that the kind defines. */
+export type CommandBody = { readonly kind: string }
 
 /** The command format version that this release writes. It refuses to apply a higher version. */
 export const commandVersion = 1
 
-/**
- * The feature level of this release. A command kind is used only once all members have announced its level, because a voter
- * must halt at a kind that it does not know.
- */
-export const featureLevel = 9
-
-/** Returns the highest feature level that this release and all `members` support. */
+/** Returns the highest feature level that all `members` support, or Infinity without members. */
 export function commonFeatureLevel(members: readonly { readonly level?: number | undefined }[]): number {
-  return Math.min(featureLevel, ...members.map((member) => member.level ?? 1))
+  return Math.min(...members.map((member) => member.level ?? 1))
 }
 
 /** A state machine command, as stored in a log entry. */
@@ -49,36 +37,51 @@ export const envelopeSchema = z.object({
 })
 
 /** The timestamp and log index of a command. */
-type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
+export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
 
-/**
- * Defines how one kind of command is parsed and applied. `Rows` is its module's part of `shop.db`. `apply` must be
- * deterministic: no clock, no randomness and no I/O.
- */
-export type CommandRule<K extends CommandKind, Rows> = {
-  /** The feature level that introduced the command. */
+type Definition<Rows, Body, Value, Stored> = {
+  /**
+   * The feature level that introduced the command. The primary accepts the command only once all members have announced that
+   * level, because a voter must halt at a kind that it does not know. A new command takes the next unused level.
+   */
   readonly level: number
-  readonly body: z.ZodType<Commands[K]>
-  apply(rows: Rows, body: Commands[K], position: EntryPosition): ApplyOutcome
-  /**
-   * Derives the result of a duplicate from permanent rows, so that no result must be stored. Returns null for a new
-   * command.
-   */
-  decided?(rows: Rows, body: Commands[K]): unknown
-  /**
-   * Set if clients may retry for 24 hours with an Idempotency-Key. Other commands are retried only by nodes, for a minute.
-   */
+  /** Never widen a released schema, or voters on different releases would disagree. New content needs a new kind. */
+  readonly body: z.ZodType<Body>
+  /** Validates the result at the proposer, which may have received it over the network. */
+  readonly result?: z.ZodType
+  /** Changes the rows on every voter. It must be deterministic: no clock, no randomness and no I/O. */
+  readonly apply: (rows: Rows, body: Body, position: EntryPosition) => ApplyOutcome<Value>
+  /** Set if clients may retry for 24 hours with an Idempotency-Key. Other commands are retried only by nodes, for a minute. */
   readonly isRepeatableForDay?: true
+  /** Derives the result of a duplicate from permanent rows, so that none must be stored. Returns null for a new command. */
+  derive?(rows: Rows, body: Body): NoInfer<Value> | null
   /** Shrinks a result for storage by dropping what `restore` can rebuild. Every voter stores 24 hours of results. */
-  keep?(value: unknown): object
-  /** Rebuilds a result from the output of `keep`. Returns null if the rows that it needs are gone. */
-  restore?(rows: Rows, stored: never, body: Commands[K]): unknown
+  shrink?(value: NoInfer<Value>): Stored
+  /** Rebuilds a result from the output of `shrink`. Returns null if the rows that it needs are gone. */
+  restore?(rows: Rows, stored: Stored, body: Body): NoInfer<Value> | null
 }
-/** The rules for a set of command kinds. */
-export type CommandRules<K extends CommandKind, Rows> = { readonly [Kind in K]: CommandRule<Kind, Rows> }
-/** Maps a record of body schemas to the types that they parse. */
-export type BodiesOf<Schemas extends { readonly [kind: string]: z.ZodType }> = {
-  [Kind in keyof Schemas]: z.infer<Schemas[Kind]>
+
+/** One kind of command, as `command` returns it. `Rows` are the tables that it needs. */
+export type CommandDefinition<Rows, Body, Value, Kind extends string = string> = Definition<
+  Rows,
+  Body,
+  Value,
+  object
+> & {
+  readonly kind: Kind
+}
+
+/** A command with any body and result that can be applied to `Rows`. */
+export type AnyCommand<Rows = never> = Omit<CommandDefinition<Rows, never, unknown>, 'body'> & {
+  readonly body: z.ZodType<object>
+}
+
+/** Defines a command of the replicated state machine. List it in a module's `commands`, and run it with `log.propose`. */
+export function command<const Kind extends string, Rows, Body extends object, Value, Stored extends object>(
+  kind: Kind,
+  definition: Definition<Rows, Body, Value, Stored>,
+): CommandDefinition<Rows, Body, Value, Kind> {
+  return { kind, ...definition }
 }
 
 /** The checks that the primary runs before it appends a command. */

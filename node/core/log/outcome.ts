@@ -16,23 +16,38 @@ export const commandResultSchema = z.discriminatedUnion('ok', [
 /** The value or error that a command produced. */
 export type CommandResult = z.infer<typeof commandResultSchema>
 
-/** What applying a command reports to local listeners besides its result. Modules add fields by declaration merging. */
-export interface CommandEffects {}
+/** A report from a command to listeners on the node that applied it. Unlike the result, it is neither stored nor sent. */
+export type Effect = { readonly type: unknown; readonly data: unknown }
 
-/** The result of applying a command, with its effects. */
-export type ApplyOutcome = Partial<CommandEffects> & {
-  readonly result: CommandResult
+/** Defines a type of effect. The returned function creates one for `succeeded`, and selects them in `collectEffects`. */
+export function effect<Data = void>(): (data: Data) => Effect {
+  const type = (data: Data): Effect => ({ type, data })
+  return type
+}
+
+/** Returns the data of all effects of one type in a batch of applied entries, in log order. */
+export function collectEffects<Data>(
+  batch: readonly { readonly outcome: ApplyOutcome | null }[],
+  type: (data: Data) => Effect,
+): Data[] {
+  return batch.flatMap(({ outcome }) => (outcome?.effect?.type === type ? [outcome.effect.data as Data] : []))
+}
+
+/** The result of applying a command, with its effect. */
+export type ApplyOutcome<Value = unknown> = {
+  readonly result: { readonly ok: true; readonly value: Value } | Extract<CommandResult, { ok: false }>
+  readonly effect?: Effect | undefined
   /** The exception that made the command fail. It is logged, but is not part of the replicated result. */
   readonly failure?: Error
 }
 
-/** Returns the outcome of a successful command. */
-export function succeeded(value: unknown, effects: Partial<CommandEffects> = {}): ApplyOutcome {
-  return { result: { ok: true, value }, ...effects }
+/** Returns the outcome of a successful command. `value` must survive a JSON round trip. */
+export function succeeded<Value>(value: Value, reported?: Effect): ApplyOutcome<Value> {
+  return { result: { ok: true, value }, effect: reported }
 }
 
 /** Returns the outcome of a rejected command. The rejection is final for this command id. */
-export function failed(code: ErrorCode, message: string, data: ErrorData = {}): ApplyOutcome {
+export function failed(code: ErrorCode, message: string, data: ErrorData = {}): ApplyOutcome<never> {
   return { result: { ok: false, code, message, data: { ...data } } }
 }
 

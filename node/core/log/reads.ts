@@ -1,6 +1,6 @@
 import type { Environment } from '../../util/environment.ts'
 import type { z } from 'zod'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { SoukError, isSoukError, assert } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import type { CommandChecks } from './commands.ts'
@@ -14,13 +14,26 @@ import { readIndexRpc, voterQueryRpc } from './messages.ts'
 const queryAttemptTimeoutMs = 700
 const queryTimeoutMs = 3_000
 
-/** Maps each query kind to its parameters. Modules add their kinds by declaration merging. */
-export interface VoterQueries {}
-/** The name of a query that only voters can serve. */
-export type VoterQueryKind = keyof VoterQueries
-/** A query that only voters can serve, including its `kind` field. */
-export type VoterQuery = { [K in VoterQueryKind]: { kind: K } & VoterQueries[K] }[VoterQueryKind]
-type QueryHandler = { readonly schema: z.ZodType; readonly handler: (query: never) => unknown }
+/** One kind of read of the data that only voters hold. */
+export type QueryDefinition<Request, Response> = {
+  readonly kind: string
+  readonly request: z.ZodType<Request>
+  readonly response: z.ZodType<Response>
+}
+
+/** Defines a query. Serve it with `log.handleQuery`, and run it from any node with `log.query`. */
+export function query<Request extends object, Response>(
+  kind: string,
+  schemas: Omit<QueryDefinition<Request, Response>, 'kind'>,
+): QueryDefinition<Request, Response> {
+  return { kind, ...schemas }
+}
+
+/** A query is linearizable unless `current` is false. */
+export type QueryOptions = { readonly current?: boolean; readonly timeoutMs?: number }
+
+/** A query on the wire: its kind, and the fields of its request. */
+type VoterQuery = { readonly kind: string }
 
 /** The dependencies of `LogClient` and `VoterReads`. */
 export type LogClientOptions = Environment & {
@@ -53,7 +66,7 @@ export class VoterReads {
   readonly #options: LogClientOptions
   readonly #primary: PrimaryWatch
   readonly #applied: Watermark
-  readonly #handlers = new Map<string, QueryHandler>()
+  readonly #handlers = new Map<string, (message: VoterQuery) => unknown>()
 
   constructor(options: LogClientOptions, primary: PrimaryWatch) {
     this.#options = options
@@ -62,25 +75,26 @@ export class VoterReads {
     options.raftDriver.applied.on(() => this.#applied.notify())
     options.shop.replaced.on(() => this.#applied.notify())
     options.rpc.handle(readIndexRpc, async () => ({ index: await options.raftDriver.readIndex() }))
-    options.rpc.handle(voterQueryRpc, async (_from, { query, current }) => ({
-      value: await this.queryHere(query as VoterQuery, current, queryAttemptTimeoutMs),
+    options.rpc.handle(voterQueryRpc, async (_from, { query: message, current }) => ({
+      value: await this.queryLocally(message, current, queryAttemptTimeoutMs),
     }))
   }
 
-  /** Registers the handler for one kind of query. */
-  handleQuery<K extends VoterQueryKind>(
-    kind: K,
-    schema: z.ZodType<VoterQueries[K]>,
-    handler: (query: VoterQueries[K]) => unknown,
+  /** Registers the handler with which this node, while it is a voter, serves one kind of query. */
+  handle<Request, Response>(
+    { kind, request }: QueryDefinition<Request, Response>,
+    handler: (request: Request) => NoInfer<Response>,
   ): void {
-    this.#handlers.set(kind, { schema, handler })
+    assert(!this.#handlers.has(kind), `the query ${kind} has one handler`)
+    this.#handlers.set(kind, (message) => {
+      const parsed = request.safeParse(message)
+      if (!parsed.success) throw invalidQuery(kind)
+      return handler(parsed.data)
+    })
   }
 
-  /**
-   * Runs a query at any voter, with retries. It is linearizable unless `current` is false.
-   * @throws `no-primary`, `overloaded` or `invalid-request`
-   */
-  async query(query: VoterQuery, options: { current?: boolean; timeoutMs?: number } = {}): Promise<unknown> {
+  /** Sends a query to any voter, with retries, and returns the unvalidated response. */
+  async send(message: VoterQuery, options: QueryOptions): Promise<unknown> {
     const current = options.current ?? true
     const deadlineMs = this.#options.clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
     let lastError: SoukError | null = null
@@ -90,7 +104,7 @@ export class VoterReads {
       const voter = this.#pickVoter(attempt)
       if (voter !== null) {
         try {
-          return await this.#queryAt(voter, query, current, Math.min(remainingMs, queryAttemptTimeoutMs))
+          return await this.#queryAt(voter, message, current, Math.min(remainingMs, queryAttemptTimeoutMs))
         } catch (error) {
           // An invalid query, such as one with a foreign cursor, would fail at every voter.
           if (!isSoukError(error) || error.code === 'invalid-request') throw error
@@ -118,9 +132,14 @@ export class VoterReads {
     return candidates[(start + attempt) % candidates.length] ?? null
   }
 
-  async #queryAt(voter: MemberId, query: VoterQuery, current: boolean, timeoutMs: number): Promise<unknown> {
-    if (voter === this.#options.selfId) return this.queryHere(query, current, timeoutMs)
-    const request = { query, current }
+  async #queryAt(
+    voter: MemberId,
+    message: VoterQuery,
+    current: boolean,
+    timeoutMs: number,
+  ): Promise<unknown> {
+    if (voter === this.#options.selfId) return this.queryLocally(message, current, timeoutMs)
+    const request = { query: message, current }
     const response = this.#options.rpc.request(voter, voterQueryRpc, request, { timeoutMs })
     const isPrimary = this.#options.primaryTracker.primary()?.id === voter
     const { value } = await (isPrimary ? this.#primary.whilePrimary(voter, response) : response)
@@ -128,7 +147,7 @@ export class VoterReads {
   }
 
   /** Serves a query from this node's rows. With `current`, it first waits until the read index is applied. */
-  async queryHere(query: VoterQuery, current: boolean, timeoutMs: number): Promise<unknown> {
+  async queryLocally(message: VoterQuery, current: boolean, timeoutMs: number): Promise<unknown> {
     if (!this.#options.primaryTracker.voters().includes(this.#options.selfId))
       throw noPrimary('this node is not a voter')
     // A halted voter's rows are diverged or stale.
@@ -139,7 +158,9 @@ export class VoterReads {
       )
       await this.waitApplied(index, timeoutMs)
     }
-    return this.#runHandler(query)
+    const handler = this.#handlers.get(message.kind)
+    if (handler === undefined) throw invalidQuery(message.kind)
+    return handler(message)
   }
 
   async #readIndex(timeoutMs: number): Promise<LogIndex> {
@@ -157,13 +178,8 @@ export class VoterReads {
     const why = 'this node has not applied the newest log entries yet'
     throw new SoukError('behind', why, {}, { retryAfterSeconds: 1 })
   }
+}
 
-  #runHandler(query: VoterQuery): unknown {
-    const { kind } = query as { kind: string }
-    const known = this.#handlers.get(kind)
-    const parsed = known?.schema.safeParse(query)
-    if (known === undefined || parsed?.success !== true)
-      throw new SoukError('invalid-request', `a voter can't answer this: ${kind}`)
-    return known.handler(parsed.data as never)
-  }
+function invalidQuery(kind: string): SoukError {
+  return new SoukError('invalid-request', `not a valid query: ${kind}`)
 }

@@ -4,9 +4,9 @@ import type { LogEntry, RaftConfig } from '../raft/types.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { isDeterministicError, readEntry } from './entries.ts'
 import type { ReadEntry } from './entries.ts'
-import type { AppliedState } from '../log/rows.ts'
+import type { AppliedState, LogRows } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
-import type { ShopTables } from './shop-tables.ts'
+import type { CommandTable } from './commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
 import type { Counters } from '../../util/counters.ts'
 import type { Logger } from '../../util/clock.ts'
@@ -21,8 +21,9 @@ type ParsedEntry = { readonly entry: LogEntry; readonly read: Exclude<ReadEntry,
 
 /** Applies committed log entries to `shop.db`, in order and exactly once. */
 export class Applier implements StateMachine {
+  readonly #commands: CommandTable
   readonly #log: LogStore
-  readonly #shop: ShopTables
+  readonly #shop: LogRows
   readonly #logger: Logger
   readonly #counters: Counters
   /** The applied index, term and Raft configuration, as stored in `shop.db`. */
@@ -30,7 +31,14 @@ export class Applier implements StateMachine {
   /** Why applying has stopped (an unknown command or diverged state), or null. */
   #halted: string | null = null
 
-  constructor(options: { log: LogStore; shop: ShopTables; logger: Logger; counters: Counters }) {
+  constructor(options: {
+    commands: CommandTable
+    log: LogStore
+    shop: LogRows
+    logger: Logger
+    counters: Counters
+  }) {
+    this.#commands = options.commands
     this.#log = options.log
     this.#shop = options.shop
     this.#logger = options.logger
@@ -86,8 +94,8 @@ export class Applier implements StateMachine {
     const isFlushed = parsed.some(changesMembers)
     const withAll = (apply: typeof applyEntry): AppliedEntry[] =>
       this.#shop.transaction(
-        (tables) => {
-          const done = parsed.map((one) => applyOne(tables, one, apply))
+        () => {
+          const done = parsed.map((one) => this.#applyOne(one, apply))
           this.#shop.setApplied(this.#stateAfter(parsed.map(({ entry }) => entry)))
           return done
         },
@@ -101,11 +109,23 @@ export class Applier implements StateMachine {
     }
   }
 
+  #applyOne({ entry: { index, term }, read }: ParsedEntry, apply: typeof applyEntry): AppliedEntry {
+    if (read?.kind === 'command')
+      return {
+        index,
+        term,
+        command: read.command,
+        outcome: apply(this.#commands, this.#shop, read.command, index),
+      }
+    const outcome = read?.kind === 'invalid' ? rejectEntry(this.#shop, read.invalid, index) : null
+    return { index, term, command: null, outcome }
+  }
+
   /** Parses entries up to the first command from a newer release, where applying halts. */
   #parse(entries: readonly LogEntry[]): ParsedEntry[] {
     const parsed: ParsedEntry[] = []
     for (const entry of entries) {
-      const read = entry.kind === 'command' ? readEntry(entry.data) : null
+      const read = entry.kind === 'command' ? readEntry(this.#commands, entry.data) : null
       if (read?.kind === 'unknown') {
         this.#halted = `log entry ${entry.index} is not a command this program knows; run a newer version`
         this.#logger.error({ index: entry.index }, this.#halted)
@@ -138,13 +158,5 @@ export class Applier implements StateMachine {
 }
 
 function changesMembers({ read }: ParsedEntry): boolean {
-  return read?.kind === 'command' && Object.hasOwn(clusterCommands, read.command.body.kind)
-}
-
-function applyOne(tables: ShopTables, { entry, read }: ParsedEntry, apply: typeof applyEntry): AppliedEntry {
-  const { index, term } = entry
-  if (read?.kind === 'command')
-    return { index, term, command: read.command, outcome: apply(tables, read.command, index) }
-  const outcome = read?.kind === 'invalid' ? rejectEntry(tables, read.invalid, index) : null
-  return { index, term, command: null, outcome }
+  return read?.kind === 'command' && clusterCommands.some(({ kind }) => kind === read.command.body.kind)
 }

@@ -6,13 +6,14 @@ import type { Command } from '../log/commands.ts'
 import { notApplicable, failed } from '../log/outcome.ts'
 import type { ApplyOutcome } from '../log/outcome.ts'
 import { applyClusterTimeMs } from '../log/cluster-time.ts'
-import { findStoredResult, isRetainedForDay, toStoredResult, getCommandRule } from './commands.ts'
+import type { CommandTable } from './commands.ts'
 import { isDeterministicError } from './entries.ts'
 import type { InvalidCommand } from './entries.ts'
-import type { ShopTables } from './shop-tables.ts'
+import type { LogRows } from '../log/rows.ts'
+import { isRandomCommandId } from '../../util/ids.ts'
 
 /** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */
-function advanceClusterTime(tables: ShopTables, stampMs: number): void {
+function advanceClusterTime(tables: LogRows, stampMs: number): void {
   const rowMs = tables.logTimeMs()
   const timeMs = applyClusterTimeMs(rowMs, stampMs)
   if (timeMs !== rowMs) tables.setLogTimeMs(timeMs)
@@ -22,24 +23,31 @@ function advanceClusterTime(tables: ShopTables, stampMs: number): void {
  * Applies one committed command inside the caller's transaction. A duplicate command id returns the stored result and
  * changes nothing. If this throws, the caller must roll the command back.
  */
-export function applyEntry(tables: ShopTables, command: Command, index: LogIndex): ApplyOutcome {
+export function applyEntry(
+  commands: CommandTable,
+  tables: LogRows,
+  command: Command,
+  index: LogIndex,
+): ApplyOutcome {
   assert(command.v === commandVersion, 'a command of another format version must not be applied')
   advanceClusterTime(tables, command.logTimeMs)
-  const first = findStoredResult(tables, command)
+  const first = commands.findStoredResult(tables, command)
   if (first !== null) return { result: first }
-  const isForDay = isRetainedForDay(command)
+  const { id, atMs, body } = command
+  const definition = commands.get(body)
+  const isForDay = definition.isRepeatableForDay === true && !isRandomCommandId(id)
   // This rejection is not stored, so that a retry can succeed.
   if (isForDay && !tables.results.hasDayCapacity(tables.logTimeMs()))
     return failed(
       'overloaded',
       'too many changes with an Idempotency-Key within 24 hours: wait, or send none',
     )
-  const { atMs, body } = command
-  const outcome = getCommandRule(body).apply(tables, body, { atMs, index })
-  const stored = toStoredResult(body, outcome.result)
-  if (stored === null) return outcome
-  if (isForDay) tables.results.putForDay(command.id, tables.logTimeMs(), stored)
-  else tables.results.put(command.id, index, stored)
+  const outcome = definition.apply(tables, body as never, { atMs, index })
+  const { result } = outcome
+  if (result.ok && definition.derive !== undefined) return outcome
+  const stored = result.ok ? (definition.shrink?.(result.value) ?? result) : result
+  if (isForDay) tables.results.putForDay(id, tables.logTimeMs(), stored)
+  else tables.results.put(id, index, stored)
   return outcome
 }
 
@@ -47,9 +55,14 @@ export function applyEntry(tables: ShopTables, command: Command, index: LogIndex
  * Like `applyEntry`, but turns a deterministic exception into a rejection, since it would otherwise halt every voter. The
  * savepoint costs 10 to 20%, so use this only after `applyEntry` has thrown.
  */
-export function applyOrReject(tables: ShopTables, command: Command, index: LogIndex): ApplyOutcome {
+export function applyOrReject(
+  commands: CommandTable,
+  tables: LogRows,
+  command: Command,
+  index: LogIndex,
+): ApplyOutcome {
   try {
-    return tables.transaction(() => applyEntry(tables, command, index))
+    return tables.transaction(() => applyEntry(commands, tables, command, index))
   } catch (error) {
     if (!isDeterministicError(error)) throw error
     return rejectEntry(tables, { ...command, failure: error }, index)
@@ -57,7 +70,7 @@ export function applyOrReject(tables: ShopTables, command: Command, index: LogIn
 }
 
 /** Stores and returns an error result for a command that can't be applied. */
-export function rejectEntry(tables: ShopTables, refused: InvalidCommand, index: LogIndex): ApplyOutcome {
+export function rejectEntry(tables: LogRows, refused: InvalidCommand, index: LogIndex): ApplyOutcome {
   const { id, logTimeMs, failure } = refused
   advanceClusterTime(tables, logTimeMs)
   const outcome = notApplicable(failure)
@@ -70,11 +83,11 @@ class RollBack extends Error {
 }
 
 /** Returns the outcome that the command would have now, by applying it and rolling back. */
-export function dryRun(tables: ShopTables, command: Command): ApplyOutcome {
+export function dryRun(commands: CommandTable, tables: LogRows, command: Command): ApplyOutcome {
   const rollBack = new RollBack()
   try {
     tables.transaction(() => {
-      rollBack.outcome = applyOrReject(tables, command, tables.applied().index + 1)
+      rollBack.outcome = applyOrReject(commands, tables, command, tables.applied().index + 1)
       throw rollBack
     })
   } catch (error) {

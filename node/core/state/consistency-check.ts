@@ -11,6 +11,8 @@ import type { RaftDriver } from '../log/driver.ts'
 import type { ClusterTime } from '../../util/clock.ts'
 import type { AppliedEntry } from '../log/commands.ts'
 import { stateDigestRpc } from './messages.ts'
+import { collectEffects } from '../log/outcome.ts'
+import { checkState, digestMismatch } from './state-digest.ts'
 
 /** Interval at which the primary proposes a consistency check while the state is changing. */
 export const stateCheckIntervalMs = 10_000
@@ -50,7 +52,7 @@ export class ConsistencyChecker {
     if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm || !this.#isDue(raftDriver)) return
     counters.add('state_checks_total')
     const claim = shop.stateDigests().at(-1) ?? null
-    log.propose(log.freshCommandId(), { kind: 'state.check', claim }).catch((error: unknown) => {
+    log.propose(checkState, log.freshCommandId(), { claim }).catch((error: unknown) => {
       logger.debug(
         { reason: String(error) },
         'the state could not be checked now; the next check follows soon',
@@ -68,9 +70,7 @@ export class ConsistencyChecker {
   }
 
   #onApplied(batch: readonly AppliedEntry[]): void {
-    for (const { outcome } of batch) {
-      if (outcome?.disagreement !== undefined) this.#compareDigests(outcome.disagreement)
-    }
+    for (const digest of collectEffects(batch, digestMismatch)) this.#compareDigests(digest)
   }
 
   /** Fetches all voters' digests and compares them. One comparison runs at a time; the next check catches any skipped. */

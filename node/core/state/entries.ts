@@ -3,7 +3,7 @@ import { InvariantError, isSoukError } from '../../util/errors.ts'
 import type { CommandId } from '../../util/ids.ts'
 import { commandVersion, envelopeSchema } from '../log/commands.ts'
 import type { Command } from '../log/commands.ts'
-import { isKnownKind, parseCommand } from './commands.ts'
+import type { CommandTable } from './commands.ts'
 
 /** A command of a known kind whose body fails validation. */
 export type InvalidCommand = {
@@ -23,11 +23,11 @@ export type ReadEntry =
 const minimalEnvelopeSchema = envelopeSchema.pick({ id: true, logTimeMs: true })
 
 /** Returns whether this release knows the command's version and kind, or null if `raw` is not a command. */
-function isKnown(raw: unknown): boolean | null {
+function isKnown(commands: CommandTable, raw: unknown): boolean | null {
   const { v, body } = (raw ?? {}) as { v?: unknown; body?: { kind?: unknown } | null }
   const kind = body?.kind
   if (typeof v !== 'number' || typeof kind !== 'string') return null
-  return v === commandVersion && isKnownKind(kind)
+  return v === commandVersion && commands.byKind.has(kind)
 }
 
 function tryParseJson(data: string): unknown {
@@ -38,16 +38,13 @@ function tryParseJson(data: string): unknown {
   }
 }
 
-/**
- * Parses a log entry's data. A kind's schema must never be widened: new content needs a new kind, so that voters on
- * different releases agree.
- */
-export function readEntry(data: string): ReadEntry {
+/** Parses a log entry's data. */
+export function readEntry(commands: CommandTable, data: string): ReadEntry {
   const raw = tryParseJson(data)
-  const parsed = parseCommand(raw)
+  const parsed = commands.parse(raw)
   if ('command' in parsed) return { kind: 'command', command: parsed.command }
   const failure = new InvariantError(parsed.reason)
-  if (isKnown(raw) === false) return { kind: 'unknown' }
+  if (isKnown(commands, raw) === false) return { kind: 'unknown' }
   const named = minimalEnvelopeSchema.safeParse(raw).data
   return named === undefined
     ? { kind: 'unreadable', failure }

@@ -5,30 +5,17 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { MemberRecord } from '../cluster/member.ts'
-import type { Digest, LogIndex } from '../../util/ids.ts'
-import type { BodiesOf, CommandRules } from '../log/commands.ts'
-import { succeeded } from '../log/outcome.ts'
-import type { ApplyOutcome } from '../log/outcome.ts'
+import type { Digest } from '../../util/ids.ts'
+import { succeeded, effect } from '../log/outcome.ts'
 import { stateDigestSchema } from './messages.ts'
 import type { ShopTables } from './shop-tables.ts'
 import type { StateDigest } from './messages.ts'
 import { legacyCurrency } from '../../util/currencies.ts'
 import type { Currency } from '../../util/currencies.ts'
+import { command } from '../log/commands.ts'
 
-const bodies = {
-  /** `claim` is the proposer's digest from an earlier check. */
-  'state.check': z.object({ claim: stateDigestSchema.nullable() }),
-}
-
-declare module '../log/commands.ts' {
-  interface Commands extends BodiesOf<typeof bodies> {}
-}
-declare module '../log/outcome.ts' {
-  interface CommandEffects {
-    /** This voter's digest, if it differs from the one that a `state.check` claimed. */
-    readonly disagreement: StateDigest
-  }
-}
+/** Reports this voter's digest, if it differs from the one that a `state.check` claimed. */
+export const digestMismatch = effect<StateDigest>()
 
 /** A new primary's claim, or another voter's request, may refer to a check that is a few back. */
 const digestsRetained = 4
@@ -67,19 +54,18 @@ export function computeStateDigest(tables: ShopTables): Digest {
   return hash('sha256', JSON.stringify(state), 'hex') as Digest
 }
 
-/** The result is null on every voter. A mismatch is reported separately, because results must be deterministic. */
-function applyStateCheck(tables: ShopTables, claim: StateDigest | null, index: LogIndex): ApplyOutcome {
-  const marks = tables.stateDigests()
-  const own = marks.find((mark) => mark.index === claim?.index)
-  tables.setStateDigests([...marks, { index, digest: computeStateDigest(tables) }].slice(-digestsRetained))
-  return succeeded(null, own === undefined || own.digest === claim?.digest ? {} : { disagreement: own })
-}
-
-/** The commands of the consistency check. */
-export const stateCommands: CommandRules<keyof typeof bodies, ShopTables> = {
-  'state.check': {
-    level: 2,
-    body: bodies['state.check'],
-    apply: (rows, { claim }, { index }) => applyStateCheck(rows, claim, index),
+/** Records the state digest. The result is always null: results must be deterministic, so a mismatch is an effect. */
+export const checkState = command('state.check', {
+  level: 2,
+  /** `claim` is the proposer's digest from an earlier check. */
+  body: z.object({ claim: stateDigestSchema.nullable() }),
+  apply(tables: ShopTables, { claim }, { index }) {
+    const recent = tables.stateDigests()
+    const own = recent.find((earlier) => earlier.index === claim?.index)
+    tables.setStateDigests([...recent, { index, digest: computeStateDigest(tables) }].slice(-digestsRetained))
+    return succeeded(
+      null,
+      own === undefined || own.digest === claim?.digest ? undefined : digestMismatch(own),
+    )
   },
-}
+})

@@ -5,17 +5,19 @@ import { z } from 'zod'
 import { RevocationPuller } from './revocation-puller.ts'
 import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
 import type { AccountRecord, AccountSummary, AuthenticatedUser, UserInfo } from './account.ts'
-import type { CommandBodyOf } from '../../core/log/commands.ts'
+import type { CommandDefinition } from '../../core/log/commands.ts'
 import type { AccountContext } from './context.ts'
 import { isExpiredGuest } from '../carts/guest-expiry.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
-import { createAccountId, createGuestId, isGuest, parseUserId } from '../../util/ids.ts'
+import { createAccountId, createGuestId, isGuest } from '../../util/ids.ts'
 import type { CommandId, LogIndex, UserId } from '../../util/ids.ts'
 import { Revocations } from './revocations.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { backoffMs } from '../../util/timing.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
+import { createAccount, recordPasswordReset, linkGuest, revokeSessions, setPassword } from './commands.ts'
+import { query } from '../../core/module.ts'
 
 /** With one live member in a hundred and server sets of three, all attempts fail about 2% of the time. */
 const guestIdAttemptsMax = 128
@@ -30,15 +32,20 @@ const staleReadTimeoutMs = 500
 const clusterPrefixLength = 8
 /** Must match `accountRecordSchema`. */
 const emailLengthMax = 254
-const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
 
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    'account-by-email': { email: string }
-    account: { user: UserId }
-    accounts: { after: UserId | null }
-  }
-}
+/** Finds an account by its e-mail, ignoring case. */
+export const accountByEmail = query('account-by-email', {
+  request: z.object({ email: text().max(emailLengthMax) }),
+  response: accountRecordSchema.nullable(),
+})
+const accountById = query('account', {
+  request: z.object({ user: userIdSchema }),
+  response: accountRecordSchema.nullable(),
+})
+const accountsAfter = query('accounts', {
+  request: z.object({ after: userIdSchema.nullable() }),
+  response: z.array(accountSummarySchema).max(accountsPerPage),
+})
 
 type Credentials = { readonly email: string; readonly password: string; readonly guest?: UserId }
 /** `since` is the account's `sessionsSince` at the time the reset was requested. */
@@ -74,10 +81,9 @@ export class UserService {
     this.#revocationPuller = new RevocationPuller(context, (user) => carts.erase(user))
     this.erased = this.#revocationPuller.erased
     const { accounts } = context.stores.shop
-    const byEmail = z.object({ email: text().max(emailLengthMax) })
-    context.log.handleQuery('account-by-email', byEmail, ({ email }) => accounts.byEmail(email))
-    context.log.handleQuery('account', z.object({ user: userIdSchema }), ({ user }) => accounts.get(user))
-    context.log.handleQuery('accounts', z.object({ after: userIdSchema.nullable() }), ({ after }) =>
+    context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))
+    context.log.handleQuery(accountById, ({ user }) => accounts.get(user))
+    context.log.handleQuery(accountsAfter, ({ after }) =>
       accounts.after(after, accountsPerPage).map((account) => accountSummarySchema.parse(account)),
     )
   }
@@ -89,8 +95,7 @@ export class UserService {
 
   /** Returns the next page of accounts, ordered by id; empty after the last. @throws `no-primary` */
   async listAfter(after: UserId | null): Promise<AccountSummary[]> {
-    const found = await this.#context.log.query({ kind: 'accounts', after })
-    return z.array(accountSummarySchema).max(accountsPerPage).parse(found)
+    return await this.#context.log.query(accountsAfter, { after })
   }
 
   /** Creates a guest, choosing a random id whose server set has a live member. @throws `no-home` */
@@ -158,12 +163,8 @@ export class UserService {
 
   /** Returns the account's id, which differs from `account.id` if the command was deduplicated. */
   async #create(account: AccountRecord, id: CommandId): Promise<UserId> {
-    const value = await this.#context.log.propose(
-      id,
-      { kind: 'account.create', account },
-      { waitLocal: true },
-    )
-    return parseUserId((value as { user: unknown }).user)
+    const { user } = await this.#context.log.propose(createAccount, id, { account }, { waitLocal: true })
+    return user
   }
 
   /**
@@ -181,8 +182,7 @@ export class UserService {
 
   async #accountByEmail(email: string): Promise<AccountRecord | null> {
     if (email.length > emailLengthMax) return null
-    const found = await this.#context.log.query({ kind: 'account-by-email', email })
-    return accountRecordSchema.nullable().parse(found ?? null)
+    return await this.#context.log.query(accountByEmail, { email })
   }
 
   async #completeLogin(account: AccountRecord, guest: UserId | undefined): Promise<AuthenticatedUser> {
@@ -204,11 +204,8 @@ export class UserService {
   async #describeUser(user: UserId): Promise<UserInfo> {
     if (isGuest(user)) return { id: user, kind: 'guest' }
     const { log, logger } = this.#context
-    const query = { kind: 'account', user } as const
     try {
-      const found = accountRecordSchema
-        .nullable()
-        .parse((await log.query(query, { timeoutMs: describeTimeoutMs })) ?? null)
+      const found = await log.query(accountById, { user }, { timeoutMs: describeTimeoutMs })
       if (found === null) throw accountDeletedError()
       return toUserInfo(found)
     } catch (error) {
@@ -217,8 +214,7 @@ export class UserService {
       logger.debug({ code: error.code }, 'no majority could describe an account')
     }
     try {
-      const known = await log.query(query, { current: false, timeoutMs: staleReadTimeoutMs })
-      const found = accountRecordSchema.nullable().parse(known ?? null)
+      const found = await log.query(accountById, { user }, { current: false, timeoutMs: staleReadTimeoutMs })
       // A stale read can't prove that the account does not exist.
       return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
     } catch (error) {
@@ -241,9 +237,9 @@ export class UserService {
     current: string
     password: string
   }): Promise<LogIndex> {
-    const previousHash = await this.#verifyPassword(user, current)
+    const previousHash = await this.verifyPassword(user, current)
     const passwordHash = await this.#context.hasher.hash(password, 'owner')
-    return await this.#endSessions({ kind: 'account.password', user, previousHash, passwordHash })
+    return await this.endSessions(setPassword, { user, previousHash, passwordHash })
   }
 
   /**
@@ -255,7 +251,7 @@ export class UserService {
     const account = await this.#accountByEmail(normalizeEmail(email))
     // An unknown e-mail also commits a log entry, so that timing does not reveal accounts.
     const user = account?.id ?? createAccountId(random.bytes(16))
-    await log.propose(id ?? log.freshCommandId(), { kind: 'account.password-forgotten', user })
+    await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user })
   }
 
   /**
@@ -272,37 +268,23 @@ export class UserService {
       throw new SoukError('forbidden', 'this link was used already')
     }
     const passwordHash = await hasher.hash(password, 'owner')
-    const change = {
-      kind: 'account.password',
-      user,
-      previousHash: account.passwordHash,
-      passwordHash,
-    } as const
-    const sessionsSince = await this.#endSessions(change)
+    const change = { user, previousHash: account.passwordHash, passwordHash }
+    const sessionsSince = await this.endSessions(setPassword, change)
     return await this.#completeLogin({ ...account, sessionsSince }, guest)
-  }
-
-  /**
-   * Erases the account and its personal data on every node. Open orders keep their contact data until they close. Throws
-   * like `changePassword`.
-   */
-  async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
-    const previousHash = await this.#verifyPassword(user, password)
-    await this.#endSessions({ kind: 'account.erase', user, previousHash })
   }
 
   /** Revokes all sessions of the account. @throws `no-primary`, `outcome-unknown` */
   async logOutEverywhere(user: UserId): Promise<void> {
-    await this.#endSessions({ kind: 'account.log-off', user })
+    await this.endSessions(revokeSessions, { user })
   }
 
   /** Proposes a command that revokes sessions. This node rejects them before it responds; the others pull the change. */
-  async #endSessions(
-    body: CommandBodyOf<'account.password' | 'account.delete' | 'account.erase' | 'account.log-off'>,
+  async endSessions<Body extends { readonly user: UserId }>(
+    command: CommandDefinition<never, Body, { sessionsSince: LogIndex }>,
+    body: NoInfer<Body>,
   ): Promise<LogIndex> {
     const { log, stores, logger } = this.#context
-    const value = await log.propose(log.freshCommandId(), body, { waitLocal: true })
-    const { sessionsSince } = revocationResultSchema.parse(value)
+    const { sessionsSince } = await log.propose(command, log.freshCommandId(), body, { waitLocal: true })
     ignoreDiskFull(logger, 'sessions that are over are refused here once there is', () =>
       stores.local.revocations.revokeBefore(body.user, sessionsSince),
     )
@@ -310,7 +292,7 @@ export class UserService {
   }
 
   /** Verifies the password and returns its hash, which the command uses as a compare-and-set precondition. */
-  async #verifyPassword(user: UserId, password: string): Promise<string> {
+  async verifyPassword(user: UserId, password: string): Promise<string> {
     if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no account')
     const { passwordHash } = await this.#accountById(user)
     if (!(await this.#context.hasher.verify(password, passwordHash)))
@@ -319,8 +301,7 @@ export class UserService {
   }
 
   async #accountById(user: UserId): Promise<AccountRecord> {
-    const found = await this.#context.log.query({ kind: 'account', user })
-    const account = accountRecordSchema.nullable().parse(found ?? null)
+    const account = await this.#context.log.query(accountById, { user })
     if (account === null) throw accountDeletedError()
     return account
   }
@@ -345,7 +326,7 @@ export class UserService {
   /** Links the guest to the account, which then owns the guest's orders. */
   async #linkGuest(guest: UserId, account: UserId): Promise<void> {
     const { log } = this.#context
-    await log.propose(log.freshCommandId(), { kind: 'guest.adopt', guest, account })
+    await log.propose(linkGuest, log.freshCommandId(), { guest, account })
   }
 
   #mergeLater(guest: UserId, account: UserId, attempt: number): void {

@@ -6,12 +6,13 @@ import { isGuest } from '../../util/ids.ts'
 import { addressesMax, savedAddressSchema } from './account.ts'
 import type { SavedAddress } from './account.ts'
 import type { AccountContext } from './context.ts'
+import { saveAddress, deleteAddress } from './commands.ts'
+import { query } from '../../core/module.ts'
 
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    addresses: { user: UserId }
-  }
-}
+const addressesQuery = query('addresses', {
+  request: z.object({ user: userIdSchema }),
+  response: z.array(savedAddressSchema).max(addressesMax),
+})
 
 /** The saved addresses of accounts, stored on voters. Every method can throw `no-primary` or `outcome-unknown`. */
 export class AddressBook {
@@ -20,17 +21,12 @@ export class AddressBook {
   constructor(context: AccountContext) {
     this.#context = context
     const { addresses } = context.stores.shop
-    context.log.handleQuery('addresses', z.object({ user: userIdSchema }), ({ user }) =>
-      addresses.addresses(user),
-    )
+    context.log.handleQuery(addressesQuery, ({ user }) => addresses.addresses(user))
   }
 
   /** Returns the user's addresses; none for a guest. */
   async list(user: UserId): Promise<SavedAddress[]> {
-    const { log } = this.#context
-    if (isGuest(user)) return []
-    const found = await log.query({ kind: 'addresses', user })
-    return z.array(savedAddressSchema).max(addressesMax).parse(found)
+    return isGuest(user) ? [] : await this.#context.log.query(addressesQuery, { user })
   }
 
   /** Inserts or replaces an address by id. @throws `not-found` for a guest, `conflict` beyond `addressesMax` */
@@ -39,12 +35,12 @@ export class AddressBook {
     // Validate before proposing: voters can't apply a log entry that does not parse.
     if (!parsed.success) throw new SoukError('invalid-request', 'not a valid address')
     const { log } = this.#context
-    await log.propose(log.freshCommandId(), { kind: 'address.save', user, address: parsed.data })
+    await log.propose(saveAddress, log.freshCommandId(), { user, address: parsed.data })
   }
 
   /** Deletes an address. Idempotent. */
   async delete(user: UserId, id: string): Promise<void> {
     const { log } = this.#context
-    await log.propose(log.freshCommandId(), { kind: 'address.delete', user, id })
+    await log.propose(deleteAddress, log.freshCommandId(), { user, id })
   }
 }

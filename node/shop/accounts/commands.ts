@@ -1,90 +1,221 @@
 import { z } from 'zod'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
-import type { BodiesOf, CommandRules } from '../../core/log/commands.ts'
-import { accountRecordSchema, savedAddressSchema, revokedTokenSchema, revokedTokensMax } from './account.ts'
-import type { AccountRows } from './accounts-table.ts'
+import { resetRequestsMax, resetRequestWindowMs, revokedGraceMs } from './session-expiry.ts'
 import {
-  applyAccountCreate,
-  applyAccountDelete,
-  applyAccountLogout,
-  applyAccountPassword,
-  applyAddressDelete,
-  applyAddressSave,
-  applyGuestLink,
-  applyPasswordResetRequest,
-  applyTokensRevoke,
-} from './apply.ts'
+  addressesMax,
+  accountRecordSchema,
+  revokedTokenSchema,
+  revokedTokensMax,
+  savedAddressSchema,
+} from './account.ts'
+import type { AccountRecord, SavedAddress } from './account.ts'
+import type { AccountRows } from './accounts-table.ts'
+import { accountText, addressText, guestLinkText } from './digest.ts'
+import type { LogIndex, UserId } from '../../util/ids.ts'
+import { isGuest } from '../../util/ids.ts'
+import { RunningDigest } from '../../util/digest.ts'
+import type { ApplyOutcome } from '../../core/log/outcome.ts'
+import { succeeded, failed, effect } from '../../core/log/outcome.ts'
+import { command } from '../../core/log/commands.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
 
-const bodies = {
-  'account.create': z.object({ account: accountRecordSchema }),
-  /** `previousHash` is the hash that the current password was verified against (compare-and-set). */
-  'account.password': z.object({
-    user: userIdSchema,
-    previousHash: text().max(300),
-    passwordHash: text().max(300),
-  }),
-  'account.delete': z.object({ user: userIdSchema, previousHash: text().max(300) }),
-  /** A password reset request. The account may not exist. */
-  'account.password-forgotten': z.object({ user: userIdSchema }),
-  /** Revokes all sessions of the account. */
-  'account.log-off': z.object({ user: userIdSchema }),
-  'address.save': z.object({ user: userIdSchema, address: savedAddressSchema }),
-  'address.delete': z.object({ user: userIdSchema, id: savedAddressSchema.shape.id }),
-  /** Links a guest to an account, which then owns the guest's orders. */
-  'guest.adopt': z.object({ guest: userIdSchema, account: userIdSchema }),
-  'tokens.revoke': z.object({ tokens: z.array(revokedTokenSchema).min(1).max(revokedTokensMax) }),
+/** Reports that sessions were revoked or an account was erased, which every member must learn. */
+export const sessionsEnded = effect()
+
+/** Validates the result of a command that revokes all sessions of an account. */
+export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
+
+/** Updates the accounts digest: removes the rows `before` and adds the rows `after`. */
+function updateDigest(tables: AccountRows, before: readonly string[], after: readonly string[]): void {
+  const digest = new RunningDigest(tables.accounts.digest())
+  for (const text of before) digest.remove(text)
+  for (const text of after) digest.add(text)
+  tables.accounts.setDigest(digest.toDigest())
 }
 
-declare module '../../core/log/commands.ts' {
-  interface Commands extends BodiesOf<typeof bodies> {}
+function updateAccountDigest(
+  tables: AccountRows,
+  before: AccountRecord | null,
+  after: AccountRecord | null,
+): void {
+  const texts = (account: AccountRecord | null): string[] => (account === null ? [] : [accountText(account)])
+  updateDigest(tables, texts(before), texts(after))
 }
 
-/** The log commands of accounts, sessions and addresses. */
-export const accountCommands: CommandRules<keyof typeof bodies, AccountRows> = {
-  'account.create': {
-    level: 1,
-    body: bodies['account.create'],
-    apply: (rows, { account }) => applyAccountCreate(rows, account),
-    isRepeatableForDay: true,
+/** Creates an account unless its e-mail or id is taken. */
+export const createAccount = command('account.create', {
+  level: 1,
+  body: z.object({ account: accountRecordSchema }),
+  result: z.object({ user: userIdSchema }),
+  isRepeatableForDay: true,
+  apply(tables: AccountRows, { account }) {
+    if (tables.accounts.byEmail(account.email) !== null)
+      return failed('email-taken', 'an account with this e-mail address exists already')
+    if (tables.accounts.get(account.id) !== null)
+      return failed('conflict', 'an account with this id exists already')
+    // Nodes permanently drop all data of an erased id, so it can't be reused.
+    if (tables.accounts.isErased(account.id)) return failed('conflict', 'the account with this id was erased')
+    tables.accounts.put(account)
+    updateAccountDigest(tables, null, account)
+    return succeeded({ user: account.id })
   },
-  'account.password': {
-    level: 1,
-    body: bodies['account.password'],
-    apply: (rows, body, { index }) => applyAccountPassword(rows, body, index),
-  },
-  'account.password-forgotten': {
-    level: 8,
-    body: bodies['account.password-forgotten'],
-    apply: (rows, { user }) => applyPasswordResetRequest(rows, user),
-  },
-  'account.delete': {
-    level: 1,
-    body: bodies['account.delete'],
-    apply: (rows, body, { index }) => applyAccountDelete(rows, body, index),
-  },
-  'account.log-off': {
-    level: 4,
-    body: bodies['account.log-off'],
-    apply: (rows, { user }, { index }) => applyAccountLogout(rows, user, index),
-  },
-  'address.save': {
-    level: 7,
-    body: bodies['address.save'],
-    apply: (rows, { user, address }) => applyAddressSave(rows, user, address),
-  },
-  'address.delete': {
-    level: 7,
-    body: bodies['address.delete'],
-    apply: (rows, { user, id }) => applyAddressDelete(rows, user, id),
-  },
-  'guest.adopt': {
-    level: 7,
-    body: bodies['guest.adopt'],
-    apply: (rows, { guest, account }) => applyGuestLink(rows, guest, account),
-  },
-  'tokens.revoke': {
-    level: 4,
-    body: bodies['tokens.revoke'],
-    apply: (rows, { tokens }, { index }) => applyTokensRevoke(rows, tokens, index),
-  },
+})
+
+/** A compare-and-set precondition: `previousHash` is the hash that the proposer verified the password against. */
+type PasswordPrecondition = { readonly user: UserId; readonly previousHash: string }
+
+/** Returns the account, or a rejection if it no longer exists or its password has changed. */
+export function checkAccount(
+  tables: AccountRows,
+  { user, previousHash }: PasswordPrecondition,
+): AccountRecord | ApplyOutcome<never> {
+  const account = tables.accounts.get(user)
+  if (account === null) return failed('not-found', 'no such account')
+  if (account.passwordHash !== previousHash)
+    return failed('conflict', 'the password was changed meanwhile; try again with the new one')
+  return account
 }
+
+/** Stores the account and revokes all sessions that began before `index`. */
+function endSessions(tables: AccountRows, before: AccountRecord, after: AccountRecord, index: LogIndex) {
+  const changed = { ...after, sessionsSince: index }
+  tables.accounts.put(changed)
+  updateAccountDigest(tables, before, changed)
+  return succeeded({ user: after.id, sessionsSince: index }, sessionsEnded())
+}
+
+/** Changes the password and revokes all sessions, including stolen ones. */
+export const setPassword = command('account.password', {
+  level: 1,
+  body: z.object({ user: userIdSchema, previousHash: text().max(300), passwordHash: text().max(300) }),
+  result: revocationResultSchema,
+  apply(tables: AccountRows, change, { index }) {
+    const account = checkAccount(tables, change)
+    if ('result' in account) return account
+    return endSessions(tables, account, { ...account, passwordHash: change.passwordHash }, index)
+  },
+})
+
+/** Revokes all sessions of an account. */
+export const revokeSessions = command('account.log-off', {
+  level: 4,
+  body: z.object({ user: userIdSchema }),
+  result: revocationResultSchema,
+  apply(tables: AccountRows, { user }, { index }) {
+    const account = tables.accounts.get(user)
+    if (account === null) return failed('not-found', 'no such account')
+    return endSessions(tables, account, account, index)
+  },
+})
+
+/**
+ * Records a password reset request, rate-limited per account. The result is always null, so it reveals neither whether the
+ * account exists nor whether the limit was hit.
+ */
+export const recordPasswordReset = command('account.password-forgotten', {
+  level: 8,
+  body: z.object({ user: userIdSchema }),
+  apply(tables: AccountRows, { user }) {
+    const timeMs = tables.logTimeMs()
+    const recent = tables.accounts
+      .getResetRequestTimes(user)
+      .filter((atMs) => atMs > timeMs - resetRequestWindowMs)
+    if (recent.length < resetRequestsMax) tables.accounts.setResetRequestTimes(user, [...recent, timeMs])
+    return succeeded(null)
+  },
+})
+
+/**
+ * Applies log entries of release 0.5: erases the account and the contact data of all its orders, even open ones.
+ */
+const legacyDeleteAccount = command('account.delete', {
+  level: 1,
+  body: z.object({ user: userIdSchema, previousHash: text().max(300) }),
+  apply(tables: AccountRows, change, { index }) {
+    const account = checkAccount(tables, change)
+    if ('result' in account) return account
+    deleteAccount(tables, account, index)
+    tables.orders.eraseContacts(account.id)
+    return succeeded({ user: account.id, sessionsSince: index }, sessionsEnded())
+  },
+})
+
+function removeAddress(tables: AccountRows, user: UserId, address: SavedAddress): void {
+  tables.addresses.deleteAddress(user, address.id)
+  updateDigest(tables, [addressText(user, address)], [])
+}
+
+/** Deletes the account and its addresses, but leaves its orders untouched. */
+export function deleteAccount(tables: AccountRows, account: AccountRecord, index: LogIndex): void {
+  for (const address of tables.addresses.addresses(account.id)) removeAddress(tables, account.id, address)
+  tables.accounts.delete(account.id, index)
+  updateAccountDigest(tables, account, null)
+}
+
+/** Stores revoked tokens for all members to pull, and purges expired ones. */
+export const revokeTokens = command('tokens.revoke', {
+  level: 4,
+  body: z.object({ tokens: z.array(revokedTokenSchema).min(1).max(revokedTokensMax) }),
+  apply(tables: AccountRows, { tokens }, { index }) {
+    tables.accounts.appendRevoked({ index, tokens })
+    tables.accounts.dropRevokedBefore(tables.logTimeMs() - revokedGraceMs)
+    return succeeded(null, sessionsEnded())
+  },
+})
+
+/** Inserts or replaces a saved address, up to `addressesMax` per account. */
+export const saveAddress = command('address.save', {
+  level: 7,
+  body: z.object({ user: userIdSchema, address: savedAddressSchema }),
+  apply(tables: AccountRows, { user, address }) {
+    if (tables.accounts.get(user) === null) return failed('not-found', 'no such account')
+    const saved = tables.addresses.addresses(user)
+    const before = saved.filter(({ id }) => id === address.id)
+    if (before.length === 0 && saved.length >= addressesMax)
+      return failed('conflict', `an account has at most ${addressesMax} addresses`)
+    tables.addresses.putAddress(user, address)
+    updateDigest(
+      tables,
+      before.map((one) => addressText(user, one)),
+      [addressText(user, address)],
+    )
+    return succeeded(null)
+  },
+})
+
+/** Deletes a saved address. Idempotent. */
+export const deleteAddress = command('address.delete', {
+  level: 7,
+  body: z.object({ user: userIdSchema, id: savedAddressSchema.shape.id }),
+  apply(tables: AccountRows, { user, id }) {
+    const address = tables.addresses.addresses(user).find((saved) => saved.id === id)
+    if (address !== undefined) removeAddress(tables, user, address)
+    return succeeded(null)
+  },
+})
+
+/** Links a guest to an account, which then owns the guest's orders. The first link wins. */
+export const linkGuest = command('guest.adopt', {
+  level: 7,
+  body: z.object({ guest: userIdSchema, account: userIdSchema }),
+  apply(tables: AccountRows, { guest, account }) {
+    if (!isGuest(guest) || tables.accounts.get(account) === null)
+      return failed('not-found', 'no such account')
+    if (tables.addresses.findOwner(guest) !== guest) return succeeded(null)
+    tables.addresses.linkGuest(guest, account)
+    updateDigest(tables, [], [guestLinkText(guest, account)])
+    return succeeded(null)
+  },
+})
+
+/** All commands of accounts, sessions and addresses. */
+export const accountCommands = [
+  createAccount,
+  setPassword,
+  revokeSessions,
+  recordPasswordReset,
+  legacyDeleteAccount,
+  revokeTokens,
+  saveAddress,
+  deleteAddress,
+  linkGuest,
+]

@@ -7,6 +7,7 @@ import { AddressTable } from './addresses-table.ts'
 import { ErasureTable } from './erasures-table.ts'
 import { RevocationTable } from './revocations-table.ts'
 import { accountsAnnouncement, accountsMemberList, revocationsRpc, revocationsTopic } from './messages.ts'
+import { accountCommands } from './commands.ts'
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({
@@ -21,6 +22,7 @@ export const accountsModule = defineModule({
   localRows: ({ connection, meta }) => ({ revocations: new RevocationTable(connection, meta) }),
   rpcs: [revocationsRpc],
   topics: [revocationsTopic],
+  commands: accountCommands,
   create: (core, { carts }) => ({
     users: new UserService(core, core.homes, carts),
     addresses: new AddressBook(core),

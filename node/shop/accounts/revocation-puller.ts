@@ -4,6 +4,8 @@ import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
 import { accountsAnnouncement, accountsMemberList, revocationsRpc } from './messages.ts'
+import { collectEffects } from '../../core/module.ts'
+import { sessionsEnded } from './commands.ts'
 
 /** Logged-out accounts per page, and as many erased ones: at most 3 MB with their guests. */
 const accountsPerPageMax = 500
@@ -47,7 +49,7 @@ export class RevocationPuller {
       const { accounts } = context.stores.shop
       // Any order command can complete a deferred erasure, so check the table rather than the command.
       const hasErased = accounts.erasedIndex() >= (batch[0]?.index ?? Infinity)
-      if (!hasErased && !batch.some(({ outcome }) => outcome?.sessionsEnded === true)) return
+      if (!hasErased && collectEffects(batch, sessionsEnded).length === 0) return
       this.#puller.pullThrough(accounts.newestIndex())
       announcer.soon()
     })

@@ -6,6 +6,7 @@ import type { AccountContext } from './context.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
 import { revocationsTopic } from './messages.ts'
+import { revokeTokens } from './commands.ts'
 
 const retryDelayMs = 1_000
 /** Delay before a node proposes revocations that it received by gossip, in case their origin crashed first. */
@@ -55,7 +56,7 @@ export class Revocations {
     const { rpc, log, logger } = this.#context
     rpc.publish(revocationsTopic, { tokens })
     log
-      .propose(log.freshCommandId(), { kind: 'tokens.revoke', tokens })
+      .propose(revokeTokens, log.freshCommandId(), { tokens })
       .then(() => this.#onCommitted(tokens))
       .catch((error: unknown) => {
         if (isSoukError(error))

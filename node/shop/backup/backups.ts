@@ -17,6 +17,7 @@ import { encodeCartsPart, encodeSummaryPart, encodeBackup } from './file.ts'
 import type { Part } from './file.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
 import { backupCartsRpc, backupOpenRpc } from './messages.ts'
+import { query } from '../../core/module.ts'
 
 /** Copying a 20 GB database takes minutes. A voter that dies meanwhile is still detected at once. */
 const openTimeoutMs = 15 * 60_000
@@ -25,12 +26,7 @@ const requestTimeoutMs = 30_000
 /** How long a voter may take to apply the log up to the index that a backup requests. */
 const applyWaitMs = 5_000
 
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    /** Returns the index of the last applied log entry. */
-    'applied-index': object
-  }
-}
+const appliedIndexQuery = query('applied-index', { request: z.object({}), response: z.int() })
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
 
@@ -55,7 +51,7 @@ export class BackupService {
   constructor(context: BackupContext) {
     this.#context = context
     const { stores, log, raftDriver, rpc } = context
-    log.reads.handleQuery('applied-index', z.object({}), () => raftDriver.appliedIndex)
+    log.handleQuery(appliedIndexQuery, () => raftDriver.appliedIndex)
     rpc.handle(backupCartsRpc, async (_from, asked) => readCartPage(stores.local.carts, asked))
     rpc.handle(backupOpenRpc, (from, { index }) => this.#open(from, index))
   }
@@ -135,7 +131,7 @@ export class BackupService {
 
   /** Returns, by a linearizable read, an index that covers every command applied before this call. */
   async #readAppliedIndex(): Promise<LogIndex> {
-    return z.int().parse(await this.#context.log.query({ kind: 'applied-index' }))
+    return await this.#context.log.query(appliedIndexQuery, {})
   }
 
   /** Opens a snapshot at a voter. Tries this node first and the primary last, because the primary is the busiest. */

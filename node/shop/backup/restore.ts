@@ -1,7 +1,7 @@
 import { CartDocument } from '../../../crdt/cart.ts'
 import type { CartRow } from '../carts/carts-table.ts'
 import { skipAhead } from '../../core/cluster/timelines/timeline-rules.ts'
-import { eraseRestored } from '../erasure/apply.ts'
+import { eraseRestored } from '../erasure/commands.ts'
 import type { Random } from '../../util/clock.ts'
 import type { ClusterId, OrderId, UserId } from '../../util/ids.ts'
 import type { Identity } from '../../core/log/store.ts'

@@ -8,20 +8,18 @@ import { orderIdSchema, tagSchema } from '../../util/id-schemas.ts'
 import type { Tag } from '../../util/ids.ts'
 import { noPrimary, withTimeout } from '../../util/timing.ts'
 import type { CartContext } from './context.ts'
+import { query } from '../../core/module.ts'
 
 /** Long enough for an election, and bounded because carts must work without a primary. */
 const timeoutMaxMs = 500
 
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    /** The orders module responds with `Sale[]`. */
-    'sold-entries': { tags: readonly Tag[] }
-  }
-}
-
-const salesSchema = z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) }))
+/** Finds the orders that bought any of the tags. The orders module serves it. */
+export const salesQuery = query('sold-entries', {
+  request: z.object({ tags: z.array(tagSchema) }),
+  response: z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) })),
+})
 /** An order with the tags of all cart entries that it bought. */
-export type Sale = z.infer<typeof salesSchema>[number]
+export type Sale = z.infer<typeof salesQuery.response>[number]
 
 /**
  * Returns the orders that bought any of the tags, by a linearizable read. Returns none if no quorum responds within
@@ -35,9 +33,9 @@ export async function findSales(
   const timeoutMs = Math.min(leftMs, timeoutMaxMs)
   if (tags.length === 0 || timeoutMs <= 0) return []
   try {
-    const sales = log.query({ kind: 'sold-entries', tags }, { timeoutMs })
+    const sales = log.query(salesQuery, { tags: [...tags] }, { timeoutMs })
     const late = () => noPrimary('no voter responded in time')
-    return salesSchema.parse(await withTimeout(clock, sales, timeoutMs, late))
+    return await withTimeout(clock, sales, timeoutMs, late)
   } catch (error) {
     if (!isSoukError(error)) throw error
     logger.debug({ code: error.code }, 'a cart is opened without checking for sold entries')

@@ -1,7 +1,6 @@
 import { RunningDigest } from '../../util/digest.ts'
-import type { CatalogVersion, Handle } from '../../util/ids.ts'
-import type { Commands } from '../../core/log/commands.ts'
-import { succeeded, formatInstant, failed } from '../../core/log/outcome.ts'
+import type { CatalogVersion, Handle, NodeName } from '../../util/ids.ts'
+import { succeeded, formatInstant, failed, effect } from '../../core/log/outcome.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import type {
   CatalogChangeResult,
@@ -21,16 +20,17 @@ import { canonicalProduct, haveSameContent } from './canonical.ts'
 /** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024
 
-type CatalogChange = Commands['catalog.change']
-
-declare module '../../core/log/outcome.ts' {
-  interface CommandEffects {
-    /** The catalog version that the command created. */
-    readonly version: CatalogVersionRecord
-    /** The per-product diffs of that version. */
-    readonly history: readonly CatalogHistoryEntry[]
-  }
+type CatalogChange = {
+  readonly changes: readonly ProductChange[]
+  readonly by: string
+  readonly node?: NodeName | undefined
 }
+
+/** Reports the catalog version that a command created, with its diff for each product. */
+export const versionCreated = effect<{
+  record: CatalogVersionRecord
+  history: readonly CatalogHistoryEntry[]
+}>()
 
 /** A product and its canonical JSON. */
 type StoredProduct = { readonly product: Product; readonly text: string }
@@ -162,7 +162,11 @@ function buildVersion(
  * Applies product changes in order, as one new catalog version (none if nothing changed). A rejected change does not affect
  * the others. Fails with `conflict` before the cluster is bootstrapped.
  */
-export function applyCatalogChange(tables: CatalogRows, body: CatalogChange, atMs: number): ApplyOutcome {
+export function applyCatalogChange(
+  tables: CatalogRows,
+  body: CatalogChange,
+  atMs: number,
+): ApplyOutcome<CatalogChangeResult> {
   const currency = tables.members.currency()
   if (currency === null) return failed('conflict', 'the cluster has not begun')
   const own = tables.versions.current()
@@ -177,12 +181,10 @@ export function applyCatalogChange(tables: CatalogRows, body: CatalogChange, atM
   }
   const outcomes = body.changes.map((change) => applyChange(batch, change))
   const record = buildVersion(batch, own.digest)
-  const history = record === null ? [] : buildHistory(batch, body)
-  if (record !== null) {
-    tables.versions.setCurrent({ version: record.version, digest: record.digest })
-    tables.versions.append(record)
-    tables.history.append(history)
-  }
-  const value: CatalogChangeResult = { version: record?.version ?? own.version, outcomes }
-  return succeeded(value, record === null ? {} : { version: record, history })
+  if (record === null) return succeeded({ version: own.version, outcomes })
+  const history = buildHistory(batch, body)
+  tables.versions.setCurrent({ version: record.version, digest: record.digest })
+  tables.versions.append(record)
+  tables.history.append(history)
+  return succeeded({ version: record.version, outcomes }, versionCreated({ record, history }))
 }

@@ -8,10 +8,8 @@ import type { SettingsService } from '../settings/settings.ts'
 import type { CatalogHistoryEntry, CatalogChangeResult, ProductChange } from './product.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import { z } from 'zod'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { catalogHistoryEntrySchema } from './product.ts'
 import { commandVersion } from '../../core/log/commands.ts'
-import type { Command, CommandBody } from '../../core/log/commands.ts'
 import type {
   CatalogHistoryPage,
   CatalogHistoryQuery,
@@ -25,6 +23,11 @@ import type { CatalogReplicator } from './replicator.ts'
 import type { Clock } from '../../util/clock.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { every } from '../../util/timing.ts'
+import { collectEffects, query } from '../../core/module.ts'
+import { versionCreated } from './apply.ts'
+import { changeCatalog } from './commands.ts'
+import { dryRun } from '../../core/state/apply.ts'
+import type { CommandTable } from '../../core/state/commands.ts'
 
 /** How long a read waits for a catalog version that this node does not have yet. */
 const behindWaitMs = 1_500
@@ -44,19 +47,14 @@ const prepareListsIntervalMs = 400
 /** The result of a dry run, with a diff per product. */
 export type CatalogPreview = CatalogChangeResult & { readonly history: readonly CatalogHistoryEntry[] }
 
-const historyQuerySchema = z.object({
-  handle: handleSchema.optional(),
-  limit: z.int().min(1).max(200),
-  cursor: text().max(500).optional(),
+const historyQuery = query('catalog-history', {
+  request: z.object({
+    handle: handleSchema.optional(),
+    limit: z.int().min(1).max(200),
+    cursor: text().max(500).optional(),
+  }),
+  response: z.object({ items: z.array(catalogHistoryEntrySchema), next: text().nullable() }),
 })
-
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    'catalog-history': z.infer<typeof historyQuerySchema>
-  }
-}
-
-const historyPageSchema = z.object({ items: z.array(catalogHistoryEntrySchema), next: text().nullable() })
 
 type CatalogOptions = {
   clock: Clock
@@ -70,8 +68,7 @@ type CatalogOptions = {
   log: Pick<LogClient, 'handleQuery' | 'freshCommandId' | 'query' | 'propose'>
   currency: () => Currency
   nodeConfig: { readonly node: NodeName }
-  /** Applies a command to the local rows and rolls it back. */
-  tryOut: (command: Command) => ApplyOutcome
+  commands: CommandTable
 }
 
 /** The catalog service: serves reads from the local replica and proposes changes to the log. */
@@ -81,9 +78,7 @@ export class CatalogService {
 
   constructor(options: CatalogOptions) {
     this.#options = options
-    options.log.handleQuery('catalog-history', historyQuerySchema, (query) =>
-      options.shop.history.page(omitUndefined(query)),
-    )
+    options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
     this.#prepareLists()
     options.shop.replaced.on(() => this.#prepareLists())
     // Otherwise the first list request after an import would block the event loop to load all changed products.
@@ -212,41 +207,33 @@ export class CatalogService {
     const { log } = this.#options
     const commandId = id ?? log.freshCommandId()
     const { node } = this.#options.nodeConfig
-    const body: CommandBody = { kind: 'catalog.change', changes: [...changes], by, node }
-    const value = (await log.propose(commandId, body, { timeoutMs: changeTimeoutMs })) as CatalogChangeResult
+    const body = { changes: [...changes], by, node }
+    const value = await log.propose(changeCatalog, commandId, body, { timeoutMs: changeTimeoutMs })
     await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
     return value
   }
 
   /** Performs a dry run of the changes on the local replica. */
   preview(changes: readonly ProductChange[]): CatalogPreview {
-    const { shop, clock } = this.#options
-    const id = this.#options.log.freshCommandId()
-    const body: CommandBody = { kind: 'catalog.change', changes: [...changes], by: 'preview' }
-    const command: Command = {
-      v: commandVersion,
-      id,
-      atMs: clock.wallMs(),
-      logTimeMs: shop.logTimeMs(),
-      body,
-    }
-    const { result, history = [] } = this.#options.tryOut(command)
+    const { commands, shop, clock, log } = this.#options
+    const body = { kind: changeCatalog.kind, changes, by: 'preview' }
+    const envelope = { id: log.freshCommandId(), atMs: clock.wallMs(), logTimeMs: shop.logTimeMs() }
+    const outcome = dryRun(commands, shop, { v: commandVersion, ...envelope, body })
+    const { result } = outcome
     if (!result.ok) throw new SoukError(result.code, result.message, result.data)
-    return { ...(result.value as CatalogChangeResult), history }
+    const [created] = collectEffects([{ outcome }], versionCreated)
+    return { ...(result.value as CatalogChangeResult), history: created?.history ?? [] }
   }
 
   /** Returns a page of the change history from a voter, newest first. @throws SoukError `no-primary`, `invalid-request` */
-  async history(query: CatalogHistoryQuery): Promise<CatalogHistoryPage> {
+  async history(request: CatalogHistoryQuery): Promise<CatalogHistoryPage> {
     const { log } = this.#options
-    const request = { kind: 'catalog-history', ...query } as const
     try {
-      return historyPageSchema.parse(await log.query(request, { timeoutMs: historyTimeoutMs }))
+      return await log.query(historyQuery, request, { timeoutMs: historyTimeoutMs })
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'no-primary') throw error
       // Without a quorum, falls back to a stale read from any voter: the history is only informational.
-      return historyPageSchema.parse(
-        await log.query(request, { current: false, timeoutMs: historyTimeoutMs }),
-      )
+      return await log.query(historyQuery, request, { current: false, timeoutMs: historyTimeoutMs })
     }
   }
 }

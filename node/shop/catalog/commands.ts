@@ -1,27 +1,13 @@
 import { z } from 'zod'
 import { nodeNameSchema, text } from '../../util/id-schemas.ts'
-import type { BodiesOf, CommandRules } from '../../core/log/commands.ts'
 import { applyCatalogChange } from './apply.ts'
 import { catalogChangeItemsMax, productChangeSchema } from './product.ts'
-import type { CatalogChangeResult, ProductOutcome } from './product.ts'
+import type { ProductOutcome } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-
-const bodies = {
-  'catalog.change': z.object({
-    changes: z.array(productChangeSchema).min(1).max(catalogChangeItemsMax),
-    by: text().max(100),
-    /** The node that received the request. Used only in the history, so releases that ignore it do not diverge. */
-    node: nodeNameSchema.optional(),
-  }),
-}
-
-declare module '../../core/log/commands.ts' {
-  interface Commands extends BodiesOf<typeof bodies> {}
-}
+import { command } from '../../core/log/commands.ts'
 
 /** Run-length encoding of consecutive equal outcomes, which keeps the stored deduplication result small. */
 type Run = [count: number, outcome: Omit<ProductOutcome, 'handle'>]
-type StoredResult = { readonly version: number; readonly runs: readonly Run[] }
 
 function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {
   const runs: Run[] = []
@@ -36,23 +22,23 @@ function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {
   return runs
 }
 
-/** The log commands of the catalog. */
-export const catalogCommands: CommandRules<keyof typeof bodies, CatalogRows> = {
-  'catalog.change': {
-    level: 1,
-    body: bodies['catalog.change'],
-    apply: (rows, body, { atMs }) => applyCatalogChange(rows, body, atMs),
-    isRepeatableForDay: true,
-    keep: (value) => {
-      const { version, outcomes } = value as CatalogChangeResult
-      return { version, runs: encodeRuns(outcomes) } satisfies StoredResult
-    },
-    restore: (_rows, { version, runs }: StoredResult, { changes }): CatalogChangeResult => {
-      const outcomes = runs.flatMap(([count, outcome]) => Array.from({ length: count }, () => outcome))
-      return {
-        version,
-        outcomes: outcomes.map((outcome, index) => ({ handle: changes[index]?.handle ?? '', ...outcome })),
-      }
-    },
+/** Applies product changes as one catalog version. */
+export const changeCatalog = command('catalog.change', {
+  level: 1,
+  body: z.object({
+    changes: z.array(productChangeSchema).min(1).max(catalogChangeItemsMax),
+    by: text().max(100),
+    /** The node that received the request. Used only in the history, so releases that ignore it do not diverge. */
+    node: nodeNameSchema.optional(),
+  }),
+  isRepeatableForDay: true,
+  apply: (rows: CatalogRows, body, { atMs }) => applyCatalogChange(rows, body, atMs),
+  shrink: ({ version, outcomes }) => ({ version, runs: encodeRuns(outcomes) }),
+  restore(_rows, { version, runs }, { changes }) {
+    const outcomes = runs.flatMap(([count, outcome]) => Array.from({ length: count }, () => outcome))
+    return {
+      version,
+      outcomes: outcomes.map((outcome, index) => ({ handle: changes[index]?.handle ?? '', ...outcome })),
+    }
   },
-}
+})

@@ -1,5 +1,4 @@
 import { defineModule } from '../../core/module.ts'
-import { dryRun } from '../../core/state/apply.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
@@ -15,6 +14,7 @@ import {
   importJobsRpc,
   importPreviewedRpc,
 } from './messages.ts'
+import { changeCatalog } from './commands.ts'
 
 /** Products and search. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
@@ -27,6 +27,7 @@ export const catalogModule = defineModule({
   }),
   rpcs: [catalogDigestRpc, catalogPullRpc, importJobsRpc, importPreviewedRpc],
   topics: [catalogTopic],
+  commands: [changeCatalog],
   create: (core, { settings }) => {
     const catalogReplicator = new CatalogReplicator(core)
     const catalog = new CatalogService({
@@ -34,7 +35,6 @@ export const catalogModule = defineModule({
       settings,
       feed: catalogReplicator,
       currency: () => core.members.currency() ?? initialCurrency(core.nodeConfig.currency),
-      tryOut: (command) => dryRun(core.stores.shop, command),
     })
     const { scrubber } = catalogReplicator
     core.catalogHooks.attach({

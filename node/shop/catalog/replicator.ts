@@ -22,6 +22,8 @@ import type { CatalogState } from './versions-table.ts'
 import { CatalogScrubber } from './scrubber.ts'
 import type { RaftDriver } from '../../core/log/driver.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
+import { collectEffects } from '../../core/module.ts'
+import { versionCreated } from './apply.ts'
 
 /** Maximum response size of one pull. */
 const pullSizeBytesMax = 2 * 1024 * 1024
@@ -135,9 +137,7 @@ export class CatalogReplicator {
   /** Checks versions applied from the log against their broadcast digests. The primary also broadcasts them. */
   #onApplied(batch: readonly AppliedEntry[]): void {
     let changed = false
-    for (const { outcome } of batch) {
-      const record = outcome?.version
-      if (record === undefined) continue
+    for (const { record } of collectEffects(batch, versionCreated)) {
       changed = true
       this.#options.counters.add('catalog_versions_applied_total')
       this.#checkPendingDigest(record.version, record.digest)

@@ -1,38 +1,109 @@
+/** The erasure commands. They identify people only by random ids, and each does a bounded amount of work. */
 import { z } from 'zod'
-import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import type { BodiesOf, CommandRules } from '../../core/log/commands.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
-import { applyAccountErase, applyErasureContinue, applyOrdersErase } from './apply.ts'
+import { checkAccount, deleteAccount, revocationResultSchema, sessionsEnded } from '../accounts/commands.ts'
+import type { Erasure, ErasureJob } from '../accounts/erasures-table.ts'
+import { isGuest } from '../../util/ids.ts'
+import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import { succeeded } from '../../core/log/outcome.ts'
+import type { ApplyOutcome } from '../../core/log/outcome.ts'
+import { isClosed } from '../orders/order.ts'
+import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
 import { ordersPerCommandMax } from './erasure.ts'
+import { command } from '../../core/log/commands.ts'
+import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 
-const bodies = {
-  /**
-   * Supersedes `account.delete`. `previousHash` is the hash that the owner's password was verified against. Staff omit it.
-   */
-  'account.erase': z.object({ user: userIdSchema, previousHash: text().max(300).optional() }),
-  'erasure.continue': z.object({}) as z.ZodType<object>,
-  'orders.erase': z.object({ orders: z.array(orderIdSchema).max(ordersPerCommandMax) }),
+function eraseOrder(tables: OrderRows, order: OrderHead): void {
+  if (isClosed(order)) tables.orders.erasePersonalData(order.id)
+  else tables.orders.markErasurePending(order.id)
 }
 
-declare module '../../core/log/commands.ts' {
-  interface Commands extends BodiesOf<typeof bodies> {}
+/** Erases the next batch of orders of the job's account and its linked guests. Returns the guests visited. */
+function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
+  const { account } = job
+  let { user, afterIndex } = job
+  const guests: UserId[] = []
+  for (let budget = ordersPerCommandMax; budget > 0;) {
+    const orders = tables.orders.headsAfter(user, afterIndex, budget)
+    for (const order of orders) eraseOrder(tables, order)
+    if (orders.length === budget) {
+      afterIndex = orders.at(-1)?.index ?? afterIndex
+      break
+    }
+    budget -= orders.length + 1
+    const guest = tables.addresses.guestAfter(account, user === account ? null : user)
+    if (guest === null) {
+      tables.erasures.deleteJob(account)
+      return guests
+    }
+    guests.push(guest)
+    user = guest
+    afterIndex = 0
+  }
+  tables.erasures.putJob({ account, user, afterIndex })
+  return guests
 }
 
-/** The log commands that erase personal data. */
-export const erasureCommands: CommandRules<keyof typeof bodies, OrderRows> = {
-  'account.erase': {
-    level: 9,
-    body: bodies['account.erase'],
-    apply: (rows, body, { index }) => applyAccountErase(rows, body, index),
+function recordErasure(tables: OrderRows, erasure: Erasure): ApplyOutcome<null> {
+  tables.erasures.append(erasure)
+  return succeeded(null, sessionsEnded())
+}
+
+/** Erases an account and the first batch of its orders. */
+export const eraseAccount = command('account.erase', {
+  level: 9,
+  /** `previousHash` is the hash that the owner's password was verified against. Staff omit it. */
+  body: z.object({ user: userIdSchema, previousHash: text().max(300).optional() }),
+  result: revocationResultSchema,
+  apply(tables: OrderRows, { user, previousHash }, { index }) {
+    const hash = previousHash ?? tables.accounts.get(user)?.passwordHash ?? ''
+    const account = checkAccount(tables, { user, previousHash: hash })
+    if ('result' in account) return account
+    deleteAccount(tables, account, index)
+    const guests = advanceJob(tables, { account: user, user, afterIndex: 0 })
+    tables.erasures.append({ index, guests, orders: [] })
+    return succeeded({ user, sessionsSince: index }, sessionsEnded())
   },
-  'erasure.continue': {
-    level: 9,
-    body: bodies['erasure.continue'],
-    apply: (rows, _body, { index }) => applyErasureContinue(rows, index),
+})
+
+/** Erases the next batch of orders of an unfinished account erasure, if there is any. */
+export const continueErasure = command('erasure.continue', {
+  level: 9,
+  body: z.object({}),
+  apply(tables: OrderRows, _body, { index }) {
+    const job = tables.erasures.nextJob()
+    return job === null
+      ? succeeded(null)
+      : recordErasure(tables, { index, guests: advanceJob(tables, job), orders: [] })
   },
-  'orders.erase': {
-    level: 9,
-    body: bodies['orders.erase'],
-    apply: (rows, { orders }, { index }) => applyOrdersErase(rows, orders, index),
+})
+
+/** Erases orders, and the guests who placed them unless they are linked to an account. Skips unknown ids. */
+export const eraseOrders = command('orders.erase', {
+  level: 9,
+  body: z.object({ orders: z.array(orderIdSchema).max(ordersPerCommandMax) }),
+  apply(tables: OrderRows, { orders: ids }, { index }) {
+    const orders = ids.flatMap((id) => tables.orders.getHead(id) ?? [])
+    for (const order of orders) eraseOrder(tables, order)
+    const users = new Set(orders.map(({ user }) => user))
+    const guests = [...users].filter((user) => isGuest(tables.addresses.findOwner(user)))
+    return recordErasure(tables, { index, guests, orders: orders.map(({ id }) => id) })
   },
+})
+
+/** Erases users and orders from a restored backup in one pass, and completes the backup's unfinished erasures. */
+export function eraseRestored(
+  tables: OrderRows,
+  { users, orders }: { readonly users: readonly UserId[]; readonly orders: readonly OrderId[] },
+  index: LogIndex,
+): void {
+  for (const user of users) {
+    const account = tables.accounts.get(user)
+    if (account !== null) deleteAccount(tables, account, index)
+    // Also runs without an account: the user may have registered after the backup was taken.
+    tables.erasures.putJob({ account: user, user, afterIndex: 0 })
+  }
+  for (let job = tables.erasures.nextJob(); job !== null; job = tables.erasures.nextJob())
+    advanceJob(tables, job)
+  for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
+  if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
 }

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { accountRecordSchema } from '../accounts/account.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { normalizeEmail } from '../../util/ids.ts'
@@ -9,39 +8,47 @@ import type { OrderContext } from '../orders/context.ts'
 import { isClosed } from '../orders/order.ts'
 import { foundOrderSchema, openOrdersListedMax, ordersPerCommandMax } from './erasure.ts'
 import type { ErasureReport } from './erasure.ts'
+import { eraseOrders, eraseAccount, continueErasure } from './commands.ts'
+import { query } from '../../core/module.ts'
+import { accountByEmail } from '../accounts/accounts.ts'
+import type { UserService } from '../accounts/accounts.ts'
 
 /** Contacts scanned per query (about 10 ms). An index would duplicate every e-mail address and slow down every order. */
 const contactsPerQueryMax = 2_000
 const continueIntervalMs = 2_000
 
-const querySchema = z.object({
-  email: text().max(254),
-  account: userIdSchema.nullable(),
-  afterIndex: z.int().min(0),
+/** Finds a page of the orders that belong to an account or have a contact e-mail. */
+const ordersOfPerson = query('orders-of-person', {
+  request: z.object({ email: text().max(254), account: userIdSchema.nullable(), afterIndex: z.int().min(0) }),
+  response: z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() }),
 })
-const pageSchema = z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() })
-type Query = z.infer<typeof querySchema>
-type Page = z.infer<typeof pageSchema>
-
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    'orders-of-person': Query
-  }
-}
+type Query = z.infer<typeof ordersOfPerson.request>
+type Page = z.infer<typeof ordersOfPerson.response>
 
 /**
  * Erases a person's data by e-mail address (GDPR Article 17), and completes unfinished account erasures in the background.
  */
 export class ErasureService {
   readonly #context: OrderContext
+  readonly #users: UserService
 
-  constructor(context: OrderContext) {
+  constructor(context: OrderContext, users: UserService) {
     this.#context = context
-    context.log.handleQuery('orders-of-person', querySchema, (query) => this.#findOrders(query))
+    this.#users = users
+    context.log.handleQuery(ordersOfPerson, (request) => this.#findOrders(request))
   }
 
   start(): void {
     repeatingTask(this.#context, continueIntervalMs, () => this.#continue(), 'an erasure could not go on yet')
+  }
+
+  /**
+   * Erases an account and its personal data at its owner's request. Open orders keep their contact data until they close.
+   * Throws like `UserService.changePassword`.
+   */
+  async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
+    const previousHash = await this.#users.verifyPassword(user, password)
+    await this.#users.endSessions(eraseAccount, { user, previousHash })
   }
 
   /**
@@ -60,7 +67,7 @@ export class ErasureService {
   async erase(email: string): Promise<ErasureReport> {
     const { log } = this.#context
     const report = await this.#visit(email, async (found) => {
-      await log.propose(log.freshCommandId(), { kind: 'orders.erase', orders: found.map(({ id }) => id) })
+      await log.propose(eraseOrders, log.freshCommandId(), { orders: found.map(({ id }) => id) })
     })
     // The account is erased last, because a retry needs it to find the remaining orders.
     if (report.account !== null) await this.#eraseAccount(report.account)
@@ -70,7 +77,7 @@ export class ErasureService {
   async #eraseAccount(user: UserId): Promise<void> {
     const { log } = this.#context
     try {
-      await log.propose(log.freshCommandId(), { kind: 'account.erase', user }, { waitLocal: true })
+      await log.propose(eraseAccount, log.freshCommandId(), { user }, { waitLocal: true })
     } catch (error) {
       // `not-found` means that a concurrent request has already erased the account.
       if (!isSoukError(error) || error.code !== 'not-found') throw error
@@ -79,12 +86,10 @@ export class ErasureService {
 
   async #visit(email: string, visit: (orders: Page['orders']) => Promise<void>): Promise<ErasureReport> {
     const { log } = this.#context
-    const found = await log.query({ kind: 'account-by-email', email })
-    const account = accountRecordSchema.nullable().parse(found ?? null)?.id ?? null
+    const account = (await log.query(accountByEmail, { email }))?.id ?? null
     const report: ErasureReport = { account, closedOrders: 0, openOrders: 0, pending: [] }
     for (let afterIndex: number | null = 0; afterIndex !== null;) {
-      const page = await log.query({ kind: 'orders-of-person', email, account, afterIndex })
-      const { orders, next }: Page = pageSchema.parse(page)
+      const { orders, next }: Page = await log.query(ordersOfPerson, { email, account, afterIndex })
       if (orders.length > 0) await visit(orders)
       const open = orders.filter((order) => !order.isClosed).map(({ id, number }) => ({ id, number }))
       report.closedOrders += orders.length - open.length
@@ -116,7 +121,7 @@ export class ErasureService {
     const { log, stores, logger } = this.#context
     try {
       while (log.isPrimary() && stores.shop.erasures.nextJob() !== null)
-        await log.propose(log.freshCommandId(), { kind: 'erasure.continue' }, { waitLocal: true })
+        await log.propose(continueErasure, log.freshCommandId(), {}, { waitLocal: true })
     } catch (error) {
       if (!isSoukError(error)) throw error
       logger.debug({ code: error.code }, 'an erasure goes on later')

@@ -1,10 +1,13 @@
 import { defineModule } from '../../core/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { ErasureService } from './erasures.ts'
+import { eraseAccount, continueErasure, eraseOrders } from './commands.ts'
+import { accountsModule } from '../accounts/module.ts'
 
 /** Erasure of personal data (GDPR, article 17). */
 export const erasureModule = defineModule({
   name: 'erasure',
-  needs: [ordersModule],
-  create: (core) => ({ erasures: new ErasureService(core) }),
+  needs: [accountsModule, ordersModule],
+  commands: [eraseAccount, continueErasure, eraseOrders],
+  create: (core, { users }) => ({ erasures: new ErasureService(core, users) }),
 })

@@ -13,6 +13,8 @@ import type { OrderRecord } from '../orders/order.ts'
 import { matchesTypeFilter, shopEventSchema } from './event.ts'
 import type { FeedPage, FeedQuery, ShopEvent } from './event.ts'
 import type { EventRow } from './events-table.ts'
+import { startFeed } from './commands.ts'
+import { query } from '../../core/module.ts'
 
 /** Rows scanned per page, including those that the filter skips. Takes a few milliseconds. */
 const rowsMax = 2_000
@@ -40,11 +42,7 @@ const responseSchema = z.union([
 type FeedRequest = z.infer<typeof querySchema>
 type FeedResponse = z.infer<typeof responseSchema>
 
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    feed: FeedRequest
-  }
-}
+const feedQuery = query('feed', { request: querySchema, response: responseSchema })
 
 /** Serves the shop's events in a total order, without gaps or duplicates, from any voter. */
 export class EventFeed {
@@ -55,7 +53,7 @@ export class EventFeed {
 
   constructor(context: Context<{ readonly shop: FeedRows }>) {
     this.#context = context
-    context.log.handleQuery('feed', querySchema, (query) => this.#readLocal(query))
+    context.log.handleQuery(feedQuery, (request) => this.#readLocal(request))
     context.raftDriver.applied.on(() => {
       this.#startOnce()
       this.#notify()
@@ -67,10 +65,9 @@ export class EventFeed {
    * @throws SoukError `too-old` if the cursor has expired, `other-timeline` (with `fork`) if it was lost in a restore,
    * `conflict` until the feed has started, or `no-primary`.
    */
-  async read({ isCurrent = true, ...query }: FeedQuery): Promise<FeedPage> {
-    const request = { ...query, types: [...query.types], isCurrent }
-    const response = await this.#context.log.query({ kind: 'feed', ...request }, { current: isCurrent })
-    const page = responseSchema.parse(response)
+  async read({ isCurrent = true, ...selection }: FeedQuery): Promise<FeedPage> {
+    const request = { ...selection, types: [...selection.types], isCurrent }
+    const page = await this.#context.log.query(feedQuery, request, { current: isCurrent })
     if (!('problem' in page)) return page as FeedPage
     const { problem, newest, fork } = page
     if (fork !== undefined) {
@@ -110,7 +107,7 @@ export class EventFeed {
     if (members.list().length === 0) return
     this.#isStarting = true
     log
-      .propose('feed.begin' as CommandId, { kind: 'feed.begin' })
+      .propose(startFeed, 'feed.begin' as CommandId, {})
       .catch((error: unknown) => logger.info({ reason: String(error) }, 'the feed could not begin yet'))
       .finally(() => {
         this.#isStarting = false

@@ -2,11 +2,13 @@ import { defineModule } from '../../core/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { EventTable } from './events-table.ts'
 import { EventFeed } from './feed.ts'
+import { startFeed } from './commands.ts'
 
 /** The event feed: every change of the shop, once and in log order. */
 export const eventsModule = defineModule({
   name: 'events',
   needs: [ordersModule],
   rows: ({ connection, meta }) => ({ events: new EventTable(connection, meta) }),
+  commands: [startFeed],
   create: (core) => ({ feed: new EventFeed(core) }),
 })

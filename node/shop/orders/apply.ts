@@ -4,31 +4,26 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
-import type { Commands } from '../../core/log/commands.ts'
-import { succeeded, formatInstant, failed } from '../../core/log/outcome.ts'
+import { succeeded, formatInstant, failed, effect } from '../../core/log/outcome.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { orderText } from './digest.ts'
 import { checkTransition, computeStatus } from './state-machine.ts'
 import type { OrderRecord, RefusalReason } from './order.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { OrderRows } from './orders-table.ts'
+import type { ChangeBody, ShipBody, StatusBody } from './commands.ts'
 
-declare module '../../core/log/outcome.ts' {
-  interface CommandEffects {
-    /** The order that the command created or changed. */
-    readonly decided: OrderRecord
-  }
-}
+/** Reports the order that a command created or changed. */
+export const orderChanged = effect<OrderRecord>()
 
-type StatusChange = Commands['order.status']
-type ShipCommand = Commands['order.ship']
-type ChangeCommand = Commands['order.change']
+/** An order without personal data, with the tags of the cart entries that it bought. */
+type PlaceResult = OrderRecord & { readonly tags: readonly Tag[] }
 type PriceChange = NonNullable<OrderRecord['changes']>[number]
 type Refusal = { readonly reason: RefusalReason } & Pick<OrderRecord, 'changes' | 'soldTo' | 'soldTags'>
 
 /** Returns the order, without personal data, as a command's result. */
-function toOutcome(order: OrderRecord, decided: OrderRecord | null): ApplyOutcome {
-  return succeeded(omitPersonalData(order), decided === null ? {} : { decided })
+function toOutcome(order: OrderRecord, changed: OrderRecord | null): ApplyOutcome<OrderRecord> {
+  return succeeded(omitPersonalData(order), changed === null ? undefined : orderChanged(changed))
 }
 
 /** Refuses an intent with cart entries that another order has bought. */
@@ -81,10 +76,15 @@ function updateDigest(tables: OrderRows, before: OrderRecord | null, after: Orde
 }
 
 /** Stores a new order. The result is the order, without personal data, and the tags that it bought. */
-function insert(tables: OrderRows, order: OrderRecord, index: LogIndex, tags: readonly Tag[]): ApplyOutcome {
+function insert(
+  tables: OrderRows,
+  order: OrderRecord,
+  index: LogIndex,
+  tags: readonly Tag[],
+): ApplyOutcome<PlaceResult> {
   tables.orders.insert(order, index, tags)
   updateDigest(tables, null, order)
-  return succeeded({ ...omitPersonalData(order), tags }, { decided: order })
+  return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
 }
 
 /** Adds the intent's personal data to a new order. For an erased account, it is kept only while the order is open. */
@@ -104,7 +104,12 @@ function withPersonal(
 }
 
 /** Stores a changed order, and completes a pending erasure if the change closes it. */
-function update(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): ApplyOutcome {
+function update(
+  tables: OrderRows,
+  before: OrderRecord,
+  after: OrderRecord,
+  index: LogIndex,
+): ApplyOutcome<OrderRecord> {
   tables.orders.update(after, index)
   updateDigest(tables, before, after)
   if (after.erasure === undefined || !isClosed(after)) return toOutcome(after, after)
@@ -144,7 +149,7 @@ function baseRecord(
 }
 
 /** Rebuilds the original result of `order.place`, ignoring later changes. Returns null for an unknown order. */
-export function placedBefore(tables: OrderRows, id: OrderId): object | null {
+export function placedBefore(tables: OrderRows, id: OrderId): PlaceResult | null {
   const order = tables.orders.get(id)
   if (order === null) return null
   const statuses = order.history.findIndex(({ status }) => status !== 'pending') + 1
@@ -183,7 +188,7 @@ export function applyOrderRefuse(
   evidence: OrderIntent,
   atMs: number,
   index: LogIndex,
-): ApplyOutcome {
+): ApplyOutcome<PlaceResult | null> {
   const refusal = checkAlreadySold(tables, evidence) ?? checkPrices(tables, evidence)
   if (refusal === null) return succeeded(null)
   return insert(tables, toRefusedOrder(tables, { ...evidence, lines: [] }, refusal, atMs), index, [])
@@ -195,7 +200,7 @@ export function applyOrderPlace(
   intent: OrderIntent,
   atMs: number,
   index: LogIndex,
-): ApplyOutcome {
+): ApplyOutcome<PlaceResult> {
   const refusal = findRefusal(tables, intent)
   if (refusal !== null) {
     const order = toRefusedOrder(tables, intent, refusal, atMs)
@@ -223,7 +228,7 @@ function cancelBeforePlacement(
   { order: id, user }: { readonly order: OrderId; readonly user: UserId },
   atMs: number,
   index: LogIndex,
-): ApplyOutcome {
+): ApplyOutcome<OrderRecord> {
   const at = formatInstant(atMs)
   const order: OrderRecord = {
     id,
@@ -249,10 +254,10 @@ function isOwner(tables: OrderRows, { user }: OrderRecord, requester: UserId | u
 /** Legacy command of release 0.3: ships (staff only) or cancels a placed order. Other transitions are a `conflict`. */
 export function applyOrderStatus(
   tables: OrderRows,
-  change: StatusChange,
+  change: StatusBody,
   atMs: number,
   index: LogIndex,
-): ApplyOutcome {
+): ApplyOutcome<OrderRecord> {
   const before = tables.orders.get(change.order)
   const { user } = change
   if (before === null) {
@@ -280,10 +285,10 @@ export function applyOrderStatus(
  */
 export function applyOrderShip(
   tables: OrderRows,
-  { order: id, seen, shipment }: ShipCommand,
+  { order: id, seen, shipment }: ShipBody,
   atMs: number,
   index: LogIndex,
-): ApplyOutcome {
+): ApplyOutcome<OrderRecord> {
   const before = tables.orders.get(id)
   if (before === null) return failed('not-found', 'no such order')
   if (before.status !== seen)
@@ -299,10 +304,10 @@ export function applyOrderShip(
 /** Applies a transition (paid, shipped, cancelled, refunded) to an order. Idempotent per target status and `reference`. */
 export function applyOrderChange(
   tables: OrderRows,
-  change: ChangeCommand,
+  change: ChangeBody,
   atMs: number,
   index: LogIndex,
-): ApplyOutcome {
+): ApplyOutcome<OrderRecord> {
   const { order: id, to, user, reference, revision } = change
   const before = tables.orders.get(id)
   if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
@@ -336,7 +341,7 @@ export function applyOrderChange(
 function withShipment(
   tables: OrderRows,
   before: OrderRecord,
-  { to, shipment = {} }: Pick<ChangeCommand, 'to' | 'shipment'>,
+  { to, shipment = {} }: Pick<ChangeBody, 'to' | 'shipment'>,
 ): OrderRecord {
   if (to !== 'shipped') return before
   const { shipment: _before, ...rest } = before

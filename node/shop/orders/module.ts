@@ -7,6 +7,7 @@ import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
 import { OrderProxy } from './proxy.ts'
 import { orderOutcomesRpc, orderPlaceRpc, ordersAnnouncement, pendingOrdersRpc } from './messages.ts'
+import { orderCommands } from './commands.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
@@ -16,6 +17,7 @@ export const ordersModule = defineModule({
   rows: ({ connection, meta }) => ({ orders: new OrderTable(connection, meta, new TimelineTable(meta)) }),
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc, orderOutcomesRpc],
+  commands: orderCommands,
   create: (core, { carts }) => {
     const orders = new OrderService(core, carts, core.homes)
     return { orders, orderProxy: new OrderProxy(core, core.homeClient, core.homeService, orders) }

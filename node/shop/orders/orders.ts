@@ -3,7 +3,6 @@ import type { Change } from '../carts/store.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import { OrderOutcomePuller } from './outcome-puller.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { orderRecordSchema } from './order.ts'
 import type {
   OrderRecord,
   PlaceOrderResult,
@@ -38,6 +37,9 @@ import { OrderReads } from './reads.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 import { ordersAnnouncement } from './messages.ts'
+import { collectEffects } from '../../core/module.ts'
+import { orderChanged } from './apply.ts'
+import { changeOrder } from './commands.ts'
 
 /** Orders whose last notified revision is remembered, to deduplicate events. */
 const notifiedOrdersMax = 10_000
@@ -98,7 +100,7 @@ export class OrderService {
   }
 
   #onApplied(batch: readonly AppliedEntry[]): void {
-    const decided = batch.flatMap(({ outcome }) => outcome?.decided ?? [])
+    const decided = collectEffects(batch, orderChanged)
     for (const order of decided) {
       this.#count(order)
       this.#outbox.applied(order)
@@ -319,8 +321,8 @@ export class OrderService {
     if (before.user !== user) throw new SoukError('not-found', 'there is no such order')
     // A fixed command id, so that the log deduplicates retries.
     const command = `order-cancel:${id}:${user}` as CommandId
-    const body = { kind: 'order.change', order: id, to: 'cancelled', user } as const
-    const after = orderRecordSchema.parse(await this.#context.log.propose(command, body)) as OrderRecord
+    const body = { order: id, to: 'cancelled', user } as const
+    const after = await this.#context.log.propose(changeOrder, command, body)
     this.#outbox.retryNow(id)
     return { ...withContact(after, before), user }
   }
@@ -331,10 +333,7 @@ export class OrderService {
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
     const { log } = this.#context
-    const body = { kind: 'order.change', order: id, ...change } as const
-    const after = orderRecordSchema.parse(
-      await log.propose(command ?? log.freshCommandId(), body),
-    ) as OrderRecord
+    const after = await log.propose(changeOrder, command ?? log.freshCommandId(), { order: id, ...change })
     // Command results omit personal data. Adding it is best effort, since the change is already committed.
     try {
       return withContact(after, (await this.#reads.getCommitted(id)) ?? {})

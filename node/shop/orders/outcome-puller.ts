@@ -1,8 +1,6 @@
-import { z } from 'zod'
 import { toOrderOutcome } from './checkout.ts'
 import { batches } from '../../util/batches.ts'
 import { isSoukError } from '../../util/errors.ts'
-import { tagSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, Tag } from '../../util/ids.ts'
 import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
@@ -13,6 +11,7 @@ import type { CartService } from '../carts/carts.ts'
 import type { Sale } from '../carts/sold-entries.ts'
 import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
 import { orderOutcomesRpc } from './messages.ts'
+import { salesQuery } from '../carts/sold-entries.ts'
 
 const noticesPerPageMax = 500
 /** Limits the tags in one page; a single order can have 5,000. */
@@ -44,9 +43,7 @@ export class OrderOutcomePuller {
     context.rpc.handle(orderOutcomesRpc, async (_from, { afterIndex, limit }) =>
       this.#readPage(afterIndex, limit),
     )
-    context.log.handleQuery('sold-entries', z.object({ tags: z.array(tagSchema) }), ({ tags }) =>
-      this.#findSales(tags),
-    )
+    context.log.handleQuery(salesQuery, ({ tags }) => this.#findSales(tags))
     this.#puller = new ChangePuller<Page>(context, {
       title: 'sold notices',
       watermark: () => context.stores.local.carts.soldWatermark(),

@@ -1,13 +1,8 @@
-import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { compiled, tagSchema } from '../../util/id-schemas.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
 import type { OrderContext } from './context.ts'
-import { orderRecordSchema } from './order.ts'
 import type { OrderRecord } from './order.ts'
-
-/** The result of `order.place`. */
-const placeResultSchema = orderRecordSchema.extend({ tags: z.array(tagSchema) })
+import { placeOrder, refuseOrder } from './commands.ts'
 
 /** A committed order with the tags that it bought, which may come from another home server's intent. */
 export type OrderResult = { readonly order: OrderRecord; readonly tags: readonly Tag[] }
@@ -27,17 +22,16 @@ export async function proposeOrder(
   const own = shop.replicationMode() === 'log' ? shop.orders.get(intent.id) : null
   if (own !== null) return { order: own, tags: shop.orders.getSoldTags(own.id) }
   const deadlineMs = clock.monotonicMs() + timeoutMs
-  if (evidence !== null) {
-    const body = { kind: 'order.refuse', intent: evidence } as const
-    const refusal = await log.propose(`order-refuse:${intent.id}` as CommandId, body, { timeoutMs })
-    if (refusal !== null) return parseResult(refusal)
-  }
-  const body = { kind: 'order.place', intent } as const
+  const refusal =
+    evidence &&
+    (await log.propose(
+      refuseOrder,
+      `order-refuse:${intent.id}` as CommandId,
+      { intent: evidence },
+      { timeoutMs },
+    ))
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
-  return parseResult(await log.propose(`order:${intent.id}` as CommandId, body, options))
-}
-
-function parseResult(value: unknown): OrderResult {
-  const { tags, ...order } = compiled(placeResultSchema).parse(value)
-  return { order: order as OrderRecord, tags }
+  const { tags, ...order } =
+    refusal ?? (await log.propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options))
+  return { order, tags }
 }

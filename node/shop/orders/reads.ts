@@ -9,7 +9,7 @@ import {
 import { orderIdSchema, userIdSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import { z } from 'zod'
 import type { OrderRecord, OrderReadResult, OrderPage, OrderPageQuery, OrderSummary } from './order.ts'
-import type { VoterQuery } from '../../core/log/reads.ts'
+import type { QueryDefinition } from '../../core/log/reads.ts'
 import type { OrderContext } from './context.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
@@ -18,6 +18,7 @@ import { yieldToEventLoop } from '../../util/timing.ts'
 import { pendingOrder } from './checkout.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import { pendingOrdersRpc } from './messages.ts'
+import { query } from '../../core/module.ts'
 
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000
@@ -45,15 +46,21 @@ const pageQuerySchema = z.object({
   cursor: text().max(500).optional(),
 })
 
-declare module '../../core/log/reads.ts' {
-  interface VoterQueries {
-    order: { order: OrderId; user?: UserId | undefined }
-    orders: z.infer<typeof pageQuerySchema>
-    'order-summary': { from: string }
-  }
-}
+/** Validates an order, and drops the `undefined` that zod's type adds to its optional fields. */
+const orderSchema = orderRecordSchema as z.ZodType<OrderRecord>
 
-const orderPageSchema = z.object({ items: z.array(orderRecordSchema), next: text().nullable() })
+const orderQuery = query('order', {
+  request: z.object({ order: orderIdSchema, user: userIdSchema.optional() }),
+  response: orderSchema.nullable(),
+})
+const pageQuery = query('orders', {
+  request: pageQuerySchema,
+  response: z.object({ items: z.array(orderSchema), next: text().nullable() }),
+})
+const summaryQuery = query('order-summary', {
+  request: z.object({ from: text().max(40) }),
+  response: orderSummarySchema,
+})
 
 /** Reads committed orders from a voter, and pending ones from the user's server set. */
 export class OrderReads {
@@ -70,30 +77,24 @@ export class OrderReads {
     this.#context = context
     this.#homes = homes
     this.#pendingIntents = pendingIntents
-    const orderQuery = z.object({ order: orderIdSchema, user: userIdSchema.optional() })
-    context.log.handleQuery('order', orderQuery, ({ order, user }) => this.#getLocal(order, user))
-    context.log.handleQuery('orders', pageQuerySchema, (query) => this.listLocal(omitUndefined(query)))
-    context.log.handleQuery('order-summary', z.object({ from: text().max(40) }), ({ from }) =>
-      context.stores.shop.orders.summary(from),
-    )
+    context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
+    context.log.handleQuery(pageQuery, (request) => this.listLocal(omitUndefined(request)))
+    context.log.handleQuery(summaryQuery, ({ from }) => context.stores.shop.orders.summary(from))
     context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.localPending(user) }))
   }
 
   /** Returns the committed order by a linearizable read, or null. @throws `no-primary`, `overloaded` */
   async getCommitted(id: OrderId): Promise<OrderRecord | null> {
-    return parseOrder(
-      await this.#context.log.query({ kind: 'order', order: id }, { timeoutMs: linearizableTimeoutMs }),
-    )
+    return await this.#context.log.query(orderQuery, { order: id }, { timeoutMs: linearizableTimeoutMs })
   }
 
   /** Returns the order, or null. Falls back to a stale read. With `user`, it also finds pending orders. */
   async find(id: OrderId, user?: UserId): Promise<OrderReadResult | null> {
-    const query = { kind: 'order', order: id, user } as const
-    const committed = await this.#catchNoPrimary(this.#read(query, () => this.#getLocal(id, user)))
-    if ('value' in committed) {
-      const order = parseOrder(committed.value)
-      if (order !== null) return { order, stale: committed.stale }
-    }
+    const committed = await this.#catchNoPrimary(
+      this.#read(orderQuery, { order: id, user }, () => this.#getLocal(id, user)),
+    )
+    if ('value' in committed && committed.value !== null)
+      return { order: committed.value, stale: committed.stale }
     const pending = user === undefined ? [] : await this.pending(user)
     const found = pending.find((order) => order.id === id)
     // Without a quorum, the order may have been committed meanwhile.
@@ -131,8 +132,8 @@ export class OrderReads {
     const items: OrderRecord[] = []
     let sizeBytes = 0
     for (let rest = query, reads = 1; ; reads += 1) {
-      const read = await this.#read({ kind: 'orders', ...rest }, () => this.listLocal(rest))
-      const { items: found, next } = orderPageSchema.parse(read.value) as CommittedPage
+      const read = await this.#read(pageQuery, rest, () => this.listLocal(rest))
+      const { items: found, next } = read.value
       items.push(...found)
       const page = { value: { items, next }, stale: read.stale }
       if (next === null || items.length >= query.limit || reads >= readsMax) return page
@@ -146,9 +147,8 @@ export class OrderReads {
 
   /** Returns the sales summary by a stale read from a voter. */
   async summary(from: string): Promise<OrderSummary> {
-    const query = { kind: 'order-summary', from } as const
     const options = { current: false, timeoutMs: linearizableTimeoutMs }
-    return orderSummarySchema.parse(await this.#context.log.query(query, options))
+    return await this.#context.log.query(summaryQuery, { from }, options)
   }
 
   listLocal(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
@@ -168,29 +168,30 @@ export class OrderReads {
   }
 
   /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */
-  async #read(query: VoterQuery, own: () => unknown): Promise<{ value: unknown; stale: boolean }> {
-    const { log, logger } = this.#context
+  async #read<Request extends object, Response>(
+    definition: QueryDefinition<Request, Response>,
+    request: NoInfer<Request>,
+    readLocal: () => Response,
+  ): Promise<{ value: Response; stale: boolean }> {
+    const { log, logger, stores } = this.#context
     try {
-      return { value: await log.query(query, { timeoutMs: linearizableTimeoutMs }), stale: false }
+      return {
+        value: await log.query(definition, request, { timeoutMs: linearizableTimeoutMs }),
+        stale: false,
+      }
     } catch (error) {
-      if (!isSoukError(error)) throw error
-      if (error.code !== 'no-primary') throw error
-      logger.debug({ query: query.kind }, 'no majority confirmed a read; the newest known copy is read')
-      const staleValue = await this.#readStale(query, own, error)
+      if (!isSoukError(error) || error.code !== 'no-primary') throw error
+      logger.debug({ query: definition.kind }, 'no quorum confirmed a read; falling back to a stale read')
+      const value = await log
+        .query(definition, request, { current: false, timeoutMs: staleTimeoutMs })
+        .catch((staleError: unknown) => {
+          if (!isSoukError(staleError)) throw staleError
+          if (stores.shop.replicationMode() !== 'log') throw error
+          return readLocal()
+        })
       // A stale read can't prove that the order does not exist.
-      if (staleValue === null) throw error
-      return { value: staleValue, stale: true }
-    }
-  }
-
-  async #readStale(query: VoterQuery, own: () => unknown, unconfirmed: SoukError): Promise<unknown> {
-    const { log, stores } = this.#context
-    try {
-      return await log.query(query, { current: false, timeoutMs: staleTimeoutMs })
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      if (stores.shop.replicationMode() !== 'log') throw unconfirmed
-      return own()
+      if (value === null) throw error
+      return { value, stale: true }
     }
   }
 
@@ -208,9 +209,7 @@ export class OrderReads {
     const checks = await Promise.all(
       orders.map(async (order) => {
         const found = await this.#catchNoPrimary(
-          this.#read({ kind: 'order', order: order.id }, () =>
-            this.#context.stores.shop.orders.get(order.id),
-          ),
+          this.#read(orderQuery, { order: order.id }, () => this.#context.stores.shop.orders.get(order.id)),
         )
         if ('fault' in found) return { order, stale: true }
         return { order: (found.value ?? null) === null ? order : null, stale: found.stale }
@@ -252,8 +251,4 @@ export class OrderReads {
       return []
     }
   }
-}
-
-function parseOrder(value: unknown): OrderRecord | null {
-  return (value ?? null) === null ? null : (orderRecordSchema.parse(value) as OrderRecord)
 }

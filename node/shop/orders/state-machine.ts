@@ -1,6 +1,6 @@
 /** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
-import type { Commands } from '../../core/log/commands.ts'
 import type { OrderRecord, OrderStatus } from './order.ts'
+import type { ChangeBody } from './commands.ts'
 
 type History = OrderRecord['history']
 
@@ -35,7 +35,7 @@ export function computeStatus(history: History): Pick<OrderRecord, 'status' | 'p
 
 /** Returns why the transition is not allowed, or null if it is. */
 export function checkTransition(
-  { to, reference, revision, shipment }: Commands['order.change'],
+  { to, reference, revision, shipment }: ChangeBody,
   { status, number, history }: OrderRecord,
 ): string | null {
   const isOpen = status === 'placed' || status === 'paid'

@@ -9,6 +9,8 @@ import { settingsAnnouncement, settingsPerPageMax, settingsRpc } from './message
 import { settingLengthMax } from './setting.ts'
 import type { Setting, SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
+import { setSetting, settingChanged } from './commands.ts'
+import { collectEffects } from '../../core/module.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000
@@ -50,7 +52,7 @@ export class SettingsService {
       this.#puller,
     )
     raftDriver.applied.on((batch) => {
-      if (!batch.some(({ outcome }) => outcome?.settingChanged === true)) return
+      if (collectEffects(batch, settingChanged).length === 0) return
       this.#refresh()
       announcer.soon()
     })
@@ -97,8 +99,7 @@ export class SettingsService {
     if (json.length > settingLengthMax)
       throw new SoukError('too-large', `this is larger than ${settingLengthMax / 1_000} kB`)
     const { log } = this.#context
-    const result = await log.propose(log.freshCommandId(), { kind: 'preference.set', name, revision, json })
-    const { revision: next } = result as { revision: LogIndex }
+    const { revision: next } = await log.propose(setSetting, log.freshCommandId(), { name, revision, json })
     this.#puller.pullThrough(next)
     await this.#newest.reached(next, localWaitMs)
     return next

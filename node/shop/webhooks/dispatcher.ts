@@ -14,6 +14,7 @@ import { classifyDelivery } from './sender.ts'
 import type { EventSerializer, WebhookSender } from './sender.ts'
 import { webhookSetting } from './webhook.ts'
 import type { Delivery, WebhookProgress, Webhook, WebhookState } from './webhook.ts'
+import { saveProgress } from './commands.ts'
 
 /** Interval of retries and checkpoints. A new primary redelivers what was sent since the last checkpoint. */
 const tickIntervalMs = 1_000
@@ -274,7 +275,7 @@ export class WebhookDispatcher {
     if (JSON.stringify(progress) === JSON.stringify(stores.shop.webhooks.all())) return
     this.#isCheckpointing = true
     log
-      .propose(log.freshCommandId(), { kind: 'webhooks.reached', progress })
+      .propose(saveProgress, log.freshCommandId(), { progress })
       .catch((error: unknown) =>
         logger.debug({ reason: String(error) }, 'the progress of the webhooks could not be noted'),
       )

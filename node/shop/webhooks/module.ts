@@ -6,6 +6,7 @@ import { ProgressTable } from './progress-table.ts'
 import type { EventSerializer } from './sender.ts'
 import { WebhookService } from './webhooks.ts'
 import { webhookReportRpc } from './messages.ts'
+import { saveProgress } from './commands.ts'
 
 type WebhookPorts = {
   readonly post: Post
@@ -19,6 +20,7 @@ export const webhooksModule = defineModule({
   needs: [settingsModule, eventsModule],
   rows: ({ meta }) => ({ webhooks: new ProgressTable(meta) }),
   rpcs: [webhookReportRpc],
+  commands: [saveProgress],
   create: (core, { settings, feed }, { post, checkUrl, eventDocument }: WebhookPorts) => ({
     webhooks: new WebhookService({ ...core, settings, feed, post, checkUrl, eventDocument }),
   }),

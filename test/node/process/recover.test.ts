@@ -2,7 +2,6 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { CommandBody } from '../../../node/core/log/commands.ts'
 import type { LogEntry } from '../../../node/core/raft/types.ts'
 import { StorageError, isSoukError } from '../../../node/util/errors.ts'
 import type { ClusterId, CommandId, MemberId } from '../../../node/util/ids.ts'
@@ -30,6 +29,8 @@ import {
 } from '../../fixtures/stores.ts'
 import { skipAhead } from '../../../node/core/cluster/timelines/timeline-rules.ts'
 import type { Logger, Random } from '../../../node/util/clock.ts'
+import type { CommandBody } from '../../fixtures/stores.ts'
+import { application } from '../../../node/shop/modules.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random
@@ -80,7 +81,7 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
     new Map([['idn2' as MemberId, { ...log.incarnation(), lastTerm: 3, lastIndex: 6 }]]),
   )
   shop.setFeed('log')
-  const applier = new Applier({ log, shop, logger, counters: new Counters() })
+  const applier = new Applier({ commands: application.commands, log, shop, logger, counters: new Counters() })
   while (applier.applied.index < applied) applier.applyNext(applied)
   shop.setFeed(feed)
   fillLocal(local)

@@ -103,8 +103,8 @@ export const logMutants: readonly Mutant[] = [
     scenario: readAtStaleVoter,
     violation: /P2: key got the response placed, and is not found later/,
     apply: () =>
-      mutate(VoterReads.prototype, 'queryHere', (queryHere, query, _current, timeoutMs) =>
-        queryHere(query, false, timeoutMs),
+      mutate(VoterReads.prototype, 'queryLocally', (queryLocally, query, _current, timeoutMs) =>
+        queryLocally(query, false, timeoutMs),
       ),
   },
 ]

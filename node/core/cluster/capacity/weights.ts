@@ -5,6 +5,7 @@ import type { FailureDetector } from '../failure-detector.ts'
 import { OverloadDetector } from './overload.ts'
 import type { WeightChange } from './overload.ts'
 import { isSoukError } from '../../../util/errors.ts'
+import { weighMember } from '../commands.ts'
 
 /** Matches the heartbeat interval, since heartbeats carry the load. */
 const sampleIntervalMs = 1_000
@@ -52,7 +53,7 @@ export class WeightController {
     const data = { member: members.get(id)?.node ?? id, share }
     this.#isChanging = true
     log
-      .propose(log.freshCommandId(), { kind: 'member.weigh', id, share })
+      .propose(weighMember, log.freshCommandId(), { id, share })
       .then(
         () => logger.info(data, 'the load of a member has changed the share of its capacity that is used'),
         (error: unknown) => {

@@ -1,16 +1,14 @@
-import type { Environment } from '../../../util/environment.ts'
 import { checkCurrencyFlag } from '../../../util/currencies.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { every } from '../../../util/timing.ts'
 import type { CommandId, MemberId } from '../../../util/ids.ts'
 import type { LogClient } from '../../log/client.ts'
-import type { CommandBody } from '../../log/commands.ts'
 import type { ClusterClock } from '../../log/cluster-clock.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
 import type { Transport } from '../../network/port.ts'
-import { findNameConflict } from '../apply.ts'
+import { findNameConflict, declareMember, updateMember } from '../commands.ts'
 import { describeSelf } from '../member.ts'
-import type { MemberJoin, MemberRecord } from '../member.ts'
+import type { MemberJoin, MemberRecord, SelfOptions } from '../member.ts'
 import type { ClusterStores } from '../members-table.ts'
 import type { Members } from '../members.ts'
 import type { MemberList } from '../messages.ts'
@@ -24,7 +22,7 @@ const reconcileIntervalMs = 2_000
 /** Only the most recently removed ids are sent. The wire schema accepts ten times as many. */
 const removedSentMax = 1_000
 
-type AdmissionOptions = Environment & {
+type AdmissionOptions = SelfOptions & {
   readonly clusterTime: Pick<ClusterClock, 'nowMs'>
   readonly stores: ClusterStores
   readonly fields: MessageFields
@@ -57,15 +55,14 @@ export class Admission {
   }
 
   #reconcile(): void {
-    const { selfId, log, members, logger } = this.#options
+    const { selfId, members, logger } = this.#options
     const own = members.get(selfId)
     if (own === null) return
     this.#reportIgnoredFlags(own)
-    const correction = this.#isReconciling ? null : this.#findCorrection(own)
+    const correction = this.#isReconciling ? null : this.#proposeCorrection(own)
     if (correction === null) return
     this.#isReconciling = true
-    log
-      .propose(log.freshCommandId(), correction)
+    correction
       .catch((error: unknown) => {
         const data = { reason: String(error) }
         logger.debug(data, 'the own member entry could not be updated yet')
@@ -91,22 +88,15 @@ export class Admission {
         logger.warn(data, 'a flag has no effect, because the cluster has its own value')
   }
 
-  /** Returns the command that corrects this node's member record and clears `replaceable`, or null if none is needed. */
-  #findCorrection({ node, url, p2p, level, zone, replaceable }: MemberRecord): CommandBody | null {
+  /** Proposes the command that corrects this node's member record and clears `replaceable`. Returns null if none is needed. */
+  #proposeCorrection(own: MemberRecord): Promise<unknown> | null {
+    const { log } = this.#options
     const self = describeSelf(this.#options)
-    const isCurrent = url === self.url && p2p === self.p2p && replaceable !== true
-    if (!isCurrent || level !== self.level) {
-      const { id } = self
-      return {
-        kind: 'member.update',
-        id,
-        url: self.url,
-        p2p: self.p2p,
-        level: self.level,
-        replaceable: false,
-      }
-    }
-    return zone === self.zone ? null : { kind: 'member.declare', member: { ...self, node } }
+    const { id, url, p2p, level } = self
+    if (own.url !== url || own.p2p !== p2p || own.level !== level || own.replaceable === true)
+      return log.propose(updateMember, log.freshCommandId(), { id, url, p2p, level, replaceable: false })
+    if (own.zone === self.zone) return null
+    return log.propose(declareMember, log.freshCommandId(), { member: { ...self, node: own.node } })
   }
 
   #list(): MemberList {
@@ -147,7 +137,7 @@ export class Admission {
       if (nameOwner !== null && nameOwner.id !== from) this.#assertReplaceable(nameOwner)
       const id = `join:${from}:${Buffer.from(random.bytes(8)).toString('hex')}` as CommandId
       await this.#checkAddress(member)
-      await log.propose(id, { kind: 'member.declare', member }, { waitLocal: true })
+      await log.propose(declareMember, id, { member }, { waitLocal: true })
       await this.#catchUp()
     }
     if (members.get(from) === null)

@@ -1,4 +1,3 @@
-import type { Environment } from '../../../util/environment.ts'
 import type { Announcer } from '../announcements.ts'
 import type { Readiness } from '../readiness.ts'
 import { Emitter } from '../../../util/emitter.ts'
@@ -17,6 +16,7 @@ import type { DialResult, BootstrapProposal } from './bootstrap.ts'
 import type { CancelTimer } from '../../../util/clock.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
 import { bootstrapRpc, joinRpc } from '../messages.ts'
+import type { SelfOptions } from '../member.ts'
 
 /** Mean time between dial rounds of an empty node. Short, because an operator is waiting for it. */
 const searchIntervalMs = 400
@@ -35,7 +35,7 @@ const cutOffAfterMs = 3_000
 const clusterIdSizeBytes = 16
 const silent: DialResult = { kind: 'silent' }
 
-type DiscoveryOptions = Environment & {
+type DiscoveryOptions = SelfOptions & {
   transport: Transport
   rpc: Pick<RpcRouter, 'handle' | 'request'>
   stores: ClusterStores

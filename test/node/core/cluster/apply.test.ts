@@ -1,11 +1,12 @@
 /** The state machine of the cluster and member commands. */
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import { featureLevel, commonFeatureLevel } from '../../../../node/core/log/commands.ts'
+import { commonFeatureLevel } from '../../../../node/core/log/commands.ts'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
 import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 const id = (text: string): MemberId => text as MemberId
 
@@ -179,32 +180,32 @@ test('a member’s weight survives its restart, and is reset when the operator s
 test('a command from an unknown release halts the state machine', () => {
   const { shop } = memoryStores()
   const command = { v: 2, id: 'x' as CommandId, atMs: 0, body: { kind: 'member.remove' } }
-  expect(() => shop.transaction((tables) => applyEntry(tables, command as never, 1))).toThrow(
-    'format version',
-  )
+  expect(() =>
+    shop.transaction((tables) => applyEntry(application.commands, tables, command as never, 1)),
+  ).toThrow('format version')
   expect(shop.results.get('x' as CommandId)).toBeNull()
 })
 
 describe('feature levels (a new command is used once every member supports it)', () => {
-  const newest = { level: featureLevel }
+  const newest = { level: application.commands.featureLevel }
 
   test('the cluster’s level is the minimum over its members, with a default of 1', () => {
     expect([
       commonFeatureLevel([]),
       commonFeatureLevel([newest, {}]),
       commonFeatureLevel([newest, { level: 99 }]),
-    ]).toEqual([featureLevel, 1, featureLevel])
+    ]).toEqual([Infinity, 1, application.commands.featureLevel])
   })
 
   test('a member reports its level when it joins and after an upgrade', () => {
     const shop = createStateMachine()
     join(shop, 'n2', 'idn2', newest)
     const levels = (): (number | undefined)[] => shop.shop.members.all().map(({ level }) => level)
-    expect(levels()).toEqual([undefined, featureLevel])
+    expect(levels()).toEqual([undefined, application.commands.featureLevel])
     const update = { kind: 'member.update', id: id('idn1'), ...newest } as const
     expect(shop.run(update).membersChanged).toBe(true)
     expect(shop.run(update).membersChanged).toBeUndefined()
-    expect(levels()).toEqual([featureLevel, featureLevel])
+    expect(levels()).toEqual([application.commands.featureLevel, application.commands.featureLevel])
   })
 
   test('a node below the cluster’s level cannot join', () => {

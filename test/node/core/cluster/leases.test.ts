@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { accountByEmail } from '../../../../node/shop/accounts/accounts.ts'
 
 async function threeVoters(cluster: SimulatedCluster): Promise<{ primary: Host; others: Host[] }> {
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
@@ -81,8 +82,8 @@ test('a resumed primary never claims to be primary, whichever event it handles f
   const { primary, others } = await threeVoters(cluster)
   const life = primary.running
   const name = primary.name
-  const query = { kind: 'account-by-email', email: 'nobody@example.com' } as const
-  const waiting = [life.replica.parts.log.query(query), changeCatalog(primary)].map((work) =>
+  const query = { email: 'nobody@example.com' }
+  const waiting = [life.replica.parts.log.query(accountByEmail, query), changeCatalog(primary)].map((work) =>
     work.then(
       () => 'answered',
       (error: unknown) => String(error),
@@ -97,10 +98,10 @@ test('a resumed primary never claims to be primary, whichever event it handles f
   const { primary: told, leaseRemainingMs } = life.api.cluster.view()
   expect([told?.node === name, leaseRemainingMs]).toEqual([false, 0])
   await expect(
-    life.replica.parts.log.proposeLocally('c:late' as never, { kind: 'state.check', claim: null }, 100),
+    life.replica.parts.log.proposeLocally('c:late' as never, { kind: 'feed.begin' }, 100),
   ).rejects.toMatchObject({ code: 'no-primary' })
   cluster.network.resume(primary.id)
-  const read = cluster.run(life.replica.parts.log.query(query))
+  const read = cluster.run(life.replica.parts.log.query(accountByEmail, query))
   await read
   expect(life.stores.shop.versions.current().version).toBeGreaterThanOrEqual(version)
   await cluster.run(Promise.all(waiting))

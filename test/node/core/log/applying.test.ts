@@ -1,7 +1,7 @@
 /** A command that cannot be applied is rejected identically on every voter, and applying continues. */
 import { describe, expect, test } from 'vitest'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
-import type { Command, CommandBody } from '../../../../node/core/log/commands.ts'
+import type { Command } from '../../../../node/core/log/commands.ts'
 import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
@@ -12,6 +12,8 @@ import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { fields, memberJoin, memoryStores, replace, user, withStubs } from '../../../fixtures/stores.ts'
 import type { AppliedEntry } from '../../../../node/core/log/commands.ts'
+import type { CommandBody } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 const begin: CommandBody = { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1') }
 const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }
@@ -58,7 +60,13 @@ function createFixture(): Fixture {
         data: text,
       }))
       stores.log.persist({ hardState: null, truncateFrom: null, append })
-      made.applier = new Applier({ log: stores.log, shop, logger, counters: new Counters() })
+      made.applier = new Applier({
+        commands: application.commands,
+        log: stores.log,
+        shop,
+        logger,
+        counters: new Counters(),
+      })
       return made.applier.applyNext(stores.log.lastIndex())
     },
   }

@@ -1,16 +1,19 @@
 /** The errors that a caller sees when a proposal or query fails. */
 import { Emitter } from '../../../../node/util/emitter.ts'
 import { describe, expect, test } from 'vitest'
-import type { CommandBody } from '../../../../node/core/log/commands.ts'
+import { z } from 'zod'
 import { SoukError } from '../../../../node/util/errors.ts'
-import type { CommandId, MemberId, OrderId, Term } from '../../../../node/util/ids.ts'
+import type { CommandId, MemberId, Term } from '../../../../node/util/ids.ts'
 import { Counters } from '../../../../node/util/counters.ts'
 import { LogClient } from '../../../../node/core/log/client.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 import type { LogClientOptions } from '../../../../node/core/log/reads.ts'
+import { command, query, succeeded } from '../../../../node/core/module.ts'
 
 const id = 'c:1' as CommandId
-const body = { kind: 'catalog.change', changes: [], by: 'test' } as unknown as CommandBody
+const noop = command('test.noop', { level: 1, body: z.object({}), apply: () => succeeded(null) })
+const body = { kind: noop.kind }
+const textQuery = query('text', { request: z.object({}), response: z.string() })
 
 /** Creates the client of a non-voter. Successive attempts fail with successive `errors`; the last one repeats. */
 function client(errors: readonly SoukError[], hasPrimary = true, voters = ['other', 'third', 'fourth']) {
@@ -18,8 +21,8 @@ function client(errors: readonly SoukError[], hasPrimary = true, voters = ['othe
   const clock = new SimClock(scheduler)
   let attempts = 0
   const rpc = {
-    answer: () => undefined,
-    ask: async () => {
+    handle: () => undefined,
+    request: async () => {
       attempts += 1
       await Promise.resolve()
       throw errors[Math.min(attempts, errors.length) - 1] as SoukError
@@ -44,7 +47,7 @@ function client(errors: readonly SoukError[], hasPrimary = true, voters = ['othe
   const log = new LogClient(options)
   const code = async (timeoutMs: number): Promise<{ code: unknown; tookMs: number }> => {
     let ended: unknown = null
-    log.propose(id, body, { timeoutMs }).then(
+    log.propose(noop, id, {}, { timeoutMs }).then(
       () => (ended = 'done'),
       (error: unknown) => (ended = error instanceof SoukError ? error.code : error),
     )
@@ -99,7 +102,7 @@ describe('a failed proposal', () => {
 
 test('an invalid query is rejected immediately with its own error', async () => {
   const { log, clock } = client([new SoukError('invalid-request', 'a cursor of another list')])
-  await expect(log.query({ kind: 'orders', limit: 1, cursor: 'zzz' })).rejects.toMatchObject({
+  await expect(log.query(textQuery, {})).rejects.toMatchObject({
     code: 'invalid-request',
   })
   expect(clock.monotonicMs()).toBeLessThan(100)
@@ -111,7 +114,12 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
   let primary = 'silent'
   const asked: string[] = []
   const changed = new Emitter()
-  const request = (to: string, _request: unknown, { timeoutMs }: { timeoutMs: number }): Promise<unknown> => {
+  const request = (
+    to: string,
+    _rpc: unknown,
+    _body: unknown,
+    { timeoutMs }: { timeoutMs: number },
+  ): Promise<unknown> => {
     asked.push(to)
     if (to === 'new') return Promise.resolve({ value: 'the order' })
     return new Promise((_resolve, reject) => {
@@ -121,7 +129,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
   const options = {
     selfId: 'me' as MemberId,
     clock,
-    rpc: { ask: request, answer: () => undefined },
+    rpc: { request, handle: () => undefined },
     raftDriver: { raft: { role: 'follower' }, halted: null, applied: new Emitter() },
     shop: { replaced: new Emitter() },
     primaryTracker: {
@@ -134,7 +142,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
     random: { next: () => 0.5 },
   } as unknown as LogClientOptions
   const log = new LogClient(options)
-  const reading = log.query({ kind: 'order', order: 'o1' as OrderId })
+  const reading = log.query(textQuery, {})
   clock.timer(200, () => {
     primary = 'new'
     changed.emit()
@@ -155,9 +163,9 @@ test('a command whose index is covered by a snapshot has an unknown outcome and 
   const log = new LogClient({
     clock,
     raftDriver,
-    rpc: { answer: () => undefined },
+    rpc: { handle: () => undefined },
     counters: new Counters(),
-    checks: { refusal: () => null, firstResult: () => null },
+    checks: { refusal: () => null, storedResult: () => null },
     clusterTime: { advance: () => 0 },
     shop: { replaced },
     primaryTracker: { changed: new Emitter() },

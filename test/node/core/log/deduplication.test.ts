@@ -2,14 +2,13 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
-import type { CommandBody } from '../../../../node/core/log/commands.ts'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
 import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
 import { shopSchema } from '../../../../node/shop/schema/shop.ts'
-import type { TestStateMachine } from '../../../fixtures/stores.ts'
+import type { TestStateMachine, CommandBody } from '../../../fixtures/stores.ts'
 import {
   createStateMachine,
   handle,
@@ -24,6 +23,7 @@ import {
   user,
   variant,
 } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 const hourMs = 3_600_000
 /** More entries than a result without an idempotency key is retained for. */
@@ -92,7 +92,12 @@ describe('a change with an idempotency key', () => {
     const refused = shop.shop.transaction((tables) => {
       const full = withStubs(tables, { results: withStubs(tables.results, { hasDayCapacity: () => false }) })
       const id = 'product:first' as CommandId
-      return applyEntry(full, { v: 1, id, atMs: 0, logTimeMs: 0, body: priced(5_000) }, shop.index + 1)
+      return applyEntry(
+        application.commands,
+        full,
+        { v: 1, id, atMs: 0, logTimeMs: 0, body: priced(5_000) },
+        shop.index + 1,
+      )
     })
     expect(refused.result).toMatchObject({ ok: false, code: 'overloaded' })
     expect([getPrice(shop), shop.shop.results.get('product:first' as CommandId)]).toEqual([1_000, null])

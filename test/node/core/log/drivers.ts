@@ -18,6 +18,7 @@ import type { SeededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 import { options, replace, setCluster } from '../../../fixtures/stores.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 const delayMs = 1
 const nodeConfig = {
@@ -30,7 +31,7 @@ const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error:
 /** `full`: writes fail for lack of space. `failing`: the next write gets an I/O error. */
 type DiskState = 'fine' | 'full' | 'failing'
 
-const writes = new Set(['persist', 'compact', 'resetTo', 'setPeerStarts', 'transaction', 'setFeed'])
+const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setFeed'])
 
 /** One Raft driver with its stores and injectable disk faults. */
 export class DriverNode {
@@ -75,7 +76,12 @@ export class DriverNode {
       flush: () => undefined,
     } as unknown as Transport
     return new RaftDriver({
-      applier: new Applier({ ...this.stores, logger: silent, counters: this.counters }),
+      applier: new Applier({
+        commands: application.commands,
+        ...this.stores,
+        logger: silent,
+        counters: this.counters,
+      }),
       nodeConfig,
       limits: productionLimits,
       selfId: this.id,

@@ -2,7 +2,6 @@
 import { proposeRpc } from '../../../../node/core/log/messages.ts'
 import { importJobsRpc } from '../../../../node/shop/catalog/messages.ts'
 import { raftMessageSchema } from '../../../../node/core/network/raft-messages.ts'
-import { parseCommand } from '../../../../node/core/state/commands.ts'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -15,6 +14,7 @@ import { variantTitle } from '../../../../http/import-export/product-input.ts'
 import { asAdmin, fetchFrom, shirt, startShop } from '../../../fixtures/shop.ts'
 import { repositoryFiles, root } from '../../../repository/sources.ts'
 import { fields, intent, replace, user } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 const noTexts = ['a\ud800b', '\udc00', 'a\0b']
 
@@ -32,8 +32,8 @@ describe.each(noTexts)('%j is rejected', (bad) => {
     expect(orderIntentSchema.safeParse(intent({ note: bad })).success).toBe(false)
     expect(orderIntentSchema.safeParse(intent({ tags: [bad as never] })).success).toBe(false)
     expect(accountRecordSchema.safeParse(account).success).toBe(false)
-    expect(parseCommand(command)).toMatchObject({ reason: expect.stringContaining('body.by') })
-    expect(parseCommand({ ...command, body: { ...body, by: 'x' } })).toHaveProperty('command')
+    expect(application.commands.parse(command)).toMatchObject({ reason: expect.stringContaining('body.by') })
+    expect(application.commands.parse({ ...command, body: { ...body, by: 'x' } })).toHaveProperty('command')
   })
 
   test('in peer messages', () => {
@@ -76,7 +76,7 @@ test('truncated or quoted text stays well formed', () => {
 
 test('every schema of node/ uses `text()`', () => {
   // Exempt the definition of `text()`, and the command line, which cannot contain NUL.
-  const others = /^node\/(kit\/id-schemas\.ts|process\/)/
+  const others = /^node\/(util\/id-schemas\.ts|process\/)/
   const files = repositoryFiles().filter((path) => /^node\/.*\.ts$/.test(path) && !others.test(path))
   expect(files).toContain('node/core/log/commands.ts')
   const found = files.filter((path) => /\bz\s*\.string\(/.test(readFileSync(join(root, path), 'utf8')))

@@ -1,7 +1,6 @@
 /** The same commands give the same rows, whether replicated by the log, a snapshot or the catalog broadcast. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { CommandBody } from '../../../../node/core/log/commands.ts'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
@@ -24,6 +23,7 @@ import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts
 import { computeOrdersDigest } from '../../shop/orders/digest.ts'
 import { orderStepSchema } from '../../../../node/shop/orders/order.ts'
 import { cases } from '../../../harness/settings.ts'
+import type { CommandBody } from '../../../fixtures/stores.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'd')
 const price = fc.record({

@@ -12,12 +12,13 @@ import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { memberJoin, options, replace, setCluster, temporaryDirectory } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 const silent = (): void => undefined
 const logger: Logger = { debug: silent, info: silent, warn: silent, error: silent }
 
 function applyAll({ log, shop }: OpenedStores): void {
-  const applier = new Applier({ log, shop, logger, counters: new Counters() })
+  const applier = new Applier({ commands: application.commands, log, shop, logger, counters: new Counters() })
   while (applier.applyNext(log.lastIndex()).length > 0);
 }
 

@@ -14,9 +14,12 @@ const password = 'correct horse'
 
 type Users = NodeApi['users']
 
-async function begin(nodes = 1): Promise<{ cluster: SimulatedCluster; users: Users }> {
+async function begin(
+  nodes = 1,
+): Promise<{ cluster: SimulatedCluster; users: Users; erasures: NodeApi['erasures'] }> {
   const cluster = await startCluster({ nodes })
-  return { cluster, users: cluster.host('n1').api.users }
+  const { users, erasures } = cluster.host('n1').api
+  return { cluster, users, erasures }
 }
 
 /** Checks a token of a user who has no other revocations. */
@@ -96,10 +99,10 @@ describe('accounts', () => {
   })
 
   test('a retry after an erasure creates one new account; a retry after a password change is rejected', async () => {
-    const { cluster, users } = await begin()
+    const { cluster, users, erasures } = await begin()
     const input = { email, password, id: 'account:1' as CommandId }
     const erased = (await cluster.run(users.register(input))).user.id
-    await cluster.run(users.deleteAccount({ user: erased, password }))
+    await cluster.run(erasures.deleteAccount({ user: erased, password }))
     const { user } = await cluster.run(users.register(input))
     expect(user.id).not.toBe(erased)
     expect((await cluster.run(users.register(input))).user).toEqual(user)
@@ -195,16 +198,16 @@ describe('account changes', () => {
   })
 
   test('erasure requires the password and frees the e-mail', async () => {
-    const { cluster, users } = await begin(2)
+    const { cluster, users, erasures } = await begin(2)
     const { user } = await cluster.run(users.register({ email, password }))
     await expect(
-      cluster.run(users.deleteAccount({ user: user.id, password: 'wrong' })),
+      cluster.run(erasures.deleteAccount({ user: user.id, password: 'wrong' })),
     ).rejects.toMatchObject({
       code: 'forbidden',
     })
-    await cluster.run(users.deleteAccount({ user: user.id, password }))
+    await cluster.run(erasures.deleteAccount({ user: user.id, password }))
     await expect(cluster.run(users.describe(user.id))).rejects.toMatchObject({ code: 'unauthorized' })
-    await expect(cluster.run(users.deleteAccount({ user: user.id, password }))).rejects.toMatchObject({
+    await expect(cluster.run(erasures.deleteAccount({ user: user.id, password }))).rejects.toMatchObject({
       code: 'unauthorized',
     })
     const again = await cluster.run(users.register({ email, password }))
@@ -286,7 +289,7 @@ describe('logout', () => {
     run.mockClear()
     await cluster.runFor(10_000)
     expect(publish.mock.calls.filter(([topic]) => topic === 'revocations')).toEqual([])
-    expect(run.mock.calls.filter(([, { kind }]) => kind === 'tokens.revoke')).toEqual([])
+    expect(run.mock.calls.filter(([{ kind }]) => kind === 'tokens.revoke')).toEqual([])
   })
 
   test('invalid revocations are neither stored nor relayed; valid ones are never dropped', async () => {

@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import type { Address } from '../../../../node/shop/accounts/account.ts'
 import { addressesMax } from '../../../../node/shop/accounts/account.ts'
-import type { CommandBody } from '../../../../node/core/log/commands.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { createStateMachine, orderId, otherUser, replace, user, variant } from '../../../fixtures/stores.ts'
 import { newCustomer } from '../orders/customer.ts'
+import type { CommandBody } from '../../../fixtures/stores.ts'
 
 const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
 const address: Address = {
@@ -106,13 +106,13 @@ test('erasing an account deletes its guest’s cart', async () => {
   customer.regainVoters()
   await cluster.waitFor('the order is decided', () => customer.outbox().length === 0)
   const password = 'correct horse'
-  const { users } = customer.home.api
+  const { users, erasures } = customer.home.api
   const registration = { email: account.email, password, guest: customer.user }
   const { user: own } = await cluster.run(users.register(registration))
   await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   const holders = (): Host[] => customer.homes.filter(({ parts }) => parts.carts.peek(customer.user) !== null)
   expect(holders()).toHaveLength(2)
-  await cluster.run(users.deleteAccount({ user: own.id, password }))
+  await cluster.run(erasures.deleteAccount({ user: own.id, password }))
   expect(await cluster.until(() => holders().length === 0)).toBe(true)
 })
 

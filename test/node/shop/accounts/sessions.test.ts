@@ -38,7 +38,7 @@ async function expectRefused(
 test('a password change, a logout everywhere and an erasure each revoke a stolen session, despite many other logouts', async () => {
   const cluster = await startCluster({ nodes: 5, eligible: 3 })
   const [asked, , other, , away] = cluster.hosts as [Host, Host, Host, Host, Host]
-  const { users } = asked.api
+  const { users, erasures } = asked.api
   await cluster.run(users.register({ email, password }))
   const stolen = await logIn(cluster, other, 'stolen')
   const untilMs = asked.running.clock.wallMs() + 30 * dayMs
@@ -68,7 +68,7 @@ test('a password change, a logout everywhere and an erasure each revoke a stolen
   for (const session of [fresh, later]) await expectRefused(cluster, connected, session)
   const last = await logIn(cluster, asked, 'last', 'battery staple')
   expect(connected.filter((host) => isRevoked(host, last))).toEqual([])
-  await cluster.run(users.deleteAccount({ user: stolen.user, password: 'battery staple' }))
+  await cluster.run(erasures.deleteAccount({ user: stolen.user, password: 'battery staple' }))
   expect(isRevoked(asked, last)).toBe(true)
   await expectRefused(cluster, connected, last)
   away.start()

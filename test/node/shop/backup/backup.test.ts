@@ -32,7 +32,7 @@ test('a restored shop has the orders, accounts, carts and catalog, but none of t
   const request = { key: 'once', hash: '*', contact: { name: 'Ada' } }
   const placed = await cluster.run(api.orders.place(ada, request))
   await cluster.add(ada, n1, 3)
-  await cluster.run(api.users.deleteAccount({ user: gone, password }))
+  await cluster.run(api.erasures.deleteAccount({ user: gone, password }))
   const untilMs = n1.running.clock.wallMs() + 1_000_000
   api.users.revoke('logged-off', untilMs)
   await cluster.runFor(5_000)

@@ -64,11 +64,11 @@ test('on a full disk the next member takes over; if all are full, each retries e
 
 test('every member records an erased account and its guest next to its backups', async () => {
   const { cluster, disks } = await begin()
-  const { users } = (cluster.hosts[0] as Host).api
+  const { users, erasures } = (cluster.hosts[0] as Host).api
   const password = 'correct horse'
   const guest = cluster.guest()
   const { user } = await cluster.run(users.register({ email: 'ada@example.test', password, guest }))
-  await cluster.run(users.deleteAccount({ user: user.id, password }))
+  await cluster.run(erasures.deleteAccount({ user: user.id, password }))
   const areNoted = (): boolean =>
     disks.every(({ erased }) => erased.toSorted().join() === `${user.id},${guest}`)
   expect(await cluster.until(areNoted)).toBe(true)

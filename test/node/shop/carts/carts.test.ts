@@ -305,13 +305,13 @@ describe('order outcomes and erasures', () => {
   test('an erased account’s cart is deleted on every member, including one that was down, and stays deleted', async () => {
     cluster = await stockedCluster(3)
     const password = 'correct horse'
-    const { users } = cluster.host('n1').api
+    const { users, erasures } = cluster.host('n1').api
     const { id: user } = (await cluster.run(users.register({ email: 'ada@example.test', password }))).user
     const { home } = await cluster.add(user, cluster.host('n1'))
     await cluster.waitFor('all is delivered', settled)
     const away = cluster.hosts.find((one) => one !== home && one.name !== 'n1') as Host
     away.kill()
-    await cluster.run(users.deleteAccount({ user, password }))
+    await cluster.run(erasures.deleteAccount({ user, password }))
     const isGone = (): boolean =>
       cluster.up.every(
         ({ stores: { local } }) => local.carts.head(user) === null && local.records.get(user) === null,
@@ -365,11 +365,11 @@ describe('order outcomes and erasures', () => {
     const password = 'correct horse'
     const guest = cluster.guest()
     const { home: node } = await cluster.add(guest, cluster.host('n1'))
-    const { users } = node.api
+    const { users, erasures } = node.api
     const { id: user } = (await cluster.run(users.register({ email: 'ada@example.test', password, guest })))
       .user
     await cluster.waitFor('all is delivered', settled)
-    await cluster.run(users.deleteAccount({ user, password }))
+    await cluster.run(erasures.deleteAccount({ user, password }))
     await cluster.waitFor('all is delivered', settled)
     node.kill()
     await cluster.bringBack(node)

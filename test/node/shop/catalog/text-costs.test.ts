@@ -1,7 +1,5 @@
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
-import { parseCommand } from '../../../../node/core/state/commands.ts'
 import { describe, expect, test } from 'vitest'
-import type { CommandBody } from '../../../../node/core/log/commands.ts'
 import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'
 import { parseQueryWords } from '../../../../node/shop/catalog/search/terms.ts'
 import { titleKey, stripHtml } from '../../../../node/shop/catalog/normalize.ts'
@@ -15,15 +13,17 @@ import {
   variant,
 } from '../../../fixtures/stores.ts'
 import { expectLinear } from '../../../fixtures/linear.ts'
+import type { CommandBody } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 /** Parses and applies a log entry, as a voter does. */
 function applies(bodyOf: (text: string) => CommandBody): (text: string) => void {
   const shop = createStateMachine()
   return (text) => {
     const data = JSON.stringify({ v: 1, id: 'x', atMs: 1, body: bodyOf(text) })
-    const parsed = parseCommand(JSON.parse(data))
+    const parsed = application.commands.parse(JSON.parse(data))
     if (!('command' in parsed)) throw new Error(parsed.reason)
-    const { result } = shop.run(parsed.command.body)
+    const { result } = shop.run(parsed.command.body as CommandBody)
     expect(result).toMatchObject({ value: { outcomes: [{ outcome: 'created' }, { outcome: 'updated' }] } })
   }
 }

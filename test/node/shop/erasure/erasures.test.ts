@@ -10,6 +10,8 @@ import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { intent, orderId } from '../../../fixtures/stores.ts'
 import { newCustomer } from '../orders/customer.ts'
+import { placeOrder } from '../../../../node/shop/orders/commands.ts'
+import { updateMember } from '../../../../node/core/cluster/commands.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'
@@ -83,11 +85,11 @@ test('an idle shop finishes erasing an account with many orders, and compacts a 
   const user = (await cluster.run(api.users.register({ email, password }))).user.id
   const refused = (number: number): OrderIntent => intent({ id: orderId(number), user, contact: { email } })
   const placing = Array.from({ length: 450 }, (_, number) =>
-    parts.log.propose(parts.log.freshCommandId(), { kind: 'order.place', intent: refused(number) }),
+    parts.log.propose(placeOrder, parts.log.freshCommandId(), { intent: refused(number) }),
   )
   await cluster.run(Promise.all(placing))
   expect(await cluster.run(api.erasures.preview(email))).toMatchObject({ closedOrders: 450 })
-  await cluster.run(api.users.deleteAccount({ user, password }))
+  await cluster.run(api.erasures.deleteAccount({ user, password }))
   await cluster.waitFor('the job is done', () => parts.shop.erasures.nextJob() === null)
   await expectPurged(cluster)
 })
@@ -100,7 +102,7 @@ test('a former voter drops its old rows and log, and can vote again', async () =
   await cluster.run(api.cluster.patchMember(former.name, { eligible: false }))
   await cluster.waitFor('it left the log', () => former.stores.shop.replicationMode() === 'broadcast')
   expect(findAddress(cluster)).toEqual(expect.arrayContaining([`${former.name} log`, `${former.name} shop`]))
-  await cluster.run(api.users.deleteAccount({ user, password }))
+  await cluster.run(api.erasures.deleteAccount({ user, password }))
   await expectPurged(cluster)
   await cluster.run(api.cluster.patchMember(former.name, { eligible: true }))
   await cluster.join()
@@ -123,7 +125,7 @@ test('a former primary does not restart its log from its uncommitted last entry'
     'it votes no more',
     () => cluster.voters().length > 0 && !cluster.voters().includes(former.name),
   )
-  await cluster.run(api.users.deleteAccount({ user, password }))
+  await cluster.run(api.erasures.deleteAccount({ user, password }))
   cluster.network.heal()
   await cluster.bringBack(former)
   await expectPurged(cluster)
@@ -178,7 +180,7 @@ test('a command is rejected while a member is below its feature level', async ()
   const older = voters.find((voter) => voter !== cluster.primary) as Host
   older.kill()
   const { log, members } = home.parts
-  await cluster.run(log.propose(log.freshCommandId(), { kind: 'member.update', id: older.id, level: 8 }))
+  await cluster.run(log.propose(updateMember, log.freshCommandId(), { id: older.id, level: 8 }))
   await cluster.waitFor('the home knows', () => members.list().some(({ level }) => level === 8))
   const user = (await cluster.run(home.api.users.register({ email, password }))).user.id
   const id = await buy(cluster, user, email)

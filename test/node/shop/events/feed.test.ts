@@ -96,7 +96,7 @@ test('any node serves order, account and product events, with orders as of the e
   ])
 
   // Erased data disappears from every event.
-  await cluster.run(api.users.deleteAccount({ user: ada, password: next }))
+  await cluster.run(api.erasures.deleteAccount({ user: ada, password: next }))
   const after = await readAll(cluster, start.next)
   expect(after.at(-1)?.type).toBe('account.deleted')
   expect(JSON.stringify(after)).not.toMatch(/Ada|ada@example/)

@@ -1,10 +1,9 @@
 /** Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and P4). */
 import { describe, expect, test } from 'vitest'
-import type { CommandBody } from '../../../../node/core/log/commands.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
-import type { TestStateMachine } from '../../../fixtures/stores.ts'
+import type { TestStateMachine, CommandBody } from '../../../fixtures/stores.ts'
 import {
   createStateMachine,
   intent,
@@ -72,8 +71,8 @@ describe('placing', () => {
         { status: 'placed', at: '2026-01-01T00:00:03.000Z', by: 'system' },
       ],
     })
-    expect(outcome.decided).toEqual({ ...order, contact: { name: 'Ada' }, note: 'n' })
-    expect(shop.shop.orders.get(orderId(1))).toEqual(outcome.decided)
+    expect(outcome.order).toEqual({ ...order, contact: { name: 'Ada' }, note: 'n' })
+    expect(shop.shop.orders.get(orderId(1))).toEqual(outcome.order)
     expect([shop.shop.orders.soldTo(tag('a')), shop.shop.orders.soldTo(tag('b'))]).toEqual([
       orderId(1),
       orderId(1),
@@ -88,7 +87,7 @@ describe('placing', () => {
     const shop = lampShop()
     const first = toOrder(shop.place())
     const again = shop.place({ bodyHash: 'other', lines: [], tags: [tag('z')] })
-    expect([toOrder(again), again.decided]).toEqual([first, undefined])
+    expect([toOrder(again), again.order]).toEqual([first, undefined])
     expect(shop.shop.orders.state().count).toBe(1)
     const refused = toOrder(shop.place({ id: orderId(2) }))
     shop.change(merge('lamp', { title: 'L' }))

@@ -2,8 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { computeOrdersDigest } from './digest.ts'
 import type { OrderChange, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
-import type { TestStateMachine } from '../../../fixtures/stores.ts'
+import type { TestStateMachine, TestOutcome } from '../../../fixtures/stores.ts'
 import { createStateMachine, orderId, otherUser, replace, user, variant } from '../../../fixtures/stores.ts'
 
 function placed(): TestStateMachine {
@@ -21,9 +20,9 @@ const change = (
 ) => shop.run({ kind: 'order.change', order: orderId(1), to, by: 'Ada', ...more }, id)
 
 /** Applies a space-separated list of transitions, each with its own reference. */
-function walk(shop: TestStateMachine, path: string): ApplyOutcome | null {
+function walk(shop: TestStateMachine, path: string): TestOutcome | null {
   const steps = path.split(' ') as OrderChange['to'][]
-  return steps.reduce<ApplyOutcome | null>(
+  return steps.reduce<TestOutcome | null>(
     (_before, to, place) => change(shop, to, { reference: `${to} ${place}` }),
     null,
   )
@@ -52,7 +51,7 @@ describe('an order', () => {
     const shop = placed()
     const outcome = walk(shop, path)
     expect([outcome?.result.ok, orderIn(shop).status, orderIn(shop).payment]).toEqual([true, status, payment])
-    expect(outcome?.decided).toEqual(orderIn(shop))
+    expect(outcome?.order).toEqual(orderIn(shop))
     expect(
       orderIn(shop)
         .history.map((entry) => entry.status)

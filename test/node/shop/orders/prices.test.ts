@@ -200,7 +200,7 @@ describe('money is exact', () => {
   test('the catalog and the log both reject a foreign currency', () => {
     const shop = createStateMachine()
     shop.change(replace('lamp'))
-    expect(shop.place({ currency: 'EUR' }).decided).toMatchObject({
+    expect(shop.place({ currency: 'EUR' }).order).toMatchObject({
       status: 'refused',
       reason: 'price-changed',
     })

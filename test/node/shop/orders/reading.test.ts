@@ -163,9 +163,9 @@ describe('cancelling', () => {
     // The cancellation commits first, while the order is backing off.
     const { log } = home.parts
     const run = log.propose.bind(log)
-    log.propose = async (id, body, options) => {
-      if (body.kind === 'order.place') throw new SoukError('no-primary', 'there is no primary')
-      return await run(id, body, options)
+    log.propose = async (command, ...rest) => {
+      if (command.kind === 'order.place') throw new SoukError('no-primary', 'there is no primary')
+      return await run(command, ...rest)
     }
     await cluster.runFor(20_000)
     customer.regainVoters()

@@ -65,9 +65,9 @@ describe('order events', () => {
     const reads = other.parts.log
     const query = reads.query.bind(reads)
     // The node learns of the change, but linearizable reads fail.
-    reads.query = async (_asked, options) => {
+    reads.query = async ({ response }, _request, options) => {
       if (options?.current !== false) throw new SoukError('no-primary', 'there is no primary')
-      return await Promise.resolve(structuredClone(told[0]))
+      return await response.parseAsync(told[0])
     }
     await cluster.run(home.api.orders.cancel(user, (told[0] as OrderRecord).id))
     await cluster.runFor(10_000)

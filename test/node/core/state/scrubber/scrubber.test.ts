@@ -7,6 +7,7 @@ import { stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { ClusterSpec, SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import { merge, variant } from '../../../../fixtures/stores.ts'
 import { Customer } from '../../../shop/orders/customer.ts'
+import { createAccount } from '../../../../../node/shop/accounts/commands.ts'
 
 type Shop = { cluster: SimulatedCluster; customer: Customer; primary: Host; others: [Host, Host, ...Host[]] }
 
@@ -19,7 +20,7 @@ async function openShop(nodes = 3, choice: ClusterSpec = {}): Promise<Shop> {
   const account = { id: cluster.account(), email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
   const primary = cluster.primary as Host
   const { log } = primary.parts
-  await cluster.run(log.propose(log.freshCommandId(), { kind: 'account.create', account }))
+  await cluster.run(log.propose(createAccount, log.freshCommandId(), { account }))
   await cluster.runFor(1_000)
   return {
     cluster,

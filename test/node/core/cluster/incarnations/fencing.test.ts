@@ -7,7 +7,7 @@ import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts
 
 const getClusterId = (host: Host): string | null => host.stores.log.identity().clusterId
 const isFenced = (cluster: SimulatedCluster, host: Host): boolean =>
-  cluster.events.some((event) => event.includes(`${host.name} must not be used any more`))
+  cluster.events.some((event) => event.includes(`${host.name} has a stale data directory`))
 
 /** Kills all nodes and recovers the first as a new cluster at `p2p`. */
 async function recovered(
@@ -100,5 +100,5 @@ test('a forged recovery record is ignored', async () => {
   liar.start()
   await cluster.waitFor('all are in touch', () => liar.parts.failureDetector.alive(others[0]?.id as never))
   await cluster.runFor(5_000)
-  expect(cluster.tally['directories given up']).toBeUndefined()
+  expect(cluster.tally['stale data directories detected']).toBeUndefined()
 })

@@ -6,7 +6,7 @@ import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts
 
 const getCatalogVersion = (host: Host): number => host.life?.stores.shop.versions.current().version ?? 0
 const isFenced = (cluster: SimulatedCluster, host: Host): boolean =>
-  cluster.events.some((event) => event.includes(`${host.name} must not be used any more`))
+  cluster.events.some((event) => event.includes(`${host.name} has a stale data directory`))
 
 const hasMet = (host: Host, other: Host): boolean =>
   host.stores.log.peerIncarnation(other.id)?.id === other.stores.log.incarnation().id
@@ -102,7 +102,7 @@ test('a member is accepted by a peer that missed many of its restarts', async ()
   n3.start()
   await cluster.waitFor('n2 and n3 go on', () => [n2, n3].includes(cluster.primary as Host))
   await cluster.run(changeCatalog(cluster.primary as Host))
-  expect(cluster.tally['directories given up']).toBeUndefined()
+  expect(cluster.tally['stale data directories detected']).toBeUndefined()
 })
 
 /** Two returning nodes keep requesting votes. Each seed varies their timing. */

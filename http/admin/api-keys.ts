@@ -21,10 +21,10 @@ const path = '/admin/keys'
 const dayMs = 86_400_000
 
 const roleDescriptions: { readonly [role in Role]: string } = {
-  operator: 'everything, also servers and keys',
-  catalog: 'products, imports, and how the shop looks',
-  orders: 'orders and carts; looks at products',
-  reader: 'looks at products and orders, and changes nothing',
+  operator: 'full access, including the cluster and API keys',
+  catalog: 'manages products, imports and branding',
+  orders: 'manages orders and carts; can view products',
+  reader: 'read-only access to products and orders',
 }
 
 type KeyFormValues = {
@@ -53,7 +53,7 @@ function dayText(iso: string): string {
 function endText({ apiKeys: keys }: AppContext, key: ApiKey): Html | string {
   if (key.ends === null) return 'never'
   const text = html`<time datetime="${key.ends}" title="${key.ends}">${dayText(lastValidDay(key))}</time>`
-  return keys.isExpired(key) ? html`<span class="wrong">ended ${text}</span>` : html`after ${text}`
+  return keys.isExpired(key) ? html`<span class="error">expired ${text}</span>` : html`after ${text}`
 }
 
 function usedText({ apiKeys: keys }: AppContext, key: ApiKey): string {
@@ -64,7 +64,7 @@ function usedText({ apiKeys: keys }: AppContext, key: ApiKey): string {
 
 function roleFields({ role = 'reader', ends = '' }: KeyFormValues): Html {
   return html`<fieldset class="roles">
-      <legend>Permissions</legend>
+      <legend>Role</legend>
       ${roles.toReversed().map(
         (name) =>
           html`<label>
@@ -74,7 +74,7 @@ function roleFields({ role = 'reader', ends = '' }: KeyFormValues): Html {
       )}
     </fieldset>
     <label
-      >Last day <small>in UTC; empty: until you revoke it</small>
+      >Valid through <small>(UTC). Leave empty for no expiration.</small>
       <input type="date" name="ends" value="${ends}"
     /></label>`
 }
@@ -82,8 +82,8 @@ function roleFields({ role = 'reader', ends = '' }: KeyFormValues): Html {
 /** Shows the new key's secret. It is not stored, so it cannot be shown later. */
 function newKeyNotice({ key: { name }, secret }: PutKeyResult): Html {
   return html`<div class="notice done" role="status">
-    <p><strong>${name}</strong> has a key now. Copy it: nobody can show it to you later.</p>
-    <input type="text" class="secret" value="${secret ?? ''}" readonly aria-label="The key of ${name}" />
+    <p>Created an API key for <strong>${name}</strong>. Copy it now; it won’t be shown again.</p>
+    <input type="text" class="secret" value="${secret ?? ''}" readonly aria-label="API key for ${name}" />
   </div>`
 }
 
@@ -98,14 +98,14 @@ function keysView(shop: AppContext, message: Html | '' = '', typed: KeyFormValue
       usedText(shop, key),
       endText(shop, key),
     ])
-  const body = html`<h1>Keys</h1>
+  const body = html`<h1>API keys</h1>
     ${message}
     <div class="columns">
       <section>
         ${
           rows.length === 0
-            ? html`<p class="nothing">Nobody has a key of their own yet.</p>`
-            : table('list', ['Name', 'Role', 'Last used', 'Ends'], rows)
+            ? html`<p class="empty-state">No API keys yet.</p>`
+            : table('list', ['Name', 'Role', 'Last used', 'Expires'], rows)
         }
       </section>
       <section class="box">
@@ -113,29 +113,29 @@ function keysView(shop: AppContext, message: Html | '' = '', typed: KeyFormValue
         <form method="post" action="${path}">
           ${hidden({ key: typed.key ?? randomUUID() })}
           <label
-            >Name of the person or program
+            >Name of the person or integration
             <input name="name" value="${typed.name ?? ''}" maxlength="60" required autocomplete="off" />
-            <small>The history of each change shows it.</small>
+            <small>Shown in the change history.</small>
           </label>
           ${roleFields(typed)}
-          <button>Make the key</button>
+          <button>Create key</button>
         </form>
       </section>
     </div>`
-  return { title: 'Keys', body }
+  return { title: 'API keys', body }
 }
 
 function keyView(shop: AppContext, key: ApiKey, message: string | null = null, typed?: KeyFormValues): View {
   const { name, role, by, createdAt } = key
-  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="${path}">Keys</a></nav>
+  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="${path}">API keys</a></nav>
     <header class="page-head">
-      <h1>${name} <small>made by ${by}, ${relativeTime(shop, createdAt)}</small></h1>
+      <h1>${name} <small>created by ${by}, ${relativeTime(shop, createdAt)}</small></h1>
       <div class="toolbar">
         <details class="import">
-          <summary role="button" class="secondary outline">Revoke the key</summary>
+          <summary role="button" class="secondary outline">Revoke key</summary>
           <form method="post" action="${keyHref(key)}/revoke">
-            <p>Within a second no server takes it any more. ${name} needs a new key then.</p>
-            <button class="secondary">Yes, revoke it</button>
+            <p>The key stops working within a second. ${name} will need a new one.</p>
+            <button class="secondary">Yes, revoke key</button>
           </form>
         </details>
       </div>
@@ -147,7 +147,7 @@ function keyView(shop: AppContext, key: ApiKey, message: string | null = null, t
         <button>Save</button>
       </form>
     </section>`
-  return { title: `Key of ${name}`, body }
+  return { title: `API key for ${name}`, body }
 }
 
 const keyFormSchema = z.object({
@@ -161,7 +161,7 @@ const keyFormSchema = z.object({
 function requireKey({ shop, context }: AdminVisit): ApiKey {
   const name = context.req.param('name')
   const key = shop.apiKeys.list().find((one) => one.name === name)
-  if (key === undefined) throw new SoukError('not-found', 'nobody of this name has a key')
+  if (key === undefined) throw new SoukError('not-found', 'there is no API key with this name')
   return key
 }
 

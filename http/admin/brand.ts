@@ -28,21 +28,21 @@ const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl'
 type TextGroup = MessageKey extends `${infer Beginning}.${string}` ? Beginning : never
 /** The heading of each group of texts, by key prefix. */
 const textGroupTitles: { readonly [subject in TextGroup]: string } = {
-  frame: 'Around each page',
-  problem: 'When something goes wrong',
+  frame: 'Header and footer',
+  problem: 'Error pages',
   cart: 'Cart',
   checkout: 'Checkout',
   address: 'Addresses',
-  order: 'Page of an order',
+  order: 'Order page',
   pay: 'Payment',
-  orders: 'List of orders',
-  find: 'Finding an order again',
-  entry: 'Logging on and registering',
-  forgot: 'Forgotten passwords',
+  orders: 'Order list',
+  find: 'Order lookup',
+  entry: 'Login and registration',
+  forgot: 'Password reset',
   account: 'Account',
   catalog: 'Products and search',
-  suggestions: 'Suggestions while one types',
-  product: 'Page of a product',
+  suggestions: 'Search suggestions',
+  product: 'Product page',
   sheet: 'Packing slips and invoices',
   shipment: 'Shipping',
 }
@@ -100,14 +100,13 @@ function logoField(shop: AppContext): Html {
   return html`<label
       >Logo <input type="file" name="logo" accept="${logoTypes.join(',')}" />
       <small
-        >SVG, PNG, WebP or JPEG up to ${logoSizeBytesMax / 1024} kB. It stands in the place of the
-        name.</small
+        >SVG, PNG, WebP or JPEG up to ${logoSizeBytesMax / 1024} kB. Shown instead of the shop name.</small
       >
     </label>
     ${
       hasLogo
-        ? html`<p class="logo-now"><img src="${shop.assets.logoUrl()}" alt="The logo now" height="40" /></p>
-            <label><input type="checkbox" name="noLogo" value="true" /> Remove the logo</label>`
+        ? html`<p class="logo-now"><img src="${shop.assets.logoUrl()}" alt="Current logo" height="40" /></p>
+            <label><input type="checkbox" name="noLogo" value="true" /> Remove logo</label>`
         : ''
     }`
 }
@@ -124,48 +123,48 @@ function brandView(shop: AppContext, typed: BrandFormValues, message: Html | str
       <textarea name="${name}" rows="3">${`\n${typed[name] ?? ''}`}</textarea>
       <small>${help}</small>
     </label>`
-  const body = html`<h1>Your shop</h1>
+  const body = html`<h1>Settings</h1>
     ${message}
     <p>
-      Elsewhere: <a href="/admin/pages">your own pages</a>, such as an imprint, and
-      <a href="/admin/synonyms">synonyms for searches</a>.
+      See also <a href="/admin/pages">pages</a>, such as a legal notice, and
+      <a href="/admin/synonyms">search synonyms</a>.
     </p>
     <form class="brand-form" method="post" action="/admin/shop" enctype="multipart/form-data">
       ${hidden({ revision: typed['revision'] ?? '0' })}
       <fieldset>
-        <legend><h2>Name and language</h2></legend>
+        <legend><h2>General</h2></legend>
         ${field('name', 'Name', 'required maxlength="60"')}
-        ${field('description', 'In one or two sentences', 'maxlength="300"', 'Search engines show this under the name.')}
-        ${field('locale', 'Language', 'required maxlength="35" list="languages"', 'Also says how money and dates are written: de-AT, en-GB.')}
+        ${field('description', 'Description', 'maxlength="300"', 'One or two sentences, shown in search engine results.')}
+        ${field('locale', 'Language', 'required maxlength="35" list="languages"', 'Also sets the format of prices and dates, for example en-US or de-AT.')}
         <datalist id="languages">
           ${languages.map((language) => html`<option value="${language}"></option>`)}
         </datalist>
       </fieldset>
       <fieldset>
-        <legend><h2>Logo and colours</h2></legend>
+        <legend><h2>Logo and colors</h2></legend>
         ${logoField(shop)}
         <div class="grid">
           ${field('accent', 'Buttons and links', 'type="color"')}
           ${field('paper', 'Background', 'type="color"')}
         </div>
-        <small>Where a text could not be read on your colours, the shop uses the nearest shade.</small>
+        <small>Colors are adjusted where needed to keep text readable.</small>
       </fieldset>
       <fieldset>
         <legend><h2>Footer</h2></legend>
-        ${area('footer', 'Text', 'Your name and address. They also appear on invoices and packing slips.')}
-        ${area('links', 'Links', 'One a line: Write to us mailto:shop@example.org. Your own pages are in the footer anyway.')}
+        ${area('footer', 'Text', 'Your business name and address. Also shown on invoices and packing slips.')}
+        ${area('links', 'Links', 'One per line, label first: Contact us mailto:shop@example.org. Pages are linked automatically.')}
       </fieldset>
       <fieldset>
-        <legend><h2>Texts</h2></legend>
+        <legend><h2>Storefront text</h2></legend>
         <p>
-          Say it in your own words. An empty field keeps the text above it. The shop fills in the names in
-          {braces}.
+          Override any text, or leave a field empty to keep the default. Placeholders in {braces} are filled
+          in automatically.
         </p>
         ${textFields(typed, getBuiltInMessages(inheritedBrand(shop).locale))}
       </fieldset>
-      <div class="toolbar"><button>Save</button> <a href="/">View the shop</a></div>
+      <div class="toolbar"><button>Save</button> <a href="/">View shop</a></div>
     </form>`
-  return { title: 'Your shop', body }
+  return { title: 'Settings', body }
 }
 
 async function readBrandForm(context: Context): Promise<{ typed: BrandFormValues; logo: File | null }> {
@@ -183,7 +182,7 @@ async function resolveLogo(
 ): Promise<object | undefined> {
   if (file === null) return typed['noLogo'] === 'true' ? undefined : before
   if (file.size > logoSizeBytesMax)
-    throw new SoukError('too-large', `the logo has more than ${logoSizeBytesMax / 1024} kB`)
+    throw new SoukError('too-large', `the logo is larger than ${logoSizeBytesMax / 1024} kB`)
   return { type: file.type, base64: Buffer.from(await file.arrayBuffer()).toString('base64') }
 }
 
@@ -221,9 +220,9 @@ function saveErrorView(shop: AppContext, typed: BrandFormValues, error: SoukErro
   const { revision } = shop.node.settings.read(brandSetting)
   const isConflict = error.code === 'precondition-failed'
   const message = isConflict
-    ? html`Somebody else has changed the shop meanwhile. Nothing was saved.
-        <a href="/admin/shop" target="_blank">See what they saved</a>, or save again to replace it with yours.`
-    : `Nothing was saved. ${error.message.replace(/^shop: /, '')}.`
+    ? html`Not saved. Someone else changed these settings while you were editing.
+        <a href="/admin/shop" target="_blank">View their changes</a>, or save again to overwrite them.`
+    : `Not saved: ${error.message.replace(/^shop: /, '')}.`
   const next = isConflict ? { ...typed, revision: String(revision) } : typed
   return { ...brandView(shop, next, alert(message)), status: problemKinds[error.code].status }
 }
@@ -245,7 +244,7 @@ export const brandPages: readonly Page[] = [
   adminPage('catalog:read').get('/admin/shop', ({ shop, context }) => {
     const { value, revision } = shop.node.settings.read(brandSetting)
     const isSaved = context.req.query('saved') === 'true'
-    const message = isSaved ? html`<p class="notice" role="status">Saved. Every page shows it now.</p>` : null
+    const message = isSaved ? html`<p class="notice" role="status">Settings saved.</p>` : null
     return brandView(shop, brandToFormValues(shop, revision, value), message)
   }),
   adminPage('catalog:write').post('/admin/shop', save),

@@ -44,7 +44,7 @@ export function rowCheckbox(id: string, label: string, isPicked = false): Html {
     type="checkbox"
     name="pick.${id}"
     value="on"
-    aria-label="Choose ${label}"
+    aria-label="Select ${label}"
     ${isPicked ? raw('checked') : ''}
   />`
 }
@@ -52,7 +52,7 @@ export function rowCheckbox(id: string, label: string, isPicked = false): Html {
 export const selectAllCheckbox = html`<input
   type="checkbox"
   class="pick-all"
-  aria-label="Choose all"
+  aria-label="Select all"
   hidden
 />`
 
@@ -65,11 +65,11 @@ export function selectedIds(form: { readonly [name: string]: string }): string[]
 
 const errorMessages: { readonly [code in ErrorCode]?: string } = {
   'no-primary':
-    'The servers that keep orders and products can’t be reached right now. Nothing was changed; try again in a moment.',
-  overloaded: 'The servers have too much to do right now. Nothing was changed; try again in a moment.',
-  behind: 'This server is still catching up. Nothing was changed; try again in a moment.',
-  'disk-full': 'A server’s disk is full. Nothing was changed; tell whoever runs the servers.',
-  'outcome-unknown': 'No answer came in time. It may have been done; look before you try again.',
+    'The cluster has no reachable primary right now. No changes were made. Try again in a moment.',
+  overloaded: 'The cluster is overloaded. No changes were made. Try again in a moment.',
+  behind: 'This server is still catching up. No changes were made. Try again in a moment.',
+  'disk-full': 'A server’s disk is full. No changes were made. Contact your administrator.',
+  'outcome-unknown': 'The request timed out, but may have succeeded. Check before you try again.',
 }
 
 /** Returns a staff-facing message for a SoukError. Rethrows any other error. */

@@ -29,10 +29,10 @@ type PageFormValues = { readonly title: string; readonly text: string; readonly 
 
 /** `name` is null for a new page. */
 function pageForm(name: string | null, { title, text, revision }: PageFormValues): Html {
-  const remove = html`<details class="ask">
+  const remove = html`<details class="confirm">
     <summary role="button" class="secondary outline">Delete</summary>
-    <p>Its address will lead nowhere.</p>
-    <button class="secondary" name="remove" value="true" formnovalidate>Yes, delete it</button>
+    <p>Links to this page will stop working.</p>
+    <button class="secondary" name="remove" value="true" formnovalidate>Yes, delete page</button>
   </details>`
   return html`<form
     method="post"
@@ -46,7 +46,8 @@ function pageForm(name: string | null, { title, text, revision }: PageFormValues
       <textarea id="text" name="text" rows="12" class="rich" aria-describedby="help-text">
 ${`\n${text}`}</textarea>
       <small id="help-text"
-        >Plain text: an empty line begins a paragraph, lines with - make a list, **bold**. Or HTML.</small
+        >Use HTML or plain text: a blank line starts a paragraph, - starts a list item, and **text** is
+        bold.</small
       >
     </div>
     <div class="toolbar"><button>Save</button> ${name === null ? '' : remove}</div>
@@ -54,10 +55,10 @@ ${`\n${text}`}</textarea>
 }
 
 function editView(page: ContentPage, typed: PageFormValues, message: Html | string | null = null): View {
-  const body = html`<a href="${listPath}">Your pages</a>
+  const body = html`<a href="${listPath}">Pages</a>
     <header class="page-head">
       <h1>${page.title}</h1>
-      <a href="${contentPageHref(page)}">See it in the shop</a>
+      <a href="${contentPageHref(page)}">View in shop</a>
     </header>
     ${alert(message)} ${pageForm(page.name, typed)}`
   return { title: page.title, body }
@@ -74,22 +75,21 @@ function listView(
     html`<a href="${listPath}/${encodeURIComponent(page.name)}">${page.title}</a>`,
     html`<a href="${contentPageHref(page)}">${contentPageHref(page)}</a>`,
   ])
-  const body = html`<a href="/admin/shop">Your shop</a>
-    <h1>Your pages</h1>
+  const body = html`<a href="/admin/shop">Settings</a>
+    <h1>Pages</h1>
     <p>
-      Tell shoppers the essentials before they buy: shipping and returns, your imprint, how you treat their
-      data. The footer of the shop leads to each.
+      Add pages such as a shipping and return policy, a legal notice or a privacy policy. Each is linked in
+      the shop’s footer.
     </p>
-    ${alert(message)}
-    ${isSaved ? html`<p class="notice" role="status">Saved. The footer shows it now.</p>` : ''}
-    ${rows.length === 0 ? '' : table('list', ['Page', 'Address'], rows)}
+    ${alert(message)} ${isSaved ? html`<p class="notice" role="status">Pages saved.</p>` : ''}
+    ${rows.length === 0 ? '' : table('list', ['Page', 'URL'], rows)}
     ${
       pages.length < contentPagesMax
-        ? html`<h2>A new page</h2>
+        ? html`<h2>New page</h2>
             ${pageForm(null, typed)}`
         : ''
     }`
-  return { title: 'Your pages', body }
+  return { title: 'Pages', body }
 }
 
 /** Returns the pages with the submitted form applied. `name` is null for a new page, whose slug comes from its title. */
@@ -110,9 +110,9 @@ function applyForm(
 
 function saveErrorMessage({ code, message }: SoukError): Html | string {
   return code === 'precondition-failed'
-    ? html`Somebody else has changed your pages meanwhile. Nothing was saved.
-        <a href="${listPath}" target="_blank">See what they saved</a>, or save again.`
-    : `Nothing was saved. ${message}.`
+    ? html`Not saved. Someone else changed the pages while you were editing.
+        <a href="${listPath}" target="_blank">View their changes</a>, or save again.`
+    : `Not saved: ${message}.`
 }
 
 /** `page` is null for a new page, or if the edited page was deleted concurrently. */

@@ -22,12 +22,14 @@ function view(title: string, content: Html): View {
 
 function searchView(notice: Html | '' = ''): View {
   return view(
-    'Erase a person',
+    'Erase customer data',
     html`${notice}
-      <p>Finds the account and all orders with an e-mail address. You see them before anything is erased.</p>
+      <p>
+        Find a customer’s account and orders by email address. You can review them before anything is erased.
+      </p>
       <form method="post" action="${path}/preview">
         <label>
-          E-mail address
+          Email
           <input name="email" inputmode="email" required minlength="3" maxlength="254" autocomplete="off" />
         </label>
         <button>Find</button>
@@ -43,7 +45,7 @@ function reportHtml({ account, closedOrders, openOrders, pending }: ErasureRepor
   })
   if (openOrders === 0) return counts
   return html`${counts}
-    <p>Open orders keep their contact until they are shipped, cancelled or refunded, and then lose it:</p>
+    <p>These open orders keep their contact details until they are shipped, canceled or refunded:</p>
     <ul>
       ${pending.map(({ id, number }) => html`<li><a href="${orderHref(id)}">${number ?? id}</a></li>`)}
       ${openOrders > pending.length ? html`<li>and ${openOrders - pending.length} more</li>` : ''}
@@ -58,13 +60,13 @@ async function preview(visit: AdminVisit): Promise<View> {
   const email = await readEmail(visit)
   const report = await visit.shop.node.erasures.preview(email)
   if (report.account === null && report.closedOrders + report.openOrders === 0)
-    return searchView(html`<p class="notice" role="status">No account and no order has ${email}.</p>`)
+    return searchView(html`<p class="notice" role="status">No account or orders found for ${email}.</p>`)
   return view(
     `Erase ${email}?`,
     html`${reportHtml(report)}
       <p>
-        The account, its addresses and the cart are deleted. The orders stay, without contact, note and
-        tracking number. This can’t be undone.
+        This deletes the account, its addresses and its cart. Orders are kept without contact details, notes
+        or tracking numbers. This can’t be undone.
       </p>
       <form method="post" action="${path}">${hidden({ email })}<button>Yes, erase</button></form>
       <p><a href="${path}">Back</a></p>`,
@@ -74,10 +76,10 @@ async function preview(visit: AdminVisit): Promise<View> {
 async function erase(visit: AdminVisit): Promise<View> {
   const report = await erasePerson(visit.shop, visit.staff, await readEmail(visit))
   return view(
-    'The person is erased',
+    'Customer data erased',
     html`${reportHtml(report)}
       <p>Exports, backups and the systems that receive your webhooks may still have the data.</p>
-      <p><a href="${path}">Erase another person</a></p>`,
+      <p><a href="${path}">Erase another customer</a></p>`,
   )
 }
 

@@ -62,11 +62,11 @@ async function serveAdminPage(
 }
 
 function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {
-  const title = 'Your key doesn’t allow this'
+  const title = 'Access denied'
   const body = html`<article class="problem">
     <h1>${title}</h1>
-    <p>It has the role ${role}. This needs ${allowed.join(' or ')}.</p>
-    <p><a href="/admin" role="button" class="secondary">Back office</a></p>
+    <p>Your API key has the role ${role}. This page requires the role ${allowed.join(' or ')}.</p>
+    <p><a href="/admin" role="button" class="secondary">Back to admin</a></p>
   </article>`
   return { title, body, status: 403 }
 }
@@ -113,22 +113,22 @@ export function nonEmptyQuery(context: Context): { [name: string]: string } {
 function loginView(message: string | null, typed: { readonly [name: string]: string }): View {
   const { next = '', name = '' } = typed
   const body = html`<article class="narrow">
-    <h1>Back office</h1>
+    <h1>Log in to admin</h1>
     ${alert(message)}
     <form method="post" action="/admin/login">
       ${hidden({ next })}
       <label
-        >Your key <input name="token" type="password" required autocomplete="off" />
-        <small>Whoever runs the shop makes you one. The administrator token is a key, too.</small>
+        >API key <input name="token" type="password" required autocomplete="off" />
+        <small>Ask your administrator for a key, or use the admin token.</small>
       </label>
       <label
         >Your name <input name="name" value="${name}" maxlength="60" autocomplete="name" />
-        <small>Only with the administrator token. Any other key knows who you are.</small>
+        <small>Needed only with the admin token. It appears in the change history.</small>
       </label>
-      <button>Enter</button>
+      <button>Log in</button>
     </form>
   </article>`
-  return { title: 'Back office', body }
+  return { title: 'Log in', body }
 }
 
 /** The login and logout routes of the admin UI. */
@@ -136,13 +136,16 @@ export const loginPages: readonly Page[] = [
   visitors.get('/admin/login', ({ context }) => {
     const query = context.req.query()
     const isExpired = query['over'] !== undefined
-    return loginView(isExpired ? 'You are logged off, because your key is no longer valid.' : null, query)
+    return loginView(isExpired ? 'You were logged out because your API key is no longer valid.' : null, query)
   }),
   visitors.post('/admin/login', async ({ shop, context }) => {
     const typed = await readForm(context)
     const { token = '', name = '', next } = typed
     if (authenticateStaff({ shop, context }, token.trim()) === null)
-      return { ...loginView('This key isn’t valid. Is it complete, or has it expired?', typed), status: 401 }
+      return {
+        ...loginView('Invalid API key. Check that it is complete and has not expired.', typed),
+        status: 401,
+      }
     const cookies = { [tokenCookie]: token.trim(), [nameCookie]: parseStaffName(name) }
     return seeOther(shop, safeRedirectPath(next), ...adminCookies(shop, context, cookies))
   }),

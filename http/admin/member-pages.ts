@@ -22,31 +22,31 @@ type Action = {
 const actions = {
   primary: {
     title: (node) => `Make ${node} the primary`,
-    effect: 'Orders wait for a few milliseconds and go on. No request fails.',
+    effect: 'Orders pause for a few milliseconds during the transfer. No requests fail.',
     run: (cluster, node) => cluster.handOver(node),
   },
   drain: {
     title: (node) => `Drain ${node}`,
     effect:
-      'It gives its shoppers to other nodes, and is primary no longer. It keeps its data and its vote, and goes on running.',
+      'The node moves its shoppers to other nodes and steps down if it is the primary. It keeps running, with its data and its vote.',
     run: (cluster, node) => cluster.patchMember(node, { draining: true }),
   },
   take: {
-    title: (node) => `Let ${node} take shoppers again`,
-    effect: 'It gets its share of the shoppers within seconds.',
+    title: (node) => `Undrain ${node}`,
+    effect: 'The node is assigned shoppers again within seconds.',
     run: (cluster, node) => cluster.patchMember(node, { draining: false }),
   },
   succeed: {
-    title: (node) => `The disk of ${node} is lost`,
+    title: (node) => `Mark ${node} as replaceable`,
     effect:
-      'This allows a new node to take its name and its vote. Then start it with an empty directory. If the disk is not lost, start the node again instead.',
+      'Use this only if the node’s disk is lost; otherwise restart the node. A new node with an empty data directory can then take over its name and its vote.',
     run: (cluster, node, confirm) =>
       cluster.patchMember(node, { replaceable: true }, false, confirm === 'data-loss'),
   },
   remove: {
-    title: (node) => `Remove ${node} for good`,
+    title: (node) => `Remove ${node} permanently`,
     effect:
-      'Once the other members have its images, the cluster forgets it, and another member takes its vote. Keep it running until its own cluster page says to stop it. It can come back only with an empty directory. Don’t remove a node that you will start again.',
+      'The node is removed once its images are replicated, and another member takes over its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.',
     run: (cluster, node, confirm) =>
       cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss'),
   },
@@ -74,9 +74,9 @@ function confirmation(
     <p>${effect}</p>
     <form method="post" action="${path}">
       ${hidden(agreed)}
-      <button>${confirm === null ? name : `${name} all the same`}</button>
+      <button>${confirm === null ? name : `${name} anyway`}</button>
     </form>
-    <p><a href="/cluster">Back to the cluster</a></p>
+    <p><a href="/cluster">Back to cluster</a></p>
   </article>`
   return { title: name, body }
 }

@@ -52,8 +52,8 @@ function section(
 ): Html {
   return html`<section>
     <h2>${title}</h2>
-    ${rows.length === 0 ? html`<p class="nothing">None found.</p>` : table('list brief amounts', [], rows)}
-    ${isMore ? html`<p><a href="${href}">Look through all ${title.toLowerCase()}</a></p>` : ''}
+    ${rows.length === 0 ? html`<p class="empty-state">No results.</p>` : table('list brief amounts', [], rows)}
+    ${isMore ? html`<p><a href="${href}">View all ${title.toLowerCase()}</a></p>` : ''}
   </section>`
 }
 

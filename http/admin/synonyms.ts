@@ -28,11 +28,11 @@ export function parseSynonyms(text: string): string[][] | string {
     const words = [...new Set(line.split(/[=,]/).map((word) => word.trim()))].filter((word) => word !== '')
     const problem =
       words.length < 2
-        ? 'needs two words that mean the same, such as “sofa = couch”'
+        ? 'needs at least two synonyms, such as “sofa = couch”'
         : words.length > synonymsPerGroupMax
           ? `has more than ${synonymsPerGroupMax} words`
           : words.some((word) => word.length > synonymLengthMax)
-            ? `has a word with more than ${synonymLengthMax} letters`
+            ? `has a word with more than ${synonymLengthMax} characters`
             : null
     if (problem !== null) return `Line ${index + 1} ${problem}.`
     groups.push(words)
@@ -43,14 +43,12 @@ export function parseSynonyms(text: string): string[][] | string {
 function synonymsView(text: string, revision: number, message: string | null, isSaved = false): View {
   const body = html`<h1>Synonyms</h1>
     <p>
-      Shoppers who search for one of these words find products with the others, too. Each line is a group of
-      its own, such as <code>sofa = couch, settee</code>. Plurals and typing mistakes need no line.
+      A search for one synonym also finds products that match the others. Enter one group per line, such as
+      <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.
     </p>
-    ${alert(message)}
-    ${isSaved ? html`<p class="notice" role="status">Saved. Searches know these words now.</p>` : ''}
+    ${alert(message)} ${isSaved ? html`<p class="notice" role="status">Synonyms saved.</p>` : ''}
     <form method="post" action="/admin/synonyms">
-      ${hidden({ revision: String(revision) })}
-      ${textarea('text', 'Words that mean the same', text, 'rows="12"')}
+      ${hidden({ revision: String(revision) })} ${textarea('text', 'Synonym groups', text, 'rows="12"')}
       <button>Save</button>
     </form>`
   return { title: 'Synonyms', body }
@@ -59,8 +57,8 @@ function synonymsView(text: string, revision: number, message: string | null, is
 /** Messages by error code, for errors that the user can resolve. */
 const errorMessages: { readonly [code: string]: string } = {
   'precondition-failed':
-    'Somebody else has changed the synonyms meanwhile. Yours are below and not saved yet: compare them with those of a new tab, and save again.',
-  conflict: 'Some servers run an earlier release. Upgrade them first.',
+    'Not saved. Someone else changed the synonyms while you were editing. Review their changes in a new tab, or save again to overwrite them.',
+  conflict: 'Some servers are running an older release. Upgrade them first.',
 }
 
 /** The admin page that edits the search synonyms. */

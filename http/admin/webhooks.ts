@@ -19,7 +19,7 @@ import { adminPage } from './login.ts'
 import { renderWithError, relativeTime } from './components.ts'
 import { unknownWebhook, webhookBody, webhookName } from '../api/admin/webhooks.ts'
 
-const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'The shop' } as const
+const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'Shop' } as const
 
 type Form = {
   readonly name?: string
@@ -33,7 +33,7 @@ type WebhookDetails = NonNullable<Awaited<ReturnType<AppContext['node']['webhook
 function eventLabel(type: EventType): string {
   const label = type.replace(/^\w+\./, '').replace('-', ' ')
   // Subscribing to the whole group does not deliver the reset link, because it is a credential.
-  return type === 'account.password-forgotten' ? `${label}, with a link for a new one` : label
+  return type === 'account.password-forgotten' ? `${label}, including the reset link` : label
 }
 
 const webhookHref = (name: string): string => `/admin/webhooks/${name}`
@@ -49,7 +49,7 @@ function eventsHtml(chosen: readonly string[]): Html {
       ([subject, title]) =>
         html`<fieldset>
           <legend>${title}</legend>
-          ${box(subject, 'all of these')}
+          ${box(subject, 'all events')}
           ${eventTypes
             .filter((type) => type.startsWith(`${subject}.`))
             .map((type) => box(type, eventLabel(type)))}
@@ -60,7 +60,7 @@ function eventsHtml(chosen: readonly string[]): Html {
 
 function fieldsHtml({ url, events }: Form): Html {
   return html`<label
-      >Address
+      >Endpoint URL
       <input
         type="url"
         name="url"
@@ -71,7 +71,7 @@ function fieldsHtml({ url, events }: Form): Html {
         autocomplete="off"
       />
     </label>
-    <p>Choose its events. <small>With nothing ticked, it gets all of them.</small></p>
+    <p>Events to send <small>Select none to receive all events.</small></p>
     ${eventsHtml(events)}`
 }
 
@@ -85,25 +85,25 @@ export function isFailing({ off, state }: WebhookView, nowMs: number): boolean {
   return since !== null && nowMs - Date.parse(since) > failingMaxMs
 }
 
-const healthyBadge = html`<span class="badge active">works</span>`
+const healthyBadge = html`<span class="badge active">healthy</span>`
 
 function stateHtml(shop: AppContext, { off, state }: Pick<WebhookView, 'off' | 'state'>): Html {
   if (off !== null)
-    return html`<span class="badge ${off.why === null ? '' : 'dead'}">off</span> since
+    return html`<span class="badge ${off.why === null ? '' : 'dead'}">disabled</span> since
       ${relativeTime(shop, off.at)}`
-  if (state === null) return html`<span class="badge">not known right now</span>`
+  if (state === null) return html`<span class="badge">unknown</span>`
   const { waiting, hasMore, oldestAt, failingSince } = state
   if (failingSince !== null)
-    return html`<span class="badge dead">fails</span> since ${relativeTime(shop, failingSince)},
+    return html`<span class="badge dead">failing</span> since ${relativeTime(shop, failingSince)},
       ${waitingText(state)}`
   return waiting === 0 && !hasMore
     ? healthyBadge
     : html`${healthyBadge}
-      ${waitingText(state)}${oldestAt === null ? '' : html`, the oldest from ${relativeTime(shop, oldestAt)}`}`
+      ${waitingText(state)}${oldestAt === null ? '' : html`, oldest: ${relativeTime(shop, oldestAt)}`}`
 }
 
 function waitingText({ waiting, hasMore }: WebhookState): string {
-  return `${waiting}${hasMore ? ' or more' : ''} ${waiting === 1 && !hasMore ? 'event waits' : 'events wait'}`
+  return `${waiting}${hasMore ? ' or more' : ''} ${waiting === 1 && !hasMore ? 'event pending' : 'events pending'}`
 }
 
 function listView(
@@ -119,10 +119,11 @@ function listView(
   ])
   const body = html`<h1>Webhooks</h1>
     <p>
-      The shop tells other programs what happens: payment, mail, shipping, bookkeeping, stock.
-      <a href="/docs">How they listen</a>
+      Webhooks send shop events to your integrations, such as payments, email, shipping, accounting and
+      inventory.
+      <a href="/docs">API reference</a>
     </p>
-    ${rows.length === 0 ? '' : table('list', ['Name', 'Address', 'State'], rows)}
+    ${rows.length === 0 ? '' : table('list', ['Name', 'URL', 'Status'], rows)}
     <details ${raw(rows.length === 0 || message !== null ? 'open' : '')}>
       <summary role="button" class="outline">New webhook</summary>
       ${alert(message)}
@@ -136,13 +137,13 @@ function listView(
             required
             maxlength="40"
             pattern="[a-z0-9][a-z0-9\\-]*"
-            placeholder="bookkeeping"
+            placeholder="accounting"
             autocomplete="off"
           />
-          <small>Small letters, digits and dashes.</small>
+          <small>Lowercase letters, numbers and hyphens.</small>
         </label>
         ${fieldsHtml(form)}
-        <button>Make the webhook</button>
+        <button>Create webhook</button>
       </form>
     </details>`
   return { title: 'Webhooks', body }
@@ -150,19 +151,19 @@ function listView(
 
 const notices: { readonly [done: string]: string } = {
   saved: 'Saved.',
-  tested: 'A test was sent. Its answer is the first one below.',
-  replayed: 'Everything since then is being sent again.',
+  tested: 'Test event sent. See the response below.',
+  replayed: 'Replaying events.',
 }
 
 function deliveriesHtml(shop: AppContext, name: string, deliveries: readonly Delivery[]): Html {
   const responseCell = ({ status, answer, durationMs }: Delivery): Html => {
     const isSuccess = status !== null && status >= 200 && status < 300
-    return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? 'no answer'}</span>
+    return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? 'no response'}</span>
       <small>after ${durationMs.toLocaleString('en')} ms</small>
       <span class="answer">${answer}</span>`
   }
   const eventCell = ({ event, type, subject }: Delivery): Html => {
-    if (event === null) return html`a test`
+    if (event === null) return html`test event`
     const isOrder = type.startsWith('order.')
     return html`${type}
       <small>${isOrder ? html`<a href="/admin/orders/${subject}">order</a>` : subject}</small>`
@@ -173,22 +174,24 @@ function deliveriesHtml(shop: AppContext, name: string, deliveries: readonly Del
     responseCell(delivery),
     delivery.event === null ? '' : replayForm(name, delivery.event - 1),
   ])
-  if (rows.length === 0) return html`<p class="nothing">Nothing was sent lately.</p>`
-  return table('list deliveries', ['When', 'Event', 'Answer', ''], rows)
+  if (rows.length === 0) return html`<p class="empty-state">No recent deliveries.</p>`
+  return table('list deliveries', ['Time', 'Event', 'Response', ''], rows)
 }
 
 /** Replays everything from an event onward: resending a single event would deliver an order's events out of order. */
 function replayForm(name: string, after: number): Html {
   return html`<form method="post" action="${webhookHref(name)}/replay">
-    ${hidden({ after: String(after) })}<button class="link">Again from here</button>
+    ${hidden({ after: String(after) })}<button class="link">Replay from here</button>
   </form>`
 }
 
 function givenUpHtml(shop: AppContext, name: string, { givenUp }: WebhookState): Html | '' {
   if (givenUp.length === 0) return ''
   return html`<section>
-    <h2>Given up</h2>
-    <p>The program refused these for three days, and accepted others.</p>
+    <h2>Failed events</h2>
+    <p>
+      The endpoint rejected these events for three days while accepting others, so they are no longer retried.
+    </p>
     <ul>
       ${givenUp.map(
         ({ event, at }) =>
@@ -200,7 +203,7 @@ function givenUpHtml(shop: AppContext, name: string, { givenUp }: WebhookState):
 
 function secretHtml(secret: string): Html {
   return html`<div class="notice done" role="status">
-    <p>This secret checks the signatures. Copy it now, because it is not shown again:</p>
+    <p>Use this signing secret to verify deliveries. Copy it now; it won’t be shown again:</p>
     <p><code class="secret">${secret}</code></p>
   </div>`
 }
@@ -212,35 +215,34 @@ function actionsHtml({ name, off, url, events }: WebhookDetails, typed?: Form): 
       <button class="secondary">${label}</button>
     </form>`
   return html`<div class="webhook-actions">
-      ${button('test', 'Send a test')}
-      ${off === null ? button('off', 'Switch off') : button('on', 'Switch on')}
-      ${button('secret', 'Make another secret')}
+      ${button('test', 'Send test event')} ${off === null ? button('off', 'Disable') : button('on', 'Enable')}
+      ${button('secret', 'Rotate secret')}
     </div>
     <details ${raw(typed === undefined ? '' : 'open')}>
-      <summary>Change</summary>
+      <summary>Edit</summary>
       <form method="post" action="${webhookHref(name)}">
         ${fieldsHtml(typed ?? { url, events })}
         <button>Save</button>
       </form>
     </details>
     <details>
-      <summary>Send everything again</summary>
+      <summary>Replay events</summary>
       <form method="post" action="${webhookHref(name)}/replay">
         <label
-          >After the event
+          >Start after event
           <input name="after" value="oldest" required pattern="\\d+|oldest|latest" maxlength="15" />
           <small>
-            The number of an event, “oldest” for all that the shop still has, or “latest” to skip what waits.
-            Programs know events that they had already by their numbers.
+            An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can
+            detect duplicates by event ID.
           </small>
         </label>
-        <button>Send again</button>
+        <button>Replay</button>
       </form>
     </details>
     <details>
       <summary>Delete</summary>
       <form method="post" action="${webhookHref(name)}/delete">
-        <p>The program hears nothing more. Its secret is gone for good.</p>
+        <p>No more events will be sent, and the signing secret will be permanently deleted.</p>
         <button>Delete ${name}</button>
       </form>
     </details>`
@@ -248,15 +250,17 @@ function actionsHtml({ name, off, url, events }: WebhookDetails, typed?: Form): 
 
 function detailView(shop: AppContext, found: WebhookDetails, top: Html | '' = '', typed?: Form): View {
   const { name, url, off, state, deliveries } = found
-  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="/admin/webhooks">Webhooks</a></nav>
+  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
+      <a href="/admin/webhooks">Webhooks</a>
+    </nav>
     <header class="page-head">
       <h1>${name} <small class="receiver">${url}</small></h1>
     </header>
     ${top}
     <p>${stateHtml(shop, found)}</p>
-    ${off === null ? '' : html`<p>${off.why ?? 'An operator switched it off.'} When it is on again, it goes on where it was.</p>`}
+    ${off === null ? '' : html`<p>${off.why ?? 'Disabled by an operator.'} Delivery resumes where it stopped when you enable it.</p>`}
     ${actionsHtml(found, typed)} ${state === null ? '' : givenUpHtml(shop, name, state)}
-    <h2>Last deliveries</h2>
+    <h2>Recent deliveries</h2>
     ${deliveriesHtml(shop, name, deliveries)}`
   return { title: name, body }
 }
@@ -278,7 +282,8 @@ async function create({ shop, context }: AdminVisit): Promise<View> {
   const form = parseForm(await readForm(context))
   const { name = '' } = form
   try {
-    if (!webhookNamePattern.test(name)) throw invalidRequest('The name needs small letters, digits or dashes')
+    if (!webhookNamePattern.test(name))
+      throw invalidRequest('The name can contain only lowercase letters, numbers and hyphens')
     const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
     const secret = await webhooks.save(name, { url, events, isOn: true }, check(keyField, form.key, 'key'))
     const found = await webhooks.find(name)
@@ -347,7 +352,7 @@ export const webhookPages: readonly Page[] = [
           return detailView(shop, await requireWebhook(visit), secretHtml(secret))
         }
         case 'replay':
-          if (!feedCursorSchema.safeParse(after).success) throw invalidRequest('That is no event')
+          if (!feedCursorSchema.safeParse(after).success) throw invalidRequest('Enter a valid event ID')
           await webhooks.replay(name, parseFeedCursor(after))
           return done('replayed')
         case 'delete':

@@ -1,13 +1,13 @@
 /** Progressive enhancement for the admin pages: row selection, keyboard shortcuts and a rich-text editor. */
 
-for (const list of document.querySelectorAll('form.picking')) {
+for (const list of document.querySelectorAll('form.selectable')) {
   const all = list.querySelector('.pick-all')
   const boxes = [...list.querySelectorAll('tbody input[type=checkbox]')]
   const count = list.querySelector('.count')
   let last = null
   const updateSelection = () => {
     const ticked = boxes.filter(({ checked }) => checked).length
-    if (count !== null) count.textContent = ticked === 0 ? '' : `${ticked} ticked`
+    if (count !== null) count.textContent = ticked === 0 ? '' : `${ticked} selected`
     if (all === null) return
     all.checked = ticked > 0 && ticked === boxes.length
     all.indeterminate = ticked > 0 && ticked < boxes.length
@@ -37,7 +37,7 @@ addEventListener('keydown', (event) => {
   const isTyping = event.target.matches?.('input, textarea, select, [contenteditable]') === true
   if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey || event.altKey) return
   event.preventDefault()
-  document.querySelector('.office-bar [type=search]')?.focus()
+  document.querySelector('.admin-bar [type=search]')?.focus()
 })
 
 for (const button of document.querySelectorAll('button.print')) {
@@ -78,9 +78,9 @@ const tools = [
   ['I', 'Italic', 'italic'],
   ['H', 'Heading', 'formatBlock', 'h3'],
   ['¶', 'Paragraph', 'formatBlock', 'p'],
-  ['•', 'List', 'insertUnorderedList'],
-  ['1.', 'List with numbers: 1., 2., 3.', 'insertOrderedList'],
-  ['⌫', 'Without format', 'removeFormat'],
+  ['•', 'Bulleted list', 'insertUnorderedList'],
+  ['1.', 'Numbered list', 'insertOrderedList'],
+  ['⌫', 'Clear formatting', 'removeFormat'],
 ]
 
 function toolButton(text, title, run) {
@@ -127,7 +127,7 @@ function attachEditor(area) {
   const bar = document.createElement('div')
   bar.className = 'tools'
   bar.setAttribute('role', 'toolbar')
-  bar.setAttribute('aria-label', 'Format')
+  bar.setAttribute('aria-label', 'Formatting')
   const show = (isRich) => {
     field.hidden = isRich
     name.hidden = !isRich

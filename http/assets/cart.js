@@ -47,7 +47,7 @@
     else if (part === null) location.href = response.url
     else added.replaceChildren(part)
     showNumber()
-    return part?.querySelector('.wrong') === null
+    return part?.querySelector('.error') === null
   }
 
   /** Additions run sequentially, because the first one may create the guest session. */

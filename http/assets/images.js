@@ -1,5 +1,5 @@
 /** Progressive enhancement for images in the product form: drag-and-drop upload, and reordering by mouse or keyboard. */
-const section = document.querySelector('.pictures')
+const section = document.querySelector('.images')
 const list = section.querySelector('ol')
 const uploads = section.querySelector('.uploads')
 const chooser = section.querySelector('input[type=file]')
@@ -17,7 +17,7 @@ section.classList.add('live')
 section.querySelector('.upload').remove()
 
 function announce(text) {
-  section.querySelector('.told').textContent = text
+  section.querySelector('.upload-status').textContent = text
 }
 
 function send(file, index, progress) {
@@ -36,12 +36,13 @@ function send(file, index, progress) {
 }
 
 function describeFailure({ status, responseText, responseURL }) {
-  if (status === 0) return 'The shop can’t be reached.'
-  if (responseURL.includes('/admin/login')) return 'Log on again in another window, then add it again.'
+  if (status === 0) return 'Could not connect to the server.'
+  if (responseURL.includes('/admin/login'))
+    return 'Your session has expired. Log in again in another tab, then retry the upload.'
   try {
     return `${JSON.parse(responseText).detail}.`
   } catch {
-    return 'This did not work.'
+    return 'Upload failed.'
   }
 }
 
@@ -60,7 +61,7 @@ async function upload(file) {
     request = await send(file, index, progress)
   }
   if (request.status !== 201) {
-    row.className = 'wrong'
+    row.className = 'error'
     row.replaceChildren(`${file.name}: ${describeFailure(request)}`)
     return
   }
@@ -85,7 +86,7 @@ async function work() {
   running -= 1
   if (running > 0 || arrived === 0) return
   announce(
-    `${arrived === 1 ? 'One picture is' : `${arrived} pictures are`} here. Save the product to show ${arrived === 1 ? 'it' : 'them'} in the shop.`,
+    `${arrived} ${arrived === 1 ? 'image' : 'images'} uploaded. Save the product to apply your changes.`,
   )
   arrived = 0
 }
@@ -120,7 +121,7 @@ addEventListener('drop', (event) => {
 section.closest('form').addEventListener('submit', (event) => {
   if (running === 0) return
   event.preventDefault()
-  announce('Pictures are still arriving. Save in a moment.')
+  announce('Images are still uploading. Save when they have finished.')
 })
 
 /** Updates each row's position field to match the visible order. */
@@ -141,7 +142,7 @@ list.addEventListener('click', ({ target }) => {
   else other.before(row)
   renumber()
   button.focus()
-  announce(`This is picture ${[...list.children].indexOf(row) + 1} of ${list.children.length} now.`)
+  announce(`Moved to position ${[...list.children].indexOf(row) + 1} of ${list.children.length}.`)
 })
 
 let dragged = null

@@ -7,8 +7,8 @@ import { check, invalidRequest } from '../common/input.ts'
 import { validateMessage } from '../i18n/check.ts'
 
 const text = (lengthMax: number): z.ZodString =>
-  z.string().trim().max(lengthMax).refine(isCleanText, 'not a text') as z.ZodString
-const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'a colour such as #1f6f6b')
+  z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters') as z.ZodString
+const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'expected a color such as #1f6f6b')
 
 function isLocale(name: string): boolean {
   try {
@@ -34,7 +34,7 @@ function defineBrand(object: typeof z.object) {
     name: text(60).min(1),
     description: text(300).openapi({ description: 'One or two sentences for search engines' }),
     locale: text(35)
-      .refine(isLocale, 'a language such as en, en-GB or de-AT')
+      .refine(isLocale, 'expected a locale such as en, en-GB or de-AT')
       .openapi({ description: 'Language of the texts, and how money and dates are written: `de-AT`' }),
     accent: hexColor.openapi({
       description: 'Of buttons and links. Shades that can be read are made from it',
@@ -49,7 +49,7 @@ function defineBrand(object: typeof z.object) {
             label: text(60).min(1),
             href: text(500).regex(
               /^(https?:\/\/|mailto:|tel:|\/(?!\/))\S*$/,
-              'an address such as /about, https://… or mailto:…',
+              'expected a URL such as /about, https://… or mailto:…',
             ),
           }),
         )

@@ -13,10 +13,14 @@ export const contentLengthMax = 18_000
 const contentPageSchema = z.strictObject({
   name: z
     .string()
-    .regex(/^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u, 'letters, digits and dashes')
+    .regex(/^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u, 'expected letters, digits and hyphens')
     .openapi({ description: 'In its address: `/pages/imprint`', example: 'imprint' }),
-  title: z.string().trim().min(1).max(titleLengthMax).refine(isCleanText, 'not a text'),
-  text: z.string().max(contentLengthMax).refine(isCleanText, 'not a text').openapi({ description: 'HTML' }),
+  title: z.string().trim().min(1).max(titleLengthMax).refine(isCleanText, 'contains invalid characters'),
+  text: z
+    .string()
+    .max(contentLengthMax)
+    .refine(isCleanText, 'contains invalid characters')
+    .openapi({ description: 'HTML' }),
 })
 /** A merchant-written page. `name` is its URL slug and `text` is HTML. */
 export type ContentPage = z.output<typeof contentPageSchema>
@@ -27,7 +31,7 @@ export const contentPagesSchema = z
   .max(contentPagesMax)
   .refine(
     (pages) => new Set(pages.map(({ name }) => name)).size === pages.length,
-    'two pages have the same address',
+    'two pages have the same URL',
   )
 
 /** Stored names are not checked again: a node whose runtime has an older Unicode version would reject all pages for one letter. */

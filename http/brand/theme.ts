@@ -33,7 +33,7 @@ export function readTheme(directory: string): Brand {
   if (logo === undefined) return checkBrand({ texts, ...theme })
   const bytes = read(logo)
   if (bytes.length > logoSizeBytesMax)
-    throw new SoukError('invalid-request', `${logo} has more than ${logoSizeBytesMax / 1024} kB`)
+    throw new SoukError('invalid-request', `${logo} is larger than ${logoSizeBytesMax / 1024} kB`)
   return checkBrand({ texts, ...theme, logo: { type: logos[logo], base64: bytes.toString('base64') } })
 }
 
@@ -76,10 +76,10 @@ export class ThemePublisher {
       if (isDeepStrictEqual(value, theme)) return
       try {
         await this.#settings.write(themeSetting, theme, revision)
-        this.#logger.info({}, 'all nodes have the theme of --theme')
+        this.#logger.info({}, 'published the theme to all nodes')
       } catch (error) {
         if (!isSoukError(error)) throw error
-        this.#logger.debug({ reason: error.message }, 'the theme could not be set yet')
+        this.#logger.debug({ reason: error.message }, 'could not publish the theme; retrying')
         await sleep(pauseMs, null, { ref: false })
       }
     }

@@ -79,7 +79,7 @@ function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
   const width = Math.max(1, (worst?.points.length ?? 1) - 1)
   const isBad = now !== null && now >= badFrom
   const at =
-    worst?.node === null || worst === undefined || now === null || now === 0 ? '' : ` at ${worst.node}`
+    worst?.node === null || worst === undefined || now === null || now === 0 ? '' : ` on ${worst.node}`
   return html`<figure class="chart ${isBad ? 'bad' : ''}">
     <figcaption>
       ${title} <strong>${now === null ? '–' : formatNumber(now)}<small>${unit}</small></strong>
@@ -88,7 +88,7 @@ function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
       viewBox="0 0 ${width} ${height}"
       preserveAspectRatio="none"
       role="img"
-      aria-label="${title}, the last hour"
+      aria-label="${title}, last hour"
     >
       ${ranked.map(
         (line) =>
@@ -97,7 +97,7 @@ function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
           </path>`,
       )}
     </svg>
-    <small class="scale"><span>up to ${formatNumber(top)}</span><span>${at}</span></small>
+    <small class="scale"><span>max ${formatNumber(top)}</span><span>${at}</span></small>
   </figure>`
 }
 
@@ -113,15 +113,15 @@ export function chartsHtml({ intervalMs, orders, members }: StatsSeries): Html {
   const charts: Chart[] = [
     {
       title: 'Orders',
-      unit: ' a minute',
+      unit: ' per minute',
       lines: [{ node: null, series: perMinute(orders, intervalMs) }],
       topMin: 5,
       badFrom: never,
     },
-    { title: 'Failed requests', unit: ' a minute', lines: failures, topMin: 5, badFrom: 1 },
-    { title: 'Answer time of 95 %', unit: ' ms', lines: toLines('slowMs'), topMin: 50, badFrom: 1_000 },
-    { title: 'Load', unit: ' %', lines: toLines('loadPercent'), topMin: 100, badFrom: 90 },
-    { title: 'Disk', unit: ' % full', lines: toLines('diskPercent'), topMin: 100, badFrom: 90 },
+    { title: 'Failed requests', unit: ' per minute', lines: failures, topMin: 5, badFrom: 1 },
+    { title: 'p95 latency', unit: ' ms', lines: toLines('slowMs'), topMin: 50, badFrom: 1_000 },
+    { title: 'Load', unit: '%', lines: toLines('loadPercent'), topMin: 100, badFrom: 90 },
+    { title: 'Disk usage', unit: '%', lines: toLines('diskPercent'), topMin: 100, badFrom: 90 },
   ]
   return html`<div class="charts">${charts.map(chartHtml)}</div>`
 }

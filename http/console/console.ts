@@ -41,9 +41,9 @@ function computeDowntimeMs(
 }
 
 function stateText(snapshot: ConsoleState, member: MemberStatus): string {
-  if (member.alive) return member.draining ? 'drains' : 'is well'
+  if (member.alive) return member.draining ? 'draining' : 'healthy'
   const away = computeDowntimeMs(snapshot, member)
-  const state = member.troubles.find(({ kind }) => downKinds.has(kind))?.kind ?? 'not heard yet'
+  const state = member.troubles.find(({ kind }) => downKinds.has(kind))?.kind ?? 'no heartbeat yet'
   return away === null ? state : `${state} for ${formatDuration(away)}`
 }
 
@@ -55,8 +55,8 @@ function statusIconHtml({ alive, node, loadPercent, troubles }: MemberStatus): H
       ? 'M16 24.5l6 6 11-12'
       : 'M24 14v13M24 33v.5'
     : 'M17 17l14 14M31 17l-14 14'
-  return html`<svg class="face" viewBox="0 0 48 48" role="img" aria-label="Load of ${node}: ${load} %">
-    <circle class="rim" cx="24" cy="24" r="21" />
+  return html`<svg class="status-icon" viewBox="0 0 48 48" role="img" aria-label="Load of ${node}: ${load}%">
+    <circle class="ring" cx="24" cy="24" r="21" />
     <circle
       class="load"
       cx="24"
@@ -66,18 +66,18 @@ function statusIconHtml({ alive, node, loadPercent, troubles }: MemberStatus): H
       stroke-dasharray="${load} 100"
       transform="rotate(-90 24 24)"
     />
-    <circle class="skin" cx="24" cy="24" r="16" />
+    <circle class="disc" cx="24" cy="24" r="16" />
     <path d="${mark}" />
   </svg>`
 }
 
 function renderRoles(member: MemberStatus): Html[] {
   const roles: [boolean, string, string][] = [
-    [member.primary, 'primary', 'It writes the orders'],
-    [member.voter, 'voter', 'It keeps the orders'],
-    [!member.voter && member.eligible, 'eligible', 'It may become a voter'],
-    [member.draining, 'draining', 'It gives its shoppers to others'],
-    [member.replaceable, 'replaceable', 'A new node may take its name and its place'],
+    [member.primary, 'primary', 'Leads the Raft log'],
+    [member.voter, 'voter', 'Stores the log and votes in elections'],
+    [!member.voter && member.eligible, 'eligible', 'Can be promoted to voter'],
+    [member.draining, 'draining', 'Is moving its shoppers to other nodes'],
+    [member.replaceable, 'replaceable', 'A new node can replace this one under the same name'],
   ]
   return roles
     .filter(([is]) => is)
@@ -89,19 +89,20 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
   const wrong = member.troubles.map(
     ({ kind, sentence, remedy }) =>
       // The card's header already says that the member is down.
-      html`<p class="wrong">
+      html`<p class="error">
         ${downKinds.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
       </p>`,
   )
   if (!member.alive) return wrong
   const { undeliveredCarts, oldestUndeliveredMs, capacity, capacityInUse, catalogVersion } = member
-  const carts = undeliveredCarts === 1 ? 'A cart waits' : `${undeliveredCarts} carts wait`
+  const carts =
+    undeliveredCarts === 1 ? '1 cart has been waiting' : `${undeliveredCarts} carts have been waiting`
   const notes = [
     oldestUndeliveredMs > backlogNoticeMs &&
-      `${carts} for a copy on another node, for ${formatDuration(oldestUndeliveredMs)}. They travel as soon as all nodes are back.`,
-    capacityInUse < capacity && `Gets fewer shoppers for a while: ${capacityInUse} of ${capacity}.`,
+      `${carts} ${formatDuration(oldestUndeliveredMs)} to be replicated. Replication resumes when all nodes are back.`,
+    capacityInUse < capacity && `Weight temporarily reduced to ${capacityInUse} of ${capacity}.`,
     catalogVersion < view.catalog.version &&
-      `Has catalog version ${catalogVersion} of ${view.catalog.version}.`,
+      `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
   ]
   return [
     ...wrong,
@@ -122,8 +123,8 @@ function renderActions({
     [alive && voter && !primary && !draining, 'primary', 'Make primary'],
     [alive && !draining, 'drain', 'Drain'],
     // A member that drains because of a health problem resumes automatically, so it gets no button.
-    [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Take shoppers'],
-    [!alive && !replaceable, 'succeed', 'Disk is lost'],
+    [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Undrain'],
+    [!alive && !replaceable, 'succeed', 'Replace'],
     [true, 'remove', 'Remove'],
   ]
   return actions
@@ -137,7 +138,7 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus): Html {
   const isWrong = troubles.length > 0
   return html`<article
     id="member-${node}"
-    class="member ${alive ? '' : 'away'} ${isWrong ? 'troubled' : ''}"
+    class="member ${alive ? '' : 'down'} ${isWrong ? 'troubled' : ''}"
     data-member="${node}"
     data-url="${url}"
   >
@@ -151,7 +152,7 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus): Html {
     </header>
     ${renderNotes(snapshot, member)}
     <p class="counts">
-      ${alive ? html`${count(users, 'shopper')} · ${count(carts, 'cart')} · load ${Math.round(member.loadPercent)} %` : ''}
+      ${alive ? html`${count(users, 'shopper')} · ${count(carts, 'cart')} · load ${Math.round(member.loadPercent)}%` : ''}
     </p>
     <nav aria-label="Actions for ${node}">${renderActions(member)}</nav>
   </article>`
@@ -169,12 +170,12 @@ function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
 function detailsHtml(view: ClusterView): Html {
   const { primary, catalog, orders } = view
   return descriptionList({
-    Primary: primary?.node ?? 'none right now',
+    Primary: primary?.node ?? 'none',
     Orders: orders === null ? 'not a voter' : orders.count.toLocaleString('en'),
     Catalog: `version ${catalog.version}`,
     'Log applied': `${view.appliedIndex} of ${view.commitIndex}`,
     Term: view.term,
-    'All copies made': view.settled ? 'yes' : 'not yet',
+    'Fully replicated': view.settled ? 'yes' : 'not yet',
   })
 }
 
@@ -192,11 +193,11 @@ export function consoleView({ node, now }: AppContext): View {
     hx-swap="outerMorph"
   >
     ${healthHtml(view)}
-    <h2>Nodes <small>${aliveCount} of ${view.members.length} alive, as ${view.node} sees it</small></h2>
+    <h2>Nodes <small>${aliveCount} of ${view.members.length} up, as seen by ${view.node}</small></h2>
     <div class="nodes">${view.members.map((member) => memberCard(snapshot, member))}</div>
-    <h2>The last hour</h2>
+    <h2>Last hour</h2>
     ${chartsHtml(node.history.read())}
-    <h2>Events <small>times in UTC, as in the logs</small></h2>
+    <h2>Events <small>times in UTC</small></h2>
     <div role="log" aria-label="Events, newest first">
       <ol id="events" class="events">
         ${events

@@ -53,7 +53,7 @@ function describeSecurity({ security = [] }: Operation): string {
   const ways = security.flatMap((entry) => Object.entries(entry))
   const others = ways.filter(([, roles]) => roles.length === 0).map(([name]) => name)
   const roles = ways.flatMap(([, allowed]) => allowed)
-  return [...others, ...(roles.length === 0 ? [] : [`a key with the role ${roles.join(' or ')}`])].join(
+  return [...others, ...(roles.length === 0 ? [] : [`an API key with the role ${roles.join(' or ')}`])].join(
     ' or ',
   )
 }
@@ -65,7 +65,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
       <span class="method ${method}">${method.toUpperCase()}</span>
       <code>${path}</code> ${operation.summary ?? ''}
     </summary>
-    ${needs === '' ? '' : html`<p>Needs: ${needs}</p>`}
+    ${needs === '' ? '' : html`<p>Requires: ${needs}</p>`}
     ${(operation.parameters ?? []).map(
       (parameter) =>
         html`<p>
@@ -94,7 +94,7 @@ export function docsView(shop: AppContext): View {
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   )
   const groups = Map.groupBy(operations, ({ operation }) => operation.tags?.[0] ?? 'other')
-  const body = html`<h1>HTTP interface</h1>
+  const body = html`<h1>API reference</h1>
     <p>${codeHtml(document.info?.description ?? '')}</p>
     <p>
       <a href="/openapi.json">OpenAPI 3.1 document</a> · <a href="/problems">problems</a> · version
@@ -113,5 +113,5 @@ export function docsView(shop: AppContext): View {
           <pre><code>${JSON.stringify(schema, null, 2)}</code></pre>
         </details>`,
     )}`
-  return { title: 'HTTP interface', body }
+  return { title: 'API reference', body }
 }

@@ -15,12 +15,12 @@ type Part = {
 
 const [plain, literal, hash] = [1, 0, 7]
 const reasons: { readonly [code: string]: string } = {
-  EXPECT_ARGUMENT_CLOSING_BRACE: 'a “{” has no “}”',
+  EXPECT_ARGUMENT_CLOSING_BRACE: 'a “{” is not closed',
   UNCLOSED_QUOTE_IN_ARGUMENT_STYLE: 'a quote is not closed',
-  EMPTY_ARGUMENT: 'there is nothing between “{” and “}”',
-  MISSING_OTHER_CLAUSE: 'a plural or a choice needs the case “other {…}”',
-  MALFORMED_ARGUMENT: 'the name between “{” and “}” can’t be read',
-  UNMATCHED_CLOSING_TAG: 'a tag is closed that was not opened',
+  EMPTY_ARGUMENT: 'a placeholder is empty',
+  MISSING_OTHER_CLAUSE: 'a plural or select needs the case “other {…}”',
+  MALFORMED_ARGUMENT: 'a placeholder name is invalid',
+  UNMATCHED_CLOSING_TAG: 'a closing tag has no opening tag',
 }
 
 /** Lists each placeholder that a message uses, as `name:type` with the type number of the ICU AST. */
@@ -41,13 +41,13 @@ function parseMessage(text: string): readonly Part[] {
 
 /** Returns why `text` cannot override the message `name`, as a sentence without a period, or null if it can. */
 export function validateMessage(name: string, text: string): string | null {
-  if (!isMessageKey(name)) return 'there is no text of this name'
+  if (!isMessageKey(name)) return 'unknown message key'
   let uses: string[]
   try {
     uses = listPlaceholders(parseMessage(text))
   } catch (error) {
     const code = error instanceof Error ? error.message : ''
-    return reasons[code] ?? `it is no ICU message (${code})`
+    return reasons[code] ?? `invalid ICU message (${code})`
   }
   const known = new Set(listPlaceholders(parseMessage(en[name])))
   const values = [...new Set([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))]
@@ -56,6 +56,8 @@ export function validateMessage(name: string, text: string): string | null {
   const value = unknown.slice(0, unknown.lastIndexOf(':'))
   if (values.includes(value)) return `{${value}} can’t be used in this way here`
   const choice =
-    values.length === 0 ? 'this text has none' : `this text has ${values.map((one) => `{${one}}`).join(', ')}`
-  return `there is no {${value}} here: ${choice}`
+    values.length === 0
+      ? 'this message takes none'
+      : `this message takes ${values.map((one) => `{${one}}`).join(', ')}`
+  return `unknown placeholder {${value}}: ${choice}`
 }

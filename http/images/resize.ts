@@ -26,17 +26,22 @@ async function getSharp(): Promise<Sharp> {
   try {
     return await (loading ??= loadSharp())
   } catch (cause) {
-    throw new SoukError('overloaded', 'this server can’t read pictures; another one may', {}, { cause })
+    throw new SoukError(
+      'overloaded',
+      'image processing is unavailable on this node; try another',
+      {},
+      { cause },
+    )
   }
 }
 
 function toDecodeError(cause: unknown): SoukError {
   const isTooLarge = cause instanceof Error && /pixel limit/.test(cause.message)
   return isTooLarge
-    ? new SoukError('too-large', `a picture may have at most ${imagePixelsMax / 1_000_000} megapixels`)
+    ? new SoukError('too-large', `an image can have at most ${imagePixelsMax / 1_000_000} megapixels`)
     : new SoukError(
         'invalid-request',
-        'this is no picture, or a damaged one: JPEG, PNG, WebP, AVIF or GIF',
+        'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF',
         {},
         { cause },
       )

@@ -30,7 +30,7 @@ function parseWidth(file: string): number | null {
 }
 
 function imageNotFound(): SoukError {
-  return new SoukError('not-found', 'there is no such picture')
+  return new SoukError('not-found', 'there is no such image')
 }
 
 /** Registers the routes that serve uploaded images and bundled SVG files. */

@@ -31,7 +31,7 @@ export class ImageUploader {
    */
   async add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {
     if (this.#count >= uploadsMax)
-      throw new SoukError('overloaded', 'too many pictures arrive at once', {}, { retryAfterSeconds: 2 })
+      throw new SoukError('overloaded', 'too many concurrent uploads', {}, { retryAfterSeconds: 2 })
     this.#count += 1
     try {
       const bytes = await read()

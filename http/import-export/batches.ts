@@ -153,7 +153,7 @@ function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
       } catch (error) {
         if (isFirst || !isSoukError(error)) throw error
         if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
-          const message = `a part was changed, then it failed: ${error.message}; repeat the request with its Idempotency-Key`
+          const message = `some changes were applied before an error occurred: ${error.message}; retry with the same Idempotency-Key`
           throw new SoukError('outcome-unknown', message, {}, { cause: error })
         }
         await setTimeout(importRetryPauseMs)

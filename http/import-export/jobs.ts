@@ -71,7 +71,7 @@ export class ImportJobs {
    */
   async importPreviewed(preview: string, by: string): Promise<string> {
     const id = await this.#clusterImports.importPreviewed(preview, by)
-    if (id === null) throw new SoukError('not-found', 'the file is no longer here')
+    if (id === null) throw new SoukError('not-found', 'the previewed file has expired')
     return id
   }
 
@@ -99,7 +99,7 @@ export class ImportJobs {
   async get(id: string): Promise<ImportJob> {
     const [job] = await this.#find(id)
     if (job !== undefined) return job
-    throw new SoukError('not-found', 'no server knows this import')
+    throw new SoukError('not-found', 'there is no such import')
   }
 
   async newestFirst(): Promise<ImportJob[]> {
@@ -145,7 +145,8 @@ export class ImportJobs {
    * @throws `overloaded` if too many imports are running
    */
   async start(receive: () => Promise<ImportTask>): Promise<Started> {
-    if (this.#running >= concurrentImportsMax) throw new SoukError('overloaded', 'other imports are running')
+    if (this.#running >= concurrentImportsMax)
+      throw new SoukError('overloaded', 'too many imports are running')
     this.#running += 1
     try {
       const { run, drop, previewFile: kept, ...about } = await receive()

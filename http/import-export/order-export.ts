@@ -100,7 +100,7 @@ export async function exportOrders(
       page = await shop.node.orders.list({ ...filter, cursor: page.next })
       // The headers are already sent and cannot mark the file as stale, so abort the download.
       if (page.stale && !first.stale)
-        throw new SoukError('no-primary', 'the majority of the voters was lost during the export')
+        throw new SoukError('no-primary', 'the quorum was lost during the export')
     }
   }
   return shop.responses.file(context, 'orders', format, texts(), staleHeaders(first))

@@ -68,7 +68,7 @@ async function* readJsonLines(
     else if (seen.has(change.handle)) reject({ line, reason: 'the handle occurs twice in the file' })
     else {
       if (seen.size >= importProductsMax)
-        throw new SoukError('too-large', `an import has at most ${importProductsMax} products`)
+        throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
       seen.add(change.handle)
       yield { line, change }
     }

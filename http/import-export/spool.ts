@@ -9,7 +9,7 @@ const chunkSizeBytes = 128 * 1024
 
 function mapDiskFull(error: unknown): unknown {
   if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') return error
-  return new SoukError('disk-full', 'this server’s disk has no room for the file', {}, { cause: error })
+  return new SoukError('disk-full', 'not enough disk space for the file', {}, { cause: error })
 }
 
 /** An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot leak it. */

@@ -25,7 +25,7 @@ export function requirePage(request: PageRequest): ContentPage {
 }
 
 function contentPageView(page: ContentPage): View {
-  const body = html`<section class="own-page">
+  const body = html`<section class="content-page">
     <h1>${page.title}</h1>
     ${safeDescription(page.text)}
   </section>`

@@ -9,18 +9,18 @@ import { noIndex } from './seo.ts'
 type MenuItem = readonly [href: string, label: string, current: RegExp, permission?: Permission]
 
 const shopMenu: readonly MenuItem[] = [
-  ['/admin', 'Today', /^\/admin$/, 'orders:read'],
+  ['/admin', 'Dashboard', /^\/admin$/, 'orders:read'],
   ['/admin/orders', 'Orders', /^\/admin\/orders/, 'orders:read'],
   ['/admin/products', 'Products', /^\/admin\/(products|new|bulk)/, 'catalog:read'],
   ['/admin/import', 'Import', /^\/admin\/import/, 'catalog:read'],
-  ['/admin/history', 'Changes', /^\/admin\/history/, 'catalog:read'],
-  ['/admin/shop', 'Your shop', /^\/admin\/(shop|synonyms|pages)/, 'catalog:read'],
+  ['/admin/history', 'History', /^\/admin\/history/, 'catalog:read'],
+  ['/admin/shop', 'Settings', /^\/admin\/(shop|synonyms|pages)/, 'catalog:read'],
 ]
 const systemMenu: readonly MenuItem[] = [
-  ['/admin/erasures', 'Erasure', /^\/admin\/erasures/, 'system'],
-  ['/admin/keys', 'Keys', /^\/admin\/keys/, 'system'],
+  ['/admin/erasures', 'Data erasure', /^\/admin\/erasures/, 'system'],
+  ['/admin/keys', 'API keys', /^\/admin\/keys/, 'system'],
   ['/admin/webhooks', 'Webhooks', /^\/admin\/webhooks/, 'system'],
-  ['/cluster', 'Servers', /^\/(admin\/)?cluster/],
+  ['/cluster', 'Cluster', /^\/(admin\/)?cluster/],
   ['/docs', 'API', /^\/(docs|problems)/],
 ]
 
@@ -60,8 +60,8 @@ export function adminLayout(
   // Hide the buttons from a role that cannot write on this page.
   const isReader =
     staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
-  const header = html`<header class="office-bar ${isReader ? 'reads' : ''}">
-    <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />Back office</a>
+  const header = html`<header class="admin-bar ${isReader ? 'read-only' : ''}">
+    <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />Admin</a>
     <form role="search" action="/admin/search" method="get">
       <input
         type="search"
@@ -73,12 +73,12 @@ export function adminLayout(
         aria-keyshortcuts="/"
       />
     </form>
-    ${isReader ? html`<small>Your key may look at this page, and change nothing.</small>` : ''}
-    <nav aria-label="Back office">
+    ${isReader ? html`<small>You have read-only access to this page.</small>` : ''}
+    <nav aria-label="Admin">
       ${links(shopMenu.filter(isOpen), path)}
       <span class="rest"></span>
       ${links(systemMenu.filter(isOpen), path)} <a href="/">View shop</a>
-      <form method="post" action="/admin/logout"><button class="link">Log off</button></form>
+      <form method="post" action="/admin/logout"><button class="link">Log out</button></form>
     </nav>
   </header>`
   const footer = html`<footer class="bottom">
@@ -87,10 +87,10 @@ export function adminLayout(
     </div>
   </footer>`
   return {
-    name: 'Back office',
+    name: 'Admin',
     icon: assets.url('souk.svg'),
     language: 'en',
-    skip: 'Skip to the content',
+    skip: 'Skip to content',
     head: () => noIndex,
     header,
     footer,

@@ -75,7 +75,12 @@ export function descriptionList(values: { readonly [name: string]: Content }): H
 }
 
 /** Renders the link to the next page of a list, or nothing on the last page. */
-export function nextPageLink(path: string, filter: Values, next: string | null, label = 'More'): Html | '' {
+export function nextPageLink(
+  path: string,
+  filter: Values,
+  next: string | null,
+  label = 'Next page',
+): Html | '' {
   if (next === null) return ''
   return html`<a role="button" class="next" href="${path}${toQueryString({ ...filter, cursor: next })}"
     >${label}</a

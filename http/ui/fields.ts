@@ -53,7 +53,7 @@ export function field({ typed, errors = {}, optional }: FormState, spec: Field):
   return html`<div class="field field-${name}">
     <label for="${name}">${label}${isOptional ? html` <small>${optional}</small>` : ''}</label>
     ${control(spec, typed[name] ?? '', attributes)}
-    ${error === undefined ? '' : html`<small id="${name}-error" class="wrong">${error}</small>`}
+    ${error === undefined ? '' : html`<small id="${name}-error" class="error">${error}</small>`}
     ${hint ? html`<small id="${name}-hint">${hint}</small>` : ''}
   </div>`
 }

@@ -186,7 +186,7 @@ export async function readMultipart(context: Context, sizeBytesMax: number): Pro
   const bytes = await readBytes(context, sizeBytesMax)
   const headers = { 'content-type': context.req.header('content-type') ?? '' }
   return await new Response(new Uint8Array(bytes), { headers }).formData().catch((cause: unknown) => {
-    throw new SoukError('invalid-request', 'the form can’t be read', {}, { cause })
+    throw new SoukError('invalid-request', 'the form could not be parsed', {}, { cause })
   })
 }
 
@@ -202,6 +202,6 @@ export async function readForm(
   requireType(context, ['application/x-www-form-urlencoded'])
   const text = decodeText(await readBytes(context, sizeBytesMax), 'the form')
   const fields = Object.fromEntries(new URLSearchParams(text.replace(/%0D%0A/gi, '%0A')))
-  if (!Object.values(fields).every(isCleanText)) throw invalidRequest('the form is not a text')
+  if (!Object.values(fields).every(isCleanText)) throw invalidRequest('the form contains invalid characters')
   return fields
 }

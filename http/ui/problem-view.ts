@@ -51,8 +51,8 @@ export function staffProblemView({ code, status, headers, body: { detail, reques
     <h1>${title}</h1>
     <p>${detail}</p>
     <p><small>${meaning}</small></p>
-    ${typeof requestId === 'string' ? html`<p><small>Request ${requestId}</small></p>` : ''}
-    <p><a href="/admin" role="button" class="secondary">Back office</a></p>
+    ${typeof requestId === 'string' ? html`<p><small>Request ID: ${requestId}</small></p>` : ''}
+    <p><a href="/admin" role="button" class="secondary">Back to admin</a></p>
   </article>`
   return { title, body, status, headers: { ...headers } }
 }

@@ -13,7 +13,7 @@ const file = 'Handle,Title,Variant SKU,Variant Price\nlamp,Brass Lamp,LAMP,116.9
 /** Waits for the import to finish. The page polls, and without JavaScript it offers a refresh link. */
 async function done(page: Page): Promise<void> {
   await page.waitForSelector('#import')
-  for (const again = page.getByRole('link', { name: 'Look again' }); await again.isVisible();)
+  for (const again = page.getByRole('link', { name: 'Refresh' }); await again.isVisible();)
     await again.click()
   await page.waitForSelector('[data-state=done]')
 }
@@ -33,10 +33,10 @@ describe('in a browser', needs(chromium), () => {
 
   test('a merchant views the dashboard, ships orders, prints, edits a product and undoes the edit', async () => {
     const { page, errors: wrong } = await enter()
-    await page.getByRole('link', { name: 'Ship them' }).click()
-    await page.getByLabel('Choose all').check()
-    await page.getByLabel('Choose S-000003').uncheck()
-    expect(await page.locator('.count').textContent()).toBe('2 ticked')
+    await page.getByRole('link', { name: 'View orders' }).click()
+    await page.getByLabel('Select all').check()
+    await page.getByLabel('Select S-000003').uncheck()
+    expect(await page.locator('.count').textContent()).toBe('2 selected')
     const slips = page.waitForEvent('popup')
     await page.getByRole('button', { name: 'Packing slips' }).click()
     const printed = await slips
@@ -45,14 +45,14 @@ describe('in a browser', needs(chromium), () => {
     await printed.emulateMedia({ media: 'print' })
     expect([
       await printed.locator('.sheet').count(),
-      await printed.locator('.office-bar').isVisible(),
+      await printed.locator('.admin-bar').isVisible(),
     ]).toEqual([2, false])
     await printed.close()
     await page.getByRole('button', { name: 'Ship with tracking numbers' }).click()
     await page.getByLabel('Carrier').fill('DHL')
-    await page.getByLabel('Tracking number of S-000001').fill('0034')
+    await page.getByLabel('Tracking number for S-000001').fill('0034')
     await page.getByRole('button', { name: 'Ship', exact: true }).click()
-    await page.getByText('2 orders are shipped.').waitFor()
+    await page.getByText('2 orders shipped.').waitFor()
     await page.waitForLoadState()
     expect(await page.locator('.orders tbody tr').count()).toBe(1)
 
@@ -64,16 +64,16 @@ describe('in a browser', needs(chromium), () => {
     await page.waitForURL(/\/admin\/products\/shirt/)
     await page.getByLabel('Title').fill('Silk Shirt')
     await page.getByRole('textbox', { name: 'Description' }).fill('Feels cool.')
-    await page.getByPlaceholder('Another option').first().fill('Colour')
-    await page.getByPlaceholder('Its values').last().fill('Red, Blue')
-    await page.getByRole('button', { name: 'Make variants' }).click()
-    await page.getByText('Here are the variants').waitFor()
+    await page.getByPlaceholder('Option name', { exact: true }).first().fill('Colour')
+    await page.getByPlaceholder('Values', { exact: true }).last().fill('Red, Blue')
+    await page.getByRole('button', { name: 'Generate variants' }).click()
+    await page.getByText('Variants generated').waitFor()
     await page.getByRole('button', { name: 'Save' }).click()
     await page.getByRole('heading', { name: 'Silk Shirt' }).waitFor()
     await page.waitForLoadState()
     expect(await page.getByRole('textbox', { name: 'Description' }).textContent()).toBe('Feels cool.')
     expect(await page.locator('input[name^="sku."]').count()).toBe(5)
-    await page.getByRole('button', { name: 'Bring this back' }).first().click()
+    await page.getByRole('button', { name: 'Restore this version' }).first().click()
     await page.getByRole('heading', { name: 'Linen Shirt' }).waitFor()
     await page.waitForLoadState()
     expect(await page.locator('input[name^="sku."]').count()).toBe(3)
@@ -87,7 +87,7 @@ describe('in a browser', needs(chromium), () => {
       await page.getByRole('link', { name: 'Import', exact: true }).first().click()
       const buffer = Buffer.from(file.replace('116.99', javaScriptEnabled ? '116.99' : '115'))
       await page.setInputFiles('input[type=file]', { name: 'prices.csv', mimeType: 'text/csv', buffer })
-      await page.getByRole('button', { name: 'Look at it first' }).click()
+      await page.getByRole('button', { name: 'Preview import' }).click()
       await done(page)
       expect(await page.locator('.differences').textContent()).toContain(
         javaScriptEnabled ? '$129.99 → $116.99' : '→ $115.00',
@@ -95,11 +95,11 @@ describe('in a browser', needs(chromium), () => {
       expect(await page.locator('.mistakes').textContent()).toMatch(/Line 3\s*"free" is not a price/)
       await page.getByRole('button', { name: 'Import 1 product' }).click()
       await page
-        .getByText(/Importing|Imported|Reading/)
+        .getByText(/Importing|Import complete|Reading/)
         .first()
         .waitFor()
       await done(page)
-      await page.getByRole('heading', { name: 'Imported' }).waitFor()
+      await page.getByRole('heading', { name: 'Import complete' }).waitFor()
       expect(wrong).toEqual([])
     },
   )

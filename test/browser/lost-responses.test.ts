@@ -74,24 +74,29 @@ describe('lost responses', needs(chromium), () => {
     await page.click('.checkout a[href^="/log-on"]')
     await page.click('a[href^="/register"]')
     await fill({ name: 'Ada Lovelace', email: 'ada@example.org', password: 'correct horse' })
-    await losing(page, 'POST /register', press('article form button'), '.who:has-text("Ada Lovelace")')
+    await losing(
+      page,
+      'POST /register',
+      press('article form button'),
+      '.account-link:has-text("Ada Lovelace")',
+    )
     // The earlier input is still there, and so is the cart.
     expect(await page.inputValue('.checkout [name=city]')).toBe(ada.city)
     expect(await page.textContent('.summary')).toContain('3 × ')
     await losing(page, 'POST /checkout', press('#order'), '#order[data-status=placed]')
-    await page.click('.ask summary')
-    await losing(page, 'POST /orders', press('.ask form button'), '#order[data-status=cancelled]')
+    await page.click('.confirm summary')
+    await losing(page, 'POST /orders', press('.confirm form button'), '#order[data-status=cancelled]')
     await losing(page, 'GET /orders', () => page.goBack(), '#order')
     await page.click('a[href="/orders"]')
     await page.waitForURL(/\/orders$/)
     expect(await page.locator('main tbody tr').count()).toBe(1)
-    await page.click('.who')
+    await page.click('.account-link')
     const password = 'form[action="/account/password"]'
     await fill({ current: 'correct horse', password: 'battery staple' }, password)
     const changed = '.notice:text("log on with the new one")'
     await losing(page, 'POST /account/password', press(`${password} button`), changed)
     await fill({ email: 'ada@example.org', password: 'battery staple' })
-    await losing(page, 'POST /log-on', press('article form button'), '.who')
+    await losing(page, 'POST /log-on', press('article form button'), '.account-link')
     await losing(page, 'POST /logout', press('header button.link'), 'a[href="/log-on"]')
   })
   test('during a long outage, a form keeps its input, and a page loads when the shop is back', async () => {

@@ -68,7 +68,7 @@ describe('payment', needs(chromium), () => {
       expect(await page.textContent('main')).toContain('1 × Brass Lamp: $129.99')
       await page.click('button[value=accept]')
       await page.waitForSelector('#order[data-status=paid]')
-      expect(await page.textContent('#order')).toMatch(/Thank you, Ada Lovelace![^]*Your payment has arrived/)
+      expect(await page.textContent('#order')).toMatch(/Thank you, Ada Lovelace![^]*received your payment/)
       const { json } = await fetchFrom(shop.app, `/api/admin/orders/${idIn(page)}`, { headers: asAdmin })
       expect(json).toMatchObject({
         payment: 'paid',
@@ -88,7 +88,7 @@ describe('payment', needs(chromium), () => {
     const page = await order()
     await page.click('button[value=decline]')
     await page.waitForSelector('#order[data-status=placed]')
-    expect(await page.textContent('#order')).toContain('This order is not paid yet')
+    expect(await page.textContent('#order')).toContain('This order is awaiting payment')
     await page.click('a.pay')
     await page.waitForSelector('button[value=accept]')
     await page.goBack()
@@ -104,10 +104,10 @@ describe('payment', needs(chromium), () => {
     await page.click('button[value=decline]')
     await page.waitForSelector('#order')
     await page.goto(`${page.url()}&paying=1`)
-    await page.waitForSelector('text=We have not heard of your payment yet')
+    await page.waitForSelector('text=waiting for your payment to be confirmed')
     const paid = { method: 'PATCH', headers: asAdmin, json: { status: 'paid', reference: 'late' } }
     await fetchFrom(shop.app, `/api/admin/orders/${idIn(page)}`, paid)
-    await page.waitForSelector('text=Your payment has arrived')
+    await page.waitForSelector('text=received your payment')
     expect(await page.getAttribute('#order', 'hx-get')).toBeNull()
   })
 

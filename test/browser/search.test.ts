@@ -81,7 +81,7 @@ describe('in a browser', needs(chromium), () => {
     await page.keyboard.press('Space')
     await page.waitForURL(/sku=TEE-Blue-M$/)
     expect(await page.locator('.price').textContent()).toBe('$55.00')
-    expect(await page.getByRole('radio', { name: 'S not available' }).isDisabled()).toBe(true)
+    expect(await page.getByRole('radio', { name: 'S unavailable' }).isDisabled()).toBe(true)
     // The focus stays on the option.
     expect(await page.evaluate('document.activeElement.value')).toBe('Blue')
     await page.click('#add')
@@ -102,7 +102,7 @@ describe('in a browser', needs(chromium), () => {
     await page.locator('.card').first().click()
     await page.getByRole('radio', { name: 'Blue' }).check()
     await page.click('#add')
-    await page.getByText('“Blue / S” is not available').waitFor()
+    await page.getByText('“Blue / S” is unavailable').waitFor()
     await page.click('#add')
     await page.waitForURL(/\/cart$/)
     expect(await page.locator('main').textContent()).toContain('Blue / M')

@@ -16,7 +16,7 @@ export function barChart(title: string, bars: readonly Bar[]): Html {
   const top = Math.max(1, ...bars.map(({ value }) => value))
   const highest = bars.find(({ value }) => value === top)
   const peak =
-    highest === undefined ? 'nothing yet' : `the most on ${dayText.format(highest.at)}: ${highest.text}`
+    highest === undefined ? 'no data yet' : `highest on ${dayText.format(highest.at)}: ${highest.text}`
   const [first, last] = [bars[0], bars.at(-1)]
   return html`<figure class="bars">
     <figcaption>${title}</figcaption>

@@ -96,7 +96,7 @@ function ordersText(count: number): string {
 function changeText(now: number, before: number): string {
   if (before === 0) return ''
   const percent = Math.round((now / before - 1) * 100)
-  return `${percent < 0 ? '−' : '+'}${Math.abs(percent)} % on the week before`
+  return `${percent < 0 ? '−' : '+'}${Math.abs(percent)} % vs. previous week`
 }
 
 function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
@@ -116,8 +116,8 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
     ${figure(
       'To ship',
       countText(toShip),
-      html`${toShip === 0 ? 'nothing waits' : html`<a href="${listHref(readyToShipFilter(shop))}">Ship them</a>`}
-      ${toPay === 0 ? '' : html`· <a href="${listHref('unpaid')}">${countText(toPay)} to pay</a>`}`,
+      html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref(readyToShipFilter(shop))}">View orders</a>`}
+      ${toPay === 0 ? '' : html`· <a href="${listHref('unpaid')}">${countText(toPay)} awaiting payment</a>`}`,
     )}
     ${figure('Today', money(today.total), ordersText(today.placed))}
     ${figure('Last 7 days', money(thisWeek.total), html`${ordersText(thisWeek.placed)} ${changeText(thisWeek.total, lastWeek.total)}`)}
@@ -132,7 +132,7 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
     text: shop.i18n.money(total, currency),
   }))
   const orders = days.map(({ at, placed }) => ({ at, value: placed, text: ordersText(placed) }))
-  return html`<div class="columns even">${barChart('Turnover', turnover)} ${barChart('Orders', orders)}</div>`
+  return html`<div class="columns even">${barChart('Sales', turnover)} ${barChart('Orders', orders)}</div>`
 }
 
 function waitingHtml(shop: AppContext, waiting: Dashboard['waiting']): Html {
@@ -141,10 +141,10 @@ function waitingHtml(shop: AppContext, waiting: Dashboard['waiting']): Html {
     formatCustomer(order),
     itemsHtml(order),
   ])
-  const nothing = waiting === null ? 'The orders can’t be reached right now.' : 'Nothing waits to be shipped.'
+  const nothing = waiting === null ? 'Orders are temporarily unavailable.' : 'No orders to ship.'
   return html`<section>
-    <h2>To ship <small>the oldest first</small></h2>
-    ${rows.length === 0 ? html`<p class="nothing">${nothing}</p>` : table('list brief', [], rows)}
+    <h2>To ship <small>oldest first</small></h2>
+    ${rows.length === 0 ? html`<p class="empty-state">${nothing}</p>` : table('list brief', [], rows)}
   </section>`
 }
 
@@ -157,10 +157,10 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt }: OrderSummary): Ht
   ])
   return html`<section>
     <h2>
-      What sells
+      Best sellers
       ${lookedAt === 0 ? '' : html`<small>in the last ${lookedAt === 1 ? 'order' : ordersText(lookedAt)}</small>`}
     </h2>
-    ${rows.length === 0 ? html`<p class="nothing">No sales yet.</p>` : table('list amounts', [], rows)}
+    ${rows.length === 0 ? html`<p class="empty-state">No sales yet.</p>` : table('list amounts', [], rows)}
   </section>`
 }
 
@@ -169,7 +169,7 @@ function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: D
   const troubles: Html[] = refused.map(
     (order) =>
       html`<li>
-        Order ${orderLink(order)} was refused, ${relativeTime(shop, order.createdAt)}.
+        Order ${orderLink(order)} was rejected ${relativeTime(shop, order.createdAt)}.
         ${order.reason === undefined ? '' : refusalMessages[order.reason]}
       </li>`,
   )
@@ -177,29 +177,28 @@ function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: D
   if (refundDue > 0)
     troubles.unshift(
       html`<li>
-        The money of <a href="/admin/orders?status=&payment=refund-due">${ordersText(refundDue)}</a> must go
-        back
+        <a href="/admin/orders?status=&payment=refund-due">${ordersText(refundDue)}</a>
+        ${refundDue === 1 ? 'needs' : 'need'} a refund
       </li>`,
     )
   const count = sumSales(sales?.days.slice(-2) ?? []).refused
   if (count > refused.length)
     troubles.push(
-      html`<li><a href="/admin/orders?status=refused">${ordersText(count)} refused since yesterday</a></li>`,
+      html`<li><a href="/admin/orders?status=refused">${ordersText(count)} rejected since yesterday</a></li>`,
     )
   for (const { id, state, rejectedLines, startedAt } of imports)
     troubles.push(
       html`<li>
         <a href="/admin/imports/${id}"
-          >${state === 'failed' ? 'An import failed' : `An import left out ${rejectedLines} lines`}</a
+          >${state === 'failed' ? 'An import failed' : `An import skipped ${rejectedLines} ${rejectedLines === 1 ? 'line' : 'lines'}`}</a
         >, ${relativeTime(shop, startedAt)}
       </li>`,
     )
   for (const { name, off } of webhooks)
     troubles.push(
       html`<li>
-        <a href="/admin/webhooks/${name}"
-          >The webhook ${name} ${off === null ? 'fails' : 'was switched off'}</a
-        >, so another program does not hear of the shop
+        <a href="/admin/webhooks/${name}">Webhook ${name} ${off === null ? 'is failing' : 'was disabled'}</a>,
+        so its events are not being delivered
       </li>`,
     )
   // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
@@ -208,12 +207,12 @@ function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: D
     <a href="/cluster">${condition.sentence}</a> ${condition.remedy ?? ''}
   </p>`
   return html`<section>
-    <h2>What went wrong</h2>
+    <h2>Needs attention</h2>
     ${isQuiet ? '' : servers}
     ${
       troubles.length === 0
-        ? html`<p class="nothing">No order was refused, and no import failed.</p>`
-        : html`<ul class="troubles">
+        ? html`<p class="empty-state">No rejected orders or failed imports.</p>`
+        : html`<ul class="problems">
             ${troubles}
           </ul>`
     }
@@ -222,19 +221,19 @@ function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: D
 
 /** Shown until the first catalog change. */
 const firstSteps = html`<p class="notice">
-  Welcome! <a href="/admin/new">Make your first product</a>, or <a href="/admin/import">import many</a>. Then
-  give the shop <a href="/admin/shop">its name and colours</a>.
+  Welcome! <a href="/admin/new">Add your first product</a> or <a href="/admin/import">import a catalog</a>,
+  then set your shop’s <a href="/admin/shop">name and colors</a>.
 </p>`
 
 async function dashboardView({ shop, staff }: AdminVisit): Promise<View> {
   const today = await loadDashboard(shop)
   const { sales, waiting } = today
   const date = new Intl.DateTimeFormat('en', { dateStyle: 'full' }).format(shop.now())
-  const noSales = html`<p class="notice" role="status">
-    The servers that count the orders can’t be reached right now, or run an earlier version.
-  </p>`
+  const noSales = html`<p class="notice" role="status">Sales figures are temporarily unavailable.</p>`
   const body = html`<header class="page-head">
-      <h1>Today <small>${date}${staff.name === defaultAdminName ? '' : html` · ${staff.name}`}</small></h1>
+      <h1>
+        Dashboard <small>${date}${staff.name === defaultAdminName ? '' : html` · ${staff.name}`}</small>
+      </h1>
     </header>
     ${shop.node.catalog.version() === 0 ? firstSteps : ''}
     ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
@@ -242,7 +241,7 @@ async function dashboardView({ shop, staff }: AdminVisit): Promise<View> {
       ${waitingHtml(shop, waiting)}
       <div>${problemsHtml(shop, today)} ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>
     </div>`
-  return { title: 'Today', body }
+  return { title: 'Dashboard', body }
 }
 
 /** The admin dashboard: orders to ship, sales, best sellers and recent problems. */

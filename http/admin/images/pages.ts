@@ -24,8 +24,7 @@ type ProductForm = { readonly draft: { readonly [name: string]: string }; readon
 const isFile = (value: unknown): value is File => value instanceof File
 
 async function uploadFile(shop: AppContext, file: File): Promise<UploadedImage> {
-  if (file.size > imageUploadSizeBytesMax)
-    throw new SoukError('too-large', 'a picture may have at most 20 MB')
+  if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
   return await shop.uploads.add(async () => new Uint8Array(await file.arrayBuffer()))
 }
 
@@ -44,9 +43,9 @@ async function uploadAll(
       refused.push(`${file.name}: ${error.message}.`)
     }
   }
-  const count = images.length === 1 ? 'One picture is here.' : `${images.length} pictures are here.`
+  const count = images.length === 1 ? '1 image uploaded.' : `${images.length} images uploaded.`
   const next =
-    images.length === 0 ? 'No picture was added.' : `${count} Save the product to show it in the shop.`
+    images.length === 0 ? 'No images were added.' : `${count} Save the product to apply your changes.`
   return { images, remark: [...refused, next].join(' ') }
 }
 
@@ -56,15 +55,14 @@ export async function readProductForm({ shop, context }: AdminVisit): Promise<Pr
     const fields = await readForm(context, productFormSizeBytesMax)
     // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
     const hasUnsentFiles = (fields['files'] ?? '') !== ''
-    const remark = hasUnsentFiles
-      ? 'Not saved yet. Choose the pictures again and press “Upload” first.'
-      : null
+    const remark = hasUnsentFiles ? 'Not saved yet. Select the images again and click “Upload” first.' : null
     return { draft: withImages(fields), remark }
   }
   const form = await readMultipart(context, imageFormSizeBytesMax)
   const files = form.getAll('files').filter(isFile)
   const fields = [...form].filter((pair): pair is [string, string] => typeof pair[1] === 'string')
-  if (!fields.every(([, value]) => isCleanText(value))) throw invalidRequest('the form is not a text')
+  if (!fields.every(([, value]) => isCleanText(value)))
+    throw invalidRequest('the form contains invalid characters')
   // An empty file input submits one nameless, empty file.
   const { images, remark } = await uploadAll(
     shop,
@@ -80,7 +78,7 @@ async function receive({ shop, context }: AdminVisit): Promise<Response> {
   const index = Number(context.req.query('index') ?? 0)
   if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
   const added = await shop.uploads.add(async () => await readBytes(context, imageUploadSizeBytesMax))
-  const remark = added.acks < added.wanted ? 'Only one server has this picture yet.' : ''
+  const remark = added.acks < added.wanted ? 'This image is not fully replicated yet.' : ''
   const row = await imageRow({ src: added.src, alt: '' }, index, remark)
   return shop.responses.html(row.toString(), 201)
 }

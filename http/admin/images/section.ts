@@ -19,31 +19,21 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
         value="${alt}"
         maxlength="500"
         placeholder="Alt text"
-        aria-label="Alt text of picture ${number}"
+        aria-label="Alt text for image ${number}"
       />
-      <div class="picture-tools">
-        <label class="place"
-          >Place <input type="number" name="${name}.place" value="${number}" min="1" max="250"
+      <div class="image-tools">
+        <label class="position"
+          >Position <input type="number" name="${name}.place" value="${number}" min="1" max="250"
         /></label>
-        <button
-          type="button"
-          class="move secondary outline"
-          value="-1"
-          aria-label="Move picture ${number} forward"
-        >
+        <button type="button" class="move secondary outline" value="-1" aria-label="Move image ${number} up">
           ↑
         </button>
-        <button
-          type="button"
-          class="move secondary outline"
-          value="1"
-          aria-label="Move picture ${number} back"
-        >
+        <button type="button" class="move secondary outline" value="1" aria-label="Move image ${number} down">
           ↓
         </button>
         <label><input type="checkbox" name="${name}.remove" value="yes" /> Remove</label>
       </div>
-      ${remark === '' ? '' : html`<small class="wrong">${remark}</small>`}
+      ${remark === '' ? '' : html`<small class="error">${remark}</small>`}
     </div>
   </li>`
 }
@@ -51,15 +41,15 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
 /** Renders the image section. `images` is the draft's `images` field, and `error` its validation message. */
 export function imageSection(images = '', error = ''): Html {
   const known = parseImages(images)
-  return html`<section class="box pictures" data-next="${known.length}">
-    <h2>Pictures</h2>
-    ${error === '' ? '' : html`<small class="wrong">${error}</small>`}
+  return html`<section class="box images" data-next="${known.length}">
+    <h2>Images</h2>
+    ${error === '' ? '' : html`<small class="error">${error}</small>`}
     <ol>
       ${known.map((image, index) => imageRow(image, index))}
     </ol>
     <div class="drop">
       <label
-        >Add pictures <small class="hint">or drop them anywhere on this page</small>
+        >Add images <small class="hint">or drop them anywhere on this page</small>
         <input type="file" name="files" accept="${imageTypes.join()}" multiple
       /></label>
       <button
@@ -73,10 +63,10 @@ export function imageSection(images = '', error = ''): Html {
       </button>
     </div>
     <ul class="uploads"></ul>
-    <p class="told" role="status"></p>
+    <p class="upload-status" role="status"></p>
     <details>
-      <summary>A picture at another address</summary>
-      <input name="picture.address" type="url" placeholder="https://" aria-label="Address of a picture" />
+      <summary>Add image from URL</summary>
+      <input name="picture.address" type="url" placeholder="https://" aria-label="Image URL" />
     </details>
   </section>`
 }

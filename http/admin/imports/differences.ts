@@ -21,7 +21,7 @@ export function differenceTable(
       change === 'created' ? handle : html`<a href="${productHref(handle)}">${handle}</a>`,
       changeHtml(i18n, change, fields),
     ])
-  return html`<h2>What would change</h2>
-    ${table('list differences', ['Product', 'What'], rows)}
-    ${diff.length > previewRowsMax ? html`<p>These are the first ${previewRowsMax}; the API tells more.</p>` : ''}`
+  return html`<h2>Changes</h2>
+    ${table('list differences', ['Product', 'Change'], rows)}
+    ${diff.length > previewRowsMax ? html`<p>Showing the first ${previewRowsMax}. Use the API to see more.</p>` : ''}`
 }

@@ -26,14 +26,13 @@ function importHref(id: string): string {
 }
 
 function fileForm(): Html {
-  return html`<form method="post" action="${path}" enctype="multipart/form-data" class="box file work">
+  return html`<form method="post" action="${path}" enctype="multipart/form-data" class="box file needs-write">
     ${hidden({ key: randomUUID(), dryRun: 'true' })}
     <label
-      >Products as Shopify’s CSV or as JSON Lines
-      <input type="file" name="file" accept=".csv,.jsonl" required
+      >Product file (Shopify CSV or JSON Lines) <input type="file" name="file" accept=".csv,.jsonl" required
     /></label>
-    <button>Look at it first</button>
-    <small>You see what would change, and nothing changes yet.</small>
+    <button>Preview import</button>
+    <small>You can review the changes before importing.</small>
   </form>`
 }
 
@@ -53,20 +52,20 @@ async function formFields(context: Context): Promise<z.output<typeof importField
 function rejectedTable({ rejected }: ImportResponse): Html | '' {
   if (rejected.length === 0) return ''
   const rows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [`Line ${line}`, reason])
-  return html`<h2>Mistakes in the file</h2>
+  return html`<h2>Errors</h2>
     ${table('list mistakes', [], rows)}`
 }
 
 function ignoredHtml({ ignoredColumns }: ImportResponse): Html | '' {
   if (ignoredColumns === undefined) return ''
-  return html`<p>These columns are not imported: ${ignoredColumns.join(', ')}.</p>`
+  return html`<p>Ignored columns: ${ignoredColumns.join(', ')}.</p>`
 }
 
 const headlines = {
-  reading: ['Reading the file', 'Reading the file'],
-  changing: ['Importing', 'Preparing the preview'],
-  done: ['Imported', 'Preview of the import'],
-  failed: ['The import failed', 'The preview failed'],
+  reading: ['Reading file', 'Reading file'],
+  changing: ['Importing', 'Preparing preview'],
+  done: ['Import complete', 'Import preview'],
+  failed: ['Import failed', 'Preview failed'],
 } as const satisfies { [state in ImportJob['state']]: readonly [string, string] }
 
 function productsText(count: number): string {
@@ -75,12 +74,12 @@ function productsText(count: number): string {
 
 function countsHtml({ created, updated, unchanged, rejectedLines, dryRun }: ImportJob): Html {
   const parts = [
-    `${productsText(created)} ${dryRun ? 'would be new' : 'new'}`,
-    `${updated.toLocaleString('en')} ${dryRun ? 'would change' : 'changed'}`,
-    `${unchanged.toLocaleString('en')} as before`,
+    `${productsText(created)} ${dryRun ? 'to create' : 'created'}`,
+    `${updated.toLocaleString('en')} ${dryRun ? 'to update' : 'updated'}`,
+    `${unchanged.toLocaleString('en')} unchanged`,
     ...(rejectedLines === 0
       ? []
-      : [`${rejectedLines.toLocaleString('en')} ${rejectedLines === 1 ? 'line' : 'lines'} left out`]),
+      : [`${rejectedLines.toLocaleString('en')} ${rejectedLines === 1 ? 'line' : 'lines'} skipped`]),
   ]
   return html`<p class="counts">${parts.join(' · ')}</p>`
 }
@@ -95,12 +94,13 @@ function confirmImportHtml({
   importedAs,
 }: ImportJob): Html | '' {
   if (!dryRun || state !== 'done') return ''
-  if (importedAs !== undefined) return html`<p>This is <a href="${importHref(importedAs)}">imported</a>.</p>`
+  if (importedAs !== undefined)
+    return html`<p>This file has been <a href="${importHref(importedAs)}">imported</a>.</p>`
   const count = created + updated
   if (count === 0) return html`<p>There is nothing to import. <a href="${path}">Choose another file</a></p>`
-  return html`<form method="post" action="${importHref(id)}" class="agree">
+  return html`<form method="post" action="${importHref(id)}" class="confirm-form">
     <button>Import ${productsText(count)}</button>
-    ${rejectedLines === 0 ? '' : html`<small>The lines with mistakes are left out.</small>`}
+    ${rejectedLines === 0 ? '' : html`<small>Lines with errors will be skipped.</small>`}
     <a href="${path}">Choose another file</a>
   </form>`
 }
@@ -117,7 +117,7 @@ function jobView(shop: AppContext, job: ImportJob, message: string | null = null
     ></progress>
     <p>${products === 0 ? `${read} products read` : `${done} of ${products} products`}</p>
     <noscript
-      ><p><a href="${href}">Look again</a></p></noscript
+      ><p><a href="${href}">Refresh</a></p></noscript
     >`
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
@@ -141,7 +141,7 @@ async function importsView(shop: AppContext, message: string | null = null): Pro
     ${
       rows.length === 0
         ? ''
-        : html`<h2>Lately</h2>
+        : html`<h2>Recent imports</h2>
             ${table('list', [], rows)}`
     }`
   return { title: 'Import', body }
@@ -174,7 +174,7 @@ export const importPages: readonly Page[] = [
       if (!isGone && error.code !== 'outcome-unknown')
         return { ...jobView(shop, await shop.imports.get(preview), describeError(error)), status }
       const message = isGone
-        ? 'The server that had the file keeps it no longer. Choose the file again; nothing was changed.'
+        ? 'This preview has expired. No changes were made. Upload the file again.'
         : describeError(error)
       return { ...(await importsView(shop, message)), status }
     }

@@ -15,13 +15,13 @@ import { describeError } from '../components.ts'
 
 /** The label of each order status in the admin UI. */
 export const statusLabels = {
-  pending: 'being placed',
-  placed: 'to ship',
-  paid: 'paid',
-  shipped: 'shipped',
-  cancelled: 'cancelled',
-  refunded: 'refunded',
-  refused: 'refused',
+  pending: 'Processing',
+  placed: 'To ship',
+  paid: 'Paid',
+  shipped: 'Shipped',
+  cancelled: 'Canceled',
+  refunded: 'Refunded',
+  refused: 'Rejected',
 } as const satisfies { [status in OrderStatus]: string }
 
 /** Returns whether the order can still be shipped or canceled. */
@@ -41,20 +41,20 @@ export function readyToShipFilter({ payments }: AppContext): OpenOrders {
 
 /** The explanation of each reason for which an order can be refused. */
 export const refusalMessages = {
-  'price-changed': 'A price had changed since the shopper saw it.',
-  'not-for-sale': 'Something was no longer for sale.',
-  'cart-changed': 'The cart had changed meanwhile.',
+  'price-changed': 'A price changed during checkout.',
+  'not-for-sale': 'An item was no longer available.',
+  'cart-changed': 'The cart changed during checkout.',
   'empty-cart': 'The cart was empty.',
-  'already-sold': 'The items were in another order already.',
+  'already-sold': 'The items were already in another order.',
 } as const satisfies { [reason in NonNullable<OrderRecord['reason']>]: string }
 
 /** Renders an order's status badge, plus badges for a due refund and a pending erasure. */
 export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const { status, payment } = order
-  const name = isOpen(order) && !isReadyToShip(shop, order) ? 'to pay' : statusLabels[status]
+  const name = isOpen(order) && !isReadyToShip(shop, order) ? 'Awaiting payment' : statusLabels[status]
   return html`<span class="badge ${status}">${name}</span>
-    ${payment === 'refund-due' ? html`<span class="badge refund-due">to refund</span>` : ''}
-    ${order.erasure === undefined ? '' : html`<span class="badge">erasure pending</span>`}`
+    ${payment === 'refund-due' ? html`<span class="badge refund-due">Refund due</span>` : ''}
+    ${order.erasure === undefined ? '' : html`<span class="badge">Erasure pending</span>`}`
 }
 
 /** Returns the path of an order's admin page. */
@@ -111,7 +111,7 @@ const readConcurrency = 20
  * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
  */
 export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
-  if (ids.length > listLimitMax) throw invalidRequest(`choose at most ${listLimitMax} orders at once`)
+  if (ids.length > listLimitMax) throw invalidRequest(`select at most ${listLimitMax} orders at a time`)
   const wanted = [...new Set(ids)].map((id) => {
     try {
       return parseOrderId(id)
@@ -132,5 +132,7 @@ export async function loadOrders(shop: AppContext, ids: readonly string[]): Prom
 /** Returns a message that explains why an order change failed. Rethrows anything but a SoukError. */
 export function describeOrderError(error: unknown): string {
   const { status } = (isSoukError(error) ? error.data : {}) as { status?: OrderStatus }
-  return status === undefined ? describeError(error) : `The order is ${statusLabels[status]} already.`
+  return status === undefined
+    ? describeError(error)
+    : `The order’s status has changed to “${statusLabels[status]}”.`
 }

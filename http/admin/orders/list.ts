@@ -35,12 +35,12 @@ const pageLength = 50
 
 const listTabs = (shop: AppContext): readonly (readonly [string, Filter])[] => [
   ['To ship', { open: readyToShipFilter(shop) }],
-  ...(shop.payments.requiresPrepayment ? [['To pay', { open: 'unpaid' }] as const] : []),
+  ...(shop.payments.requiresPrepayment ? [['Awaiting payment', { open: 'unpaid' }] as const] : []),
   ['Shipped', { status: 'shipped' }],
-  ['Cancelled', { status: 'cancelled' }],
-  ['To refund', { payment: 'refund-due' }],
+  ['Canceled', { status: 'cancelled' }],
+  ['Refund due', { payment: 'refund-due' }],
   ['Refunded', { status: 'refunded' }],
-  ['Refused', { status: 'refused' }],
+  ['Rejected', { status: 'refused' }],
   ['All', {}],
 ]
 /** The parameters that the tabs set. */
@@ -66,11 +66,11 @@ function filterForm(filter: Filter): Html {
       type="search"
       name="q"
       value="${filter['q'] ?? ''}"
-      placeholder="Name, e-mail, product, note"
-      aria-label="Name, e-mail, product, note"
+      placeholder="Name, email, product or note"
+      aria-label="Name, email, product or note"
     />
-    ${date('from', 'From')} ${date('to', 'Before')} ${select('sort', 'Order', sorts, filter['sort'])}
-    <button class="secondary">Show</button>
+    ${date('from', 'From')} ${date('to', 'Before')} ${select('sort', 'Sort by', sorts, filter['sort'])}
+    <button class="secondary">Search</button>
   </form>`
 }
 
@@ -91,7 +91,7 @@ const shipButtons = html`<button formaction="/admin/orders/ship">Ship</button>
 
 /** The ship buttons appear only on tabs that can contain shippable orders. */
 const actions = ({ status = '', payment }: Filter): Html =>
-  html`<div class="actions" role="toolbar" aria-label="With the ticked orders">
+  html`<div class="actions" role="toolbar" aria-label="Bulk actions">
     <span class="count" role="status"></span>
     ${payment === undefined && ['', 'placed', 'paid'].includes(status) ? shipButtons : ''}
     <button
@@ -117,12 +117,12 @@ const actions = ({ status = '', payment }: Filter): Html =>
 function listHtml(shop: AppContext, found: OrderPage, filter: Filter): Html {
   // A search scans a bounded number of orders per page, so an empty page may still have a next page.
   if (found.items.length === 0)
-    return html`<p class="nothing">
-      ${found.next === null ? 'No orders here.' : 'None among the newest orders.'}
+    return html`<p class="empty-state">
+      ${found.next === null ? 'No orders found.' : 'No matches in the most recent orders.'}
     </p>`
   const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
   const rows = found.items.map((order) => orderRow(shop, order))
-  return html`<form method="post" class="picking" action="/admin/orders/ship">
+  return html`<form method="post" class="selectable" action="/admin/orders/ship">
     ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
     ${table('list orders amounts', heads, rows)}
   </form>`
@@ -132,7 +132,7 @@ function listHtml(shop: AppContext, found: OrderPage, filter: Filter): Html {
 function shippedNotice(count: string | undefined): Html | '' {
   if (count === undefined || !/^\d{1,3}$/.test(count)) return ''
   return html`<p class="notice done" role="status">
-    ${count === '1' ? '1 order is' : `${count} orders are`} shipped.
+    ${count === '1' ? '1 order' : `${count} orders`} shipped.
   </p>`
 }
 
@@ -164,7 +164,7 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
       <p>Export <a href="${exportHref('csv')}">CSV</a> or <a href="${exportHref('jsonl')}">JSON Lines</a></p>
     </header>
     ${shippedNotice(shipped)} ${staleNotice(found)} ${tabs('Status', links)} ${filterForm(filter)}
-    ${user === undefined ? '' : html`<p class="chosen"><a href="${listHref(filter, { user: '' })}">One customer ×</a></p>`}
+    ${user === undefined ? '' : html`<p class="active-filters"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
     ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: 'Orders', body, headers: { ...staleHeaders(found), 'Set-Cookie': cookie } }
@@ -174,7 +174,7 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
 export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
   if (!stale) return ''
   return html`<p class="notice" role="status">
-    The servers that decide orders can’t be reached right now. This is the latest that this server knows.
+    The cluster has no reachable primary right now, so this information may be out of date.
   </p>`
 }
 

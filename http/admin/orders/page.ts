@@ -34,10 +34,10 @@ import { paymentCard } from './payment.ts'
 import { carrierField, parseShipment } from './ship.ts'
 
 /** Labels for history entries, which describe a transition and not a state. */
-const historyLabels = { ...statusLabels, pending: 'ordered', placed: 'accepted' } as const
+const historyLabels = { ...statusLabels, pending: 'Submitted', placed: 'Placed' } as const
 const erasureNotice =
-  'This customer was erased. Contact and note go when the order is closed, so print the slip and the invoice first.'
-const actorLabels = { user: 'the shopper', admin: 'the shop', system: null } as const
+  'This customer’s data will be erased when the order is closed. Print the packing slip and invoice first.'
+const actorLabels = { user: 'the customer', admin: 'staff', system: null } as const
 
 /** A refused order has no lines, but may list the price changes that caused the refusal. */
 function changesTable({ i18n }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
@@ -45,10 +45,10 @@ function changesTable({ i18n }: AppContext, { changes = [], currency }: OrderRec
   const rows = changes.map(({ sku, old, new: price }) => [
     sku,
     i18n.money(old, currency),
-    price === null ? 'not for sale' : i18n.money(price, currency),
+    price === null ? 'Unavailable' : i18n.money(price, currency),
   ])
   return html`<section class="box">
-    ${table('list amounts', ['SKU', 'Seen', 'In the catalog'], rows)}
+    ${table('list amounts', ['SKU', 'Price at checkout', 'Catalog price'], rows)}
   </section>`
 }
 
@@ -81,9 +81,9 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: OrderFormValues):
   const isFirst = status !== 'shipped'
   const isEarly = isFirst && !isReadyToShip(shop, order)
   const { carrier, tracking } = { ...shipment, ...typed }
-  return html`<section class="box ${isFirst ? 'work' : ''}">
-    <h2>${isFirst ? 'Ship it' : 'Parcel'}</h2>
-    ${isEarly ? html`<p>It is not paid yet.</p>` : ''}
+  return html`<section class="box ${isFirst ? 'needs-write' : ''}">
+    <h2>${isFirst ? 'Ship order' : 'Shipment'}</h2>
+    ${isEarly ? html`<p>This order has not been paid.</p>` : ''}
     <form method="post" action="${orderHref(id)}">
       ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'shipped' })}
       ${carrierField(carrier)}
@@ -91,7 +91,7 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: OrderFormValues):
         >Tracking number <input name="tracking" value="${tracking ?? ''}" maxlength="100" autocomplete="off"
       /></label>
       <button ${isFirst && !isEarly ? '' : html`class="secondary"`}>
-        ${isFirst ? (isEarly ? 'Ship before it is paid' : 'Ship') : 'Save'}
+        ${isFirst ? (isEarly ? 'Ship without payment' : 'Ship') : 'Save'}
       </button>
     </form>
   </section>`
@@ -107,7 +107,7 @@ function customerCard(shop: AppContext, order: OrderRecord): Html {
     ${email === undefined ? '' : html`<p><a href="mailto:${email}">${email}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}
     ${note === undefined ? '' : html`<p class="notice">${note}</p>`}
-    <p><a href="/admin/orders${all}">All orders of this customer</a></p>
+    <p><a href="/admin/orders${all}">View this customer’s orders</a></p>
   </section>`
 }
 
@@ -121,7 +121,8 @@ function historyHtml(shop: AppContext, { history }: OrderRecord): Html {
         const person = name ?? actorLabels[by]
         const isCorrection = status === 'shipped' && entry !== shipped
         return html`<li>
-          ${isCorrection ? 'parcel changed' : historyLabels[status]} ${person === null ? '' : `by ${person}`}
+          ${isCorrection ? 'Tracking updated' : historyLabels[status]}
+          ${person === null ? '' : `by ${person}`}
           <small>${relativeTime(shop, at)}</small>
           ${reference === undefined ? '' : html`<small>· ${reference}</small>`}
         </li>`
@@ -134,14 +135,14 @@ function cancelForm(shop: AppContext, order: OrderRecord): Html | '' {
   if (!isOpen(order)) return ''
   const { id, payment } = order
   return html`<details class="import">
-    <summary role="button" class="secondary outline">Cancel the order</summary>
+    <summary role="button" class="secondary outline">Cancel order</summary>
     <form method="post" action="${orderHref(id)}">
       ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'cancelled' })}
       <p>
-        The shopper sees it as cancelled. This can’t be taken back.
-        ${payment === undefined ? '' : 'The money must go back to the shopper then.'}
+        The customer will see the order as canceled. This can’t be undone.
+        ${payment === undefined ? '' : 'You will need to refund the payment.'}
       </p>
-      <button class="secondary">Yes, cancel it</button>
+      <button class="secondary">Yes, cancel order</button>
     </form>
   </details>`
 }
@@ -162,7 +163,7 @@ function orderView(
   const cards = [shipForm(shop, order, typed), paymentCard(shop, order, typed.reference)]
   // The card for the next step comes first: payment if it is outstanding, else shipping.
   const toDo = isOpen(order) && !isReadyToShip(shop, order) ? cards.toReversed() : cards
-  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="/admin/orders">Orders</a></nav>
+  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="/admin/orders">Orders</a></nav>
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
       <div class="toolbar">

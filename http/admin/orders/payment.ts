@@ -10,9 +10,9 @@ import type { AppContext } from '../../context.ts'
 import { orderHref } from './components.ts'
 
 const paymentMessages = {
-  paid: 'It is paid.',
-  'refund-due': 'The shop has money that must go back to the shopper.',
-  refunded: 'The money went back.',
+  paid: 'Paid in full.',
+  'refund-due': 'This order needs a refund.',
+  refunded: 'The payment was refunded.',
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
 type PaymentAction = { readonly to: 'paid' | 'refunded'; readonly button: string; readonly hint: string }
@@ -43,12 +43,12 @@ function paymentForm(
 const refunded: PaymentAction = {
   to: 'refunded',
   button: 'Mark as refunded',
-  hint: 'First give the money back, at your bank or provider. Then note what the refund is called there.',
+  hint: 'Issue the refund with your bank or payment provider first, then enter its reference here.',
 }
 const paid: PaymentAction = {
   to: 'paid',
   button: 'Mark as paid',
-  hint: 'The reference of the payment at your bank or provider.',
+  hint: 'The transaction reference from your bank or payment provider.',
 }
 
 /** Renders an order's payment status and forms. `reference` restores the input after a failed submission. */
@@ -60,7 +60,7 @@ export function paymentCard(shop: AppContext, order: OrderRecord, reference = ''
   const refund = paymentForm(shop, order, refunded, reference)
   return html`<section class="box payment">
     <h2>Payment <small>${amount}</small></h2>
-    <p>${payment === undefined ? 'No payment is known.' : paymentMessages[payment]}</p>
+    <p>${payment === undefined ? 'No payment recorded.' : paymentMessages[payment]}</p>
     ${payment === undefined ? paymentForm(shop, order, paid, reference) : ''}
     ${payment === 'refund-due' ? refund : ''}
     ${

@@ -60,10 +60,10 @@ function sheetHtml(shop: AppContext, order: OrderRecord, sheet: Sheet): Html {
 }
 
 function sheetsView(shop: AppContext, orders: readonly OrderRecord[], sheet: Sheet): View {
-  const pages = orders.length === 1 ? 'One page' : `${orders.length} pages, one for each order`
+  const pages = orders.length === 1 ? 'One page' : `${orders.length} pages, one per order`
   const body = html`<p class="on-screen">
       <button class="print" hidden>Print</button>
-      ${orders.length === 0 ? 'Tick the orders first.' : `${pages}.`}
+      ${orders.length === 0 ? 'Select at least one order.' : `${pages}.`}
     </p>
     ${orders.map((order) => sheetHtml(shop, order, sheet))}`
   return { title: sheet === 'slip' ? 'Packing slips' : 'Invoices', body }

@@ -69,31 +69,31 @@ function parcelsView(shop: AppContext, { orders, form, message, reasons }: Parce
           value="${form[`tracking.${id}`] ?? ''}"
           maxlength="100"
           autocomplete="off"
-          aria-label="Tracking number of ${number ?? 'this order'}"
+          aria-label="Tracking number for ${number ?? 'this order'}"
           placeholder="Tracking number"
-        />${reason === undefined ? '' : html`<small class="wrong">${reason}</small>`}`,
+        />${reason === undefined ? '' : html`<small class="error">${reason}</small>`}`,
     ]
   })
-  const heads = [selectAllCheckbox, 'Order', 'To', 'Items', 'Tracking number']
-  const title = reasons.size === 0 ? 'Ship orders' : 'Not all are shipped'
+  const heads = [selectAllCheckbox, 'Order', 'Ship to', 'Items', 'Tracking number']
+  const title = reasons.size === 0 ? 'Ship orders' : 'Some orders were not shipped'
   const body = html`<h1>${title}</h1>
     ${alert(message)}
-    <form method="post" action="/admin/orders/ship" class="picking">
+    <form method="post" action="/admin/orders/ship" class="selectable">
       ${hidden({ key: randomUUID(), back: returnHref(form) })}
       <div class="actions">
         ${carrierField(form['carrier'])} <button>Ship</button> <span class="count" role="status"></span>
-        <a href="${returnHref(form)}">Back to the orders</a>
+        <a href="${returnHref(form)}">Back to orders</a>
       </div>
       ${table('list parcels', heads, rows)}
-      <p><small>Tracking numbers may be left empty.</small></p>
+      <p><small>Tracking numbers are optional.</small></p>
     </form>`
   return { title, body }
 }
 
 function emptySelectionView(form: Form): View {
-  const body = html`<h1>No order is ticked</h1>
-    <p>Tick the orders first. <a href="${returnHref(form)}">Back to the orders</a></p>`
-  return { title: 'No order is ticked', body, status: 400 }
+  const body = html`<h1>No orders selected</h1>
+    <p>Select at least one order. <a href="${returnHref(form)}">Back to orders</a></p>`
+  return { title: 'No orders selected', body, status: 400 }
 }
 
 async function ship({ shop, context, staff }: AdminVisit): Promise<View | Response> {
@@ -105,7 +105,7 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
   for (const order of orders) {
     const { id } = order
     if (isOpen(order) && !isReadyToShip(shop, order)) {
-      reasons.set(id, 'It is not paid yet. On its own page you can ship it anyway.')
+      reasons.set(id, 'Not paid yet. To ship it anyway, open the order.')
       continue
     }
     try {
@@ -120,7 +120,7 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
   const back = returnHref(form)
   if (reasons.size === 0) return seeOther(shop, `${back}${back.includes('?') ? '&' : '?'}shipped=${done}`)
   const left = (await loadOrders(shop, [...reasons.keys()])).filter(({ id }) => reasons.has(id))
-  const message = `${done === 0 ? 'No order was shipped' : `${done} of ${orders.length} orders are shipped`}. Here are the others, each with its reason.`
+  const message = `${done === 0 ? 'No orders were shipped' : `${done} of ${orders.length} orders were shipped`}. See the errors below.`
   return { ...parcelsView(shop, { orders: left, form, message, reasons }), status: 409 }
 }
 
@@ -131,7 +131,7 @@ export const shipPages: readonly Page[] = [
     const form = await readForm(context, productFormSizeBytesMax)
     if (selectedIds(form).length === 0) return emptySelectionView(form)
     const orders = (await loadOrders(shop, selectedIds(form))).filter((order) => isReadyToShip(shop, order))
-    const message = orders.length === 0 ? 'None of the ticked orders waits to be shipped.' : null
+    const message = orders.length === 0 ? 'None of the selected orders is ready to ship.' : null
     return parcelsView(shop, { orders, form, message, reasons: new Map() })
   }),
 ]

@@ -24,10 +24,10 @@ import type { BulkBody } from '../../api/admin/bulk-body.ts'
 
 const actions = [
   ['active', 'Publish'],
-  ['draft', 'Make drafts'],
+  ['draft', 'Set as draft'],
   ['archived', 'Archive'],
-  ['price-percent', 'Change prices by percent'],
-  ['price-add', 'Add to prices'],
+  ['price-percent', 'Adjust prices by percent'],
+  ['price-add', 'Adjust prices by amount'],
   ['price-set', 'Set prices to'],
 ] as const
 
@@ -35,18 +35,18 @@ type Filter = { readonly [name: string]: string }
 
 /** Renders the toolbar that changes the selected products, or all products that match the filter. */
 export function bulkActions({ sort: _sort, ...filter }: Filter, total: number, currency: string): Html {
-  return html`<div class="actions work" role="toolbar" aria-label="Change many products">
+  return html`<div class="actions needs-write" role="toolbar" aria-label="Bulk actions">
     ${hidden(filter)}
     <span class="count" role="status"></span>
-    ${select('action', 'Change', actions)}
+    ${select('action', 'Action', actions)}
     <input
       name="value"
       inputmode="decimal"
       autocomplete="off"
-      aria-label="By how much: percent, or ${currency}"
-      placeholder="Like -10 or 12.50"
+      aria-label="Percentage, or amount in ${currency}"
+      placeholder="e.g. -10 or 12.50"
     />
-    <button name="scope" value="ticked">Preview for the ticked</button>
+    <button name="scope" value="ticked">Preview for selected</button>
     <button name="scope" value="all" class="secondary outline">
       Preview for all ${total.toLocaleString('en')}
     </button>
@@ -57,14 +57,14 @@ export function bulkActions({ sort: _sort, ...filter }: Filter, total: number, c
 function parseSignedAmount(shop: AppContext, text: string): number {
   const { digits } = shop.node.catalog.currency()
   const amount = parsePrice(text.replace(/^[-+]/, ''), digits)
-  if (typeof amount === 'string') throw invalidRequest(text === '' ? 'say by how much' : amount)
+  if (typeof amount === 'string') throw invalidRequest(text === '' ? 'enter an amount' : amount)
   return text.startsWith('-') ? -amount : amount
 }
 
 function parseChange(shop: AppContext, action: string, value: string): unknown {
   switch (action) {
     case 'price-percent':
-      if (!/^[-+]?\d+(\.\d+)?$/.test(value)) throw invalidRequest('write the percentage like -10 or 7.5')
+      if (!/^[-+]?\d+(\.\d+)?$/.test(value)) throw invalidRequest('enter a percentage such as -10 or 7.5')
       return { kind: action, percent: Number(value) }
     case 'price-add':
     case 'price-set':
@@ -103,7 +103,7 @@ function parseBulkForm(shop: AppContext, form: Filter): BulkRequest {
   const filter = Object.fromEntries(
     Object.entries(rest as Filter).filter(([name]) => !name.startsWith('pick.')),
   )
-  if (scope === 'ticked' && handles.length === 0) throw invalidRequest('tick the products first')
+  if (scope === 'ticked' && handles.length === 0) throw invalidRequest('select at least one product')
   const given = Object.entries(filter).map(([name, text]) => [
     name,
     prices.includes(name) ? Number(text) : text,
@@ -113,7 +113,7 @@ function parseBulkForm(shop: AppContext, form: Filter): BulkRequest {
   const label = actions.find(([name]) => name === action)?.[1] ?? action
   return {
     body: check(bulkBody, { ...which, change: parseChange(shop, action, value), ...seen }, 'form'),
-    label: action === 'price-percent' ? `${label.replace(' by percent', '')} by ${value} %` : label,
+    label: action === 'price-percent' ? `${label.replace(' by percent', '')} by ${value}%` : label,
     form: { ...rest, ...form, scope },
     filter,
     // Only the confirmation form carries the catalog version.
@@ -127,7 +127,7 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
   const items = rejected
     .slice(0, 500)
     .map(({ handle, reason }) => html`<li><a href="${productHref(handle)}">${handle}</a>: ${reason}</li>`)
-  return html`<h2>Left as they are</h2>
+  return html`<h2>Skipped</h2>
     <ul>
       ${items}
     </ul>`
@@ -140,19 +140,19 @@ function productsText(count: number): string {
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context, productFormSizeBytesMax)
   const back = (filter: Filter): Html =>
-    html`<p><a href="/admin/products${toQueryString(filter)}">Back to the products</a></p>`
+    html`<p><a href="/admin/products${toQueryString(filter)}">Back to products</a></p>`
   try {
     const { body, label, form: asked, filter, isPreview, key } = parseBulkForm(shop, form)
     const answer = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
     const { updated, unchanged, rejected, catalogVersion } = answer
     const agreed = { ...asked, version: String(catalogVersion), key: randomUUID() }
-    const agree = html`<form method="post" action="/admin/bulk" class="agree">
-      ${hidden(agreed)}<button>Change ${productsText(updated)}</button>
+    const agree = html`<form method="post" action="/admin/bulk" class="confirm-form">
+      ${hidden(agreed)}<button>Update ${productsText(updated)}</button>
     </form>`
     const counted = [
-      `${productsText(updated)} ${isPreview ? 'would change' : 'changed'}`,
-      unchanged === 0 ? '' : `${unchanged} already so`,
-      rejected.length === 0 ? '' : `${rejected.length} left as they are`,
+      `${productsText(updated)} ${isPreview ? 'to update' : 'updated'}`,
+      unchanged === 0 ? '' : `${unchanged} unchanged`,
+      rejected.length === 0 ? '' : `${rejected.length} skipped`,
     ].filter((text) => text !== '')
     return {
       title: label,
@@ -167,7 +167,7 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
     const again = html`<form method="post" action="/admin/bulk">
       ${hidden(form)}<button>Try again</button>
     </form>`
-    const body = html`<h1>Change products</h1>
+    const body = html`<h1>Bulk update</h1>
       ${alert(describeError(error))} ${isWrong ? '' : again} ${back({})}`
     return { title: 'Products', body, status: isWrong ? 400 : 503 }
   }

@@ -52,8 +52,8 @@ const formatters: { readonly [field: string]: (text: string) => string } = {
   images: (text) => {
     const images = tryParseJson(text)
     return isList(images)
-      ? `${images.length} ${images.length === 1 ? 'picture' : 'pictures'}`
-      : 'other pictures'
+      ? `${images.length} ${images.length === 1 ? 'image' : 'images'}`
+      : 'different images'
   },
   options: (text) => {
     const options = tryParseJson(text)
@@ -75,7 +75,7 @@ function getFieldFormat(i18n: I18n, field: string): FieldFormat {
   const capital = `${field.slice(0, 1).toUpperCase()}${field.slice(1)}`
   if (sku === undefined)
     return {
-      label: field === 'variants' ? 'Order of variants' : capital,
+      label: field === 'variants' ? 'Variant order' : capital,
       read: formatters[field] ?? ((text) => text),
     }
   if (part === 'price') return { label: `Price of ${sku}`, read: (text) => formatMoney(i18n, text) }

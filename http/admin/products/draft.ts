@@ -193,11 +193,11 @@ type Issue = z.core.$ZodIssue
 
 function describeIssue(issue: Issue): string {
   const [field] = issue.path.map(String)
-  if (issue.code === 'too_big') return `This is too long or too much; the most is ${issue.maximum}.`
-  if (issue.code === 'too_small' && field === 'title') return 'Give the product a title.'
+  if (issue.code === 'too_big') return `This exceeds the maximum of ${issue.maximum}.`
+  if (issue.code === 'too_small' && field === 'title') return 'Enter a title.'
   if (issue.code === 'too_small' && field === 'variants')
-    return 'Give the product a SKU and a price, or make variants from options.'
-  return field === 'status' ? 'Choose a status.' : `This can’t be saved: ${issue.message}.`
+    return 'Enter a SKU and a price, or generate variants from options.'
+  return field === 'status' ? 'Select a status.' : `Invalid value: ${issue.message}.`
 }
 
 type ParseResult = { readonly body: ProductBody } | { readonly errors: Errors }
@@ -213,7 +213,7 @@ export function readDraft(draft: Draft, before: Product | null, currency: Curren
     const amount = parsePrice(draft[`price.${line}`] ?? '', currency.digits)
     if (typeof amount === 'number') return readVariant(draft, line, { amount, currency: currency.code })
     errors[`price.${line}`] =
-      trimmed(draft, `price.${line}`) === '' ? 'Give it a price.' : `${amount}. Write it like 129.99.`
+      trimmed(draft, `price.${line}`) === '' ? 'Enter a price.' : `${amount}. Use a format such as 129.99.`
     return readVariant(draft, line, { amount: 0, currency: currency.code })
   })
   const parsed = productBody.safeParse({

@@ -29,13 +29,13 @@ type Notes = { readonly attributes: Html; readonly notes: Html }
 function fieldNotes({ errors }: Fields, name: string, help = ''): Notes {
   const error = errors[name]
   const idSuffix = name.replaceAll('.', '-')
-  const ids = [error === undefined ? '' : `wrong-${idSuffix}`, help === '' ? '' : `help-${idSuffix}`].filter(
+  const ids = [error === undefined ? '' : `error-${idSuffix}`, help === '' ? '' : `help-${idSuffix}`].filter(
     (id) => id !== '',
   )
   const described = ids.length === 0 ? '' : `aria-describedby="${ids.join(' ')}"`
   return {
     attributes: html`${raw(`${error === undefined ? '' : 'aria-invalid="true"'} ${described}`)}`,
-    notes: html`${error === undefined ? '' : html`<small class="wrong" id="wrong-${idSuffix}">${error}</small>`}
+    notes: html`${error === undefined ? '' : html`<small class="error" id="error-${idSuffix}">${error}</small>`}
     ${help === '' ? '' : html`<small id="help-${idSuffix}">${help}</small>`}`,
   }
 }
@@ -74,11 +74,11 @@ function optionsHtml(fields: Fields): Html {
   const used = readOptionColumns(fields.draft).at(-1)?.column ?? -1
   const columns = range(Math.min(optionColumnsMax, Math.max(optionsMin, used + 2)))
   const rows = columns.map((column) => [
-    cell(fields, `option.${column}`, column === 0 ? 'Option, like Size' : 'Another option'),
-    cell(fields, `values.${column}`, column === 0 ? 'Its values, like S, M, L' : 'Its values'),
+    cell(fields, `option.${column}`, column === 0 ? 'Option name, e.g. Size' : 'Option name'),
+    cell(fields, `values.${column}`, column === 0 ? 'Values, e.g. S, M, L' : 'Values'),
   ])
   return html`${table('options-edit', [], rows)}
-    <button class="secondary" name="step" value="variants" formnovalidate>Make variants from options</button>`
+    <button class="secondary" name="step" value="variants" formnovalidate>Generate variants</button>`
 }
 
 function variantsHtml(fields: Fields, currency: string): Html {
@@ -89,12 +89,13 @@ function variantsHtml(fields: Fields, currency: string): Html {
     ...options.map(({ name, column }) => cell(fields, `value.${line}.${column}`, name)),
     cell(fields, `price.${line}`, 'Price', 'inputmode="decimal" class="amount"'),
     cell(fields, `sku.${line}`, 'SKU'),
-    cell(fields, `name.${line}`, 'Own name', 'maxlength="500"'),
+    cell(fields, `name.${line}`, 'Custom name', 'maxlength="500"'),
   ])
   const heads = [...options.map(({ name }) => name), `Price in ${currency}`, 'SKU', 'Name']
   return html`${table('variants-edit', heads, rows)}
     <small
-      >Clear a SKU to remove the variant. Without a name of its own, a variant is called by its values.</small
+      >Clear a SKU to remove the variant. Variants without a custom name are named after their option
+      values.</small
     >`
 }
 
@@ -103,7 +104,8 @@ export function productForm(options: FormOptions): Html {
   const { draft, action, key, currency, preview, categories, aside } = options
   const { version, status } = draft
   const statuses = productStatusSchema.options.map((name) => [name, name] as const)
-  const help = 'Plain text: an empty line begins a paragraph, lines with - make a list, **bold**. Or HTML.'
+  const help =
+    'Use HTML or plain text: a blank line starts a paragraph, - starts a list item, and **text** is bold.'
   return html`<form method="post" action="${action}" class="product-edit">
     ${hidden({ key, version })}
     <div class="actions">
@@ -133,7 +135,7 @@ export function productForm(options: FormOptions): Html {
           </datalist>
           ${input(options, 'vendor', 'Vendor', 'maxlength="255"')}
           ${input(options, 'tags', 'Tags, separated by commas')}
-          ${version === undefined ? input(options, 'handle', 'Name in its web address', 'placeholder="made from the title"') : ''}
+          ${version === undefined ? input(options, 'handle', 'URL handle', 'placeholder="Generated from the title"') : ''}
         </section>
         ${imageSection(draft['images'], options.errors['images'])} ${aside}
       </div>

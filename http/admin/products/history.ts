@@ -28,13 +28,13 @@ function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
 }
 
 function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Html {
-  if (items.length === 0) return html`<p class="nothing">No changes are kept.</p>`
+  if (items.length === 0) return html`<p class="empty-state">No changes recorded.</p>`
   const rows = items.map((entry) => [
     authorHtml(shop, entry),
     html`<a href="${productHref(entry.handle)}">${entry.handle}</a>`,
     changeHtml(shop.i18n, entry.change, entry.fields),
   ])
-  return table('list history', ['Who', 'Product', 'What'], rows)
+  return table('list history', ['Changed by', 'Product', 'Change'], rows)
 }
 
 /** Returns the product as of a catalog version, or null if that is unavailable. Nodes retain about 2,000 versions. */
@@ -52,7 +52,7 @@ function restoreForm(
   if (version === current || findProductVersion(shop, handle, version) === null) return ''
   return html`<form method="post" action="${productHref(handle)}/back">
     ${hidden({ key: randomUUID(), to: String(version), version: current === null ? '' : String(current) })}
-    <button class="secondary outline">Bring this back</button>
+    <button class="secondary outline">Restore this version</button>
   </form>`
 }
 
@@ -70,18 +70,18 @@ export async function productHistory(
     const rows = items.map((entry) => [
       authorHtml(shop, entry),
       changeHtml(shop.i18n, entry.change, entry.fields),
-      entry.version === current ? html`<small>as it is now</small>` : restoreForm(shop, entry, current),
+      entry.version === current ? html`<small>Current version</small>` : restoreForm(shop, entry, current),
     ])
     return html`<section id="history">
       <h2>History</h2>
-      ${rows.length === 0 ? html`<p class="nothing">No changes are kept.</p>` : table('list history', [], rows)}
+      ${rows.length === 0 ? html`<p class="empty-state">No changes recorded.</p>` : table('list history', [], rows)}
       ${nextPageLink('/admin/history', { handle }, next)}
     </section>`
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'no-primary') throw error
     return html`<section id="history">
       <h2>History</h2>
-      <p>No server that knows the history can be reached.</p>
+      <p>The history is temporarily unavailable.</p>
     </section>`
   }
 }
@@ -92,10 +92,10 @@ export const historyPages: readonly Page[] = [
     const query = checkQuery(nonEmptyQuery(context), historyQuery)
     const { items, next } = await shop.node.catalog.history(omitUndefined(query))
     const { handle, limit } = query
-    const all = html`<p class="chosen"><a href="/admin/history">Only ${handle} ×</a></p>`
-    const body = html`<header class="page-head"><h1>Changes of products</h1></header>
+    const all = html`<p class="active-filters"><a href="/admin/history">Product: ${handle} ×</a></p>`
+    const body = html`<header class="page-head"><h1>Product history</h1></header>
       ${handle === undefined ? '' : all} ${historyTable(shop, items)}
       ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
-    return { title: 'Changes', body }
+    return { title: 'History', body }
   }),
 ]

@@ -64,8 +64,8 @@ function productsView({ shop, context }: AdminVisit): View {
   const body = html`<header class="page-head">
       <h1>Products <small>${found.total.toLocaleString('en')}</small></h1>
       <div class="toolbar">
-        <a role="button" class="work" href="/admin/new">New product</a>
-        <a role="button" class="work secondary outline" href="/admin/import">Import</a>
+        <a role="button" class="needs-write" href="/admin/new">New product</a>
+        <a role="button" class="needs-write secondary outline" href="/admin/import">Import</a>
         <span
           >Export <a href="/admin/export?format=csv">CSV</a> or
           <a href="/admin/export?format=jsonl">JSON Lines</a></span
@@ -82,19 +82,19 @@ function productsView({ shop, context }: AdminVisit): View {
         placeholder="Search products"
         aria-label="Search products"
       />
-      <button class="secondary">Show</button>
+      <button class="secondary">Search</button>
     </form>
-    <details class="narrow-down">
-      <summary>Narrow down</summary>
+    <details class="filter-panel">
+      <summary>Filter</summary>
       <div class="facets">${facetPanel(panel, catalog.facets(wanted))}</div>
     </details>
     ${activeFilters(panel)}
     ${
       rows.length === 0
-        ? html`<p class="nothing">No products here.</p>`
-        : html`<form method="post" action="/admin/bulk" class="picking">
+        ? html`<p class="empty-state">No products found.</p>`
+        : html`<form method="post" action="/admin/bulk" class="selectable">
             ${bulkActions(filter, found.total, currency.code)}
-            ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Changed', 'Price'], rows)}
+            ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Updated', 'Price'], rows)}
           </form>`
     }
     ${nextPageLink(path, filter, found.next)}`

@@ -54,7 +54,7 @@ function differences(draft: Draft, saved: Draft): Html {
   )
   if (different.length === 0) return html`<p>The saved product matches this form.</p>`
   const rows = different.map((name) => [name, saved[name] ?? '', draft[name] ?? ''])
-  return table('striped', ['Field', 'Saved now', 'In this form'], rows)
+  return table('striped', ['Field', 'Saved version', 'Your version'], rows)
 }
 
 function deleteForm({ handle, title, catalogVersion }: Product): Html {
@@ -62,7 +62,7 @@ function deleteForm({ handle, title, catalogVersion }: Product): Html {
     <summary role="button" class="secondary outline">Delete</summary>
     <form method="post" action="${productHref(handle)}/delete">
       ${hidden({ key: randomUUID(), version: String(catalogVersion) })}
-      <p>The product leaves the shop. Orders that were placed keep their lines.</p>
+      <p>This removes the product from the shop. Existing orders are not affected.</p>
       <button class="secondary">Delete ${title}</button>
     </form>
   </details>`
@@ -98,13 +98,15 @@ async function editView(
 ): Promise<View> {
   const { handle, title, status, catalogVersion, updatedAt } = product
   const { message = null, ...shown } = typed ?? { draft: toDraft(product, shop.node.catalog.currency()) }
-  const link = html`<a href="/products/${encodeURIComponent(handle)}">See it in the shop</a>`
-  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="/admin/products">Products</a></nav>
+  const link = html`<a href="/products/${encodeURIComponent(handle)}">View in shop</a>`
+  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
+      <a href="/admin/products">Products</a>
+    </nav>
     <header class="page-head">
       <h1>${title} <span class="badge ${status}">${status}</span></h1>
       <div class="toolbar">
         <span
-          >${status === 'active' ? link : ''} <small>changed ${relativeTime(shop, updatedAt)}</small></span
+          >${status === 'active' ? link : ''} <small>updated ${relativeTime(shop, updatedAt)}</small></span
         >
         ${deleteForm(product)}
       </div>
@@ -115,7 +117,9 @@ async function editView(
 }
 
 function newView(shop: AppContext, typed: FormState): View {
-  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="/admin/products">Products</a></nav>
+  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
+      <a href="/admin/products">Products</a>
+    </nav>
     <header class="page-head"><h1>New product</h1></header>
     ${alert(typed.message ?? null)} ${formHtml(shop, null, typed, '')}`
   return { title: 'New product', body, scripts: ['images.js'] }
@@ -123,8 +127,10 @@ function newView(shop: AppContext, typed: FormState): View {
 
 /** A deleted product still shows its history, from which it can be restored. */
 async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
-  const body = html`<nav class="crumbs" aria-label="breadcrumb"><a href="/admin/products">Products</a></nav>
-    <h1>${handle} <small>is not in the shop</small></h1>
+  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
+      <a href="/admin/products">Products</a>
+    </nav>
+    <h1>${handle} <small>does not exist or was deleted</small></h1>
     ${await productHistory(shop, handle, null)}`
   return { title: handle, body, status: 404 }
 }
@@ -140,7 +146,7 @@ async function save({ shop, staff }: AdminVisit, { key = '' }: Draft, change: Pr
   await commitProductChange(shop, change, staff.name, computeCommandId('office', [key, change]))
 }
 
-const notSaved = 'Not saved yet. Look at what is marked below.'
+const notSaved = 'Not saved. Correct the errors below.'
 
 /** Returns the form state that reports a failed save. Rethrows anything but a SoukError. */
 function toFailedState(draft: Draft, error: unknown): FormState & { readonly status: number } {
@@ -160,9 +166,9 @@ function expandVariants(draft: Draft): FormState {
   return after === null
     ? {
         draft,
-        message: 'These are too many variants: a product has at most 500. Take fewer options or values.',
+        message: 'A product can have at most 500 variants. Use fewer options or values.',
       }
-    : { draft: after, message: 'Here are the variants. Look at prices and SKUs, then save.' }
+    : { draft: after, message: 'Variants generated. Review the prices and SKUs, then save.' }
 }
 
 async function saveProduct(visit: AdminVisit): Promise<Response | View> {
@@ -193,9 +199,9 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
       const { status, ...typed } = toFailedState(draft, error)
       return { ...(await editView(shop, saved, typed)), status }
     }
-    const message = html`Not saved: somebody else changed this product meanwhile. The history below tells who.
-      ${differences(draft, toDraft(saved, currency))} Save again to replace it with this form, or
-      <a href="${productHref(handle)}">start from what is saved</a>.`
+    const message = html`Not saved. Someone else changed this product while you were editing; see the history
+      below. ${differences(draft, toDraft(saved, currency))} Save again to overwrite their changes, or
+      <a href="${productHref(handle)}">discard yours</a>.`
     const version = String(saved.catalogVersion)
     return { ...(await editView(shop, saved, { draft: { ...draft, version }, message })), status: 412 }
   }
@@ -219,7 +225,8 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const currency = shop.node.catalog.currency()
   const read = readDraft(draft, null, currency)
   if ('errors' in read || handle === null) {
-    const own = handle === null ? { handle: 'Use letters, digits and dashes, like linen-shirt.' } : noErrors
+    const own =
+      handle === null ? { handle: 'Use letters, numbers and hyphens, such as linen-shirt.' } : noErrors
     const errors = 'errors' in read ? { ...own, ...read.errors } : own
     return { ...newView(shop, { draft, errors, message: notSaved }), status: 400 }
   }
@@ -233,7 +240,7 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
     return seeOther(shop, savedHref(handle))
   } catch (error) {
     if (isSoukError(error) && error.code === 'precondition-failed') {
-      const errors = { handle: `Another product is called ${handle} in its address. Choose another name.` }
+      const errors = { handle: `The handle ${handle} is already in use. Choose a different one.` }
       return { ...newView(shop, { draft: { ...draft, handle }, errors, message: notSaved }), status: 400 }
     }
     const { status, ...typed } = toFailedState(draft, error)
@@ -252,7 +259,7 @@ async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
     if (!isSoukError(error)) throw error
     const product = requireProduct(shop, handle)
     const isChanged = error.code === 'precondition-failed'
-    const message = `Not deleted. ${isChanged ? 'Somebody else changed this product. Look at the change first.' : describeError(error)}`
+    const message = `Not deleted. ${isChanged ? 'Someone else changed this product. Review their changes first.' : describeError(error)}`
     const draftNow = toDraft(product, shop.node.catalog.currency())
     return {
       ...(await editView(shop, product, { draft: draftNow, message })),
@@ -267,7 +274,7 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   const handle = pathHandle(context)
   const form = await readForm(context)
   const earlier = findProductVersion(shop, handle, seenVersion({ version: form['to'] ?? '' }))
-  if (earlier === null) throw new SoukError('not-found', 'this version of the product is no longer kept')
+  if (earlier === null) throw new SoukError('not-found', 'this version of the product is no longer available')
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
   const ifMatch = form['version'] === undefined ? 'none' : seenVersion(form)
   try {
@@ -278,11 +285,11 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
     if (now === null || !isSoukError(error)) throw error
     const reason =
       error.code === 'precondition-failed'
-        ? 'Somebody else changed the product meanwhile.'
+        ? 'Someone else changed this product in the meantime.'
         : describeError(error)
     const draft = toDraft(now, shop.node.catalog.currency())
     return {
-      ...(await editView(shop, now, { draft, message: `Nothing was brought back. ${reason}` })),
+      ...(await editView(shop, now, { draft, message: `Not restored. ${reason}` })),
       status: problemKinds[error.code].status,
     }
   }

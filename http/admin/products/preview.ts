@@ -34,12 +34,12 @@ async function preview(visit: AdminVisit, handle: Handle, before: Product | null
   const { draft } = await readProductForm(visit)
   const read = readDraft(draft, before, catalog.currency())
   if ('errors' in read) {
-    const body = html`<h1>There is no preview yet</h1>
-      <p>The form has something that can’t be saved:</p>
+    const body = html`<h1>Preview unavailable</h1>
+      <p>The form has errors:</p>
       <ul>
         ${Object.values(read.errors).map((error) => html`<li>${error}</li>`)}
       </ul>
-      <p>Close this page, and look at the form again.</p>`
+      <p>Close this tab and correct the form.</p>`
     return { title: 'Preview', body, status: 400 }
   }
   const fields = toProductFields(read.body, catalog.currency())

@@ -33,7 +33,7 @@ function optionFields(
 /** Returns a product's CSV rows: one per variant or image, with the product-level fields in the first. */
 export function formatCsvProduct(product: Product, optionColumns: number, digits: number): string {
   if (product.options.length > optionColumns)
-    throw new InvariantError(`${product.handle} got more options while the export ran`)
+    throw new InvariantError(`${product.handle} gained options during the export`)
   const rows = Math.max(product.variants.length, product.images.length)
   const lines = Array.from({ length: rows }, (_, index) => {
     const first = index === 0

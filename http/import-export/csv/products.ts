@@ -68,7 +68,7 @@ class Row {
     const { width } = this.header
     if (this.fields.length !== width)
       return `the line has ${this.fields.length} fields, the header has ${width}`
-    return this.fields.every(isCleanText) ? null : 'the line holds a NUL character'
+    return this.fields.every(isCleanText) ? null : 'the line contains a NUL character'
   }
 }
 
@@ -91,7 +91,7 @@ function readHandle(row: Row): Handle {
   } catch {
     throw new LineError(
       row.line,
-      raw === '' ? 'the handle is empty' : `"${raw.slice(0, 60)}" is not a handle`,
+      raw === '' ? 'the handle is empty' : `"${raw.slice(0, 60)}" is not a valid handle`,
     )
   }
 }
@@ -118,7 +118,7 @@ async function countRows(
     const handle = orReject(reject, () => readHandle(new Row(header, line, fields)))
     if (handle === null) continue
     if (counts.size >= importProductsMax && !counts.has(handle))
-      throw new SoukError('too-large', `an import has at most ${importProductsMax} products`)
+      throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
     counts.set(handle, (counts.get(handle) ?? 0) + 1)
     await rows.appendLine(JSON.stringify([handle, line, fields]))
   }
@@ -159,9 +159,9 @@ function readStatus(row: Row): ProductStatus | undefined {
   const published = row.get('Published')?.trim().toLowerCase()
   if (status === undefined && published === undefined) return undefined
   if (!['active', 'draft', 'archived', '', undefined].includes(status))
-    throw new LineError(row.line, `"${status?.slice(0, 40)}" is not a status`)
+    throw new LineError(row.line, `"${status?.slice(0, 40)}" is not a valid status`)
   if (!['true', 'false', '', undefined].includes(published))
-    throw new LineError(row.line, `Published is TRUE or FALSE, not "${published?.slice(0, 40)}"`)
+    throw new LineError(row.line, `Published must be TRUE or FALSE, not "${published?.slice(0, 40)}"`)
   if (status === 'archived') return 'archived'
   return status === 'draft' || published === 'false' ? 'draft' : 'active'
 }

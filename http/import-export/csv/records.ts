@@ -21,7 +21,7 @@ const bytesPerTick = 4_096
 type Parsed = { record: string[]; info: { bytes: number } }
 
 function unreadable(why: string, cause?: unknown): SoukError {
-  return new SoukError('invalid-request', `the CSV file is not readable: ${why}`, {}, { cause })
+  return new SoukError('invalid-request', `invalid CSV file: ${why}`, {}, { cause })
 }
 
 /** Tracks line numbers. csv-parse's own count is unusable: it counts a quoted CRLF twice. */

@@ -133,7 +133,7 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
   const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
   const body = html`<article class="narrow account">
     <h1>${i18n.t('account.title')}</h1>
-    <form class="whose" method="post" action="/logout">
+    <form class="account-header" method="post" action="/logout">
       <span>${email}</span> <button class="link">${i18n.t('frame.logOff')}</button>
     </form>
     ${message}

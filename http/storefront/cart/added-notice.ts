@@ -39,5 +39,5 @@ export async function addedNotice(
 
 /** Responds with the fragment that explains why an addition failed. */
 export async function addFailedNotice(shop: AppContext, text: string): Promise<Response> {
-  return await noticeFragment(shop, html`<p class="wrong">${text}</p>`)
+  return await noticeFragment(shop, html`<p class="error">${text}</p>`)
 }

@@ -96,11 +96,11 @@ function itemRow(i18n: I18n, item: CartItemView, currency: string): Html {
   const was = previousPrice === undefined ? null : i18n.money(previousPrice, currency)
   const remark = forSale ? was !== null && i18n.t('cart.priceWas', { price: was }) : i18n.t('cart.gone')
   const href = `/products/${encodeURIComponent(item.handle)}`
-  return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="gone"')}>
+  return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="unavailable"')}>
     <a class="thumb" href="${href}" tabindex="-1" aria-hidden="true"
       >${productImage(item.image, '', 'thumbnail')}</a
     >
-    <div class="what">
+    <div class="item-details">
       <a href="${href}">${title}</a>
       <small>${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
       ${remark === false ? '' : html`<small class="remark">${remark}</small>`}
@@ -153,7 +153,7 @@ type CartMessages = {
 function cartView(i18n: I18n, cart: CartView, { error: wrong, done = '' }: CartMessages = {}): View {
   const body = html`<section id="cart">
     <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
-    <div class="said" role="status">${done}</div>
+    <div class="cart-status" role="status">${done}</div>
     ${alert(wrong ?? null)} ${notices(i18n, cart)}
     ${cart.items.length === 0 ? emptyCart(i18n) : cartList(i18n, cart)}
   </section>`
@@ -229,7 +229,7 @@ async function cartErrorResult(
 
 /** @throws `invalid-request` */
 function requireQuantity(typed: number | null, min: number): number {
-  if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a number of items')
+  if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a valid quantity')
   return typed
 }
 

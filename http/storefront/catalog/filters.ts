@@ -139,7 +139,7 @@ export function activeFilters(panel: FacetPanel): Html | '' {
   const { category, vendor, tag } = filter
   const made = Object.entries({ category, vendor, tag, price: priceRange(panel) })
   if (made.every(([, text]) => text === undefined)) return ''
-  return html`<p class="chosen">
+  return html`<p class="active-filters">
     ${made.map(([name, text]) => {
       if (text === undefined) return ''
       const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }

@@ -98,7 +98,7 @@ function pagination(
 
 function categoryLinks(categories: readonly FacetCount[]): Html {
   const most = [...categories].sort((a, b) => b.count - a.count).slice(0, suggestedCategoriesMax)
-  return html`<ul class="offered">
+  return html`<ul class="suggested">
     ${most.map(
       ({ name, count }) =>
         html`<li>
@@ -132,7 +132,7 @@ function noResults(
     <a role="button" href="/${toQueryString({ q })}">${i18n.t('catalog.everywhere', { count: total })}</a>
   </p>`
   const categories = catalog.categories()
-  return html`<div class="nothing">
+  return html`<div class="empty-state">
     <p>${message}</p>
     ${isTooNarrow ? everywhere : ''}
     ${

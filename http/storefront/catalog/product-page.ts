@@ -114,7 +114,7 @@ export function productPage({ shop, context }: Visit): View {
   const chosen = selectVariant(product, query)
   const image = findVariantImage(product, chosen.variant)
   const others = product.images.filter((one) => one !== image)
-  const body = html`<nav class="crumbs" aria-label="${i18n.t('product.crumbs')}">
+  const body = html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
       <ul>
         <li><a href="/">${i18n.t('catalog.home')}</a></li>
         ${category === '' ? '' : html`<li><a href="/${toQueryString({ category })}">${category}</a></li>`}

@@ -54,7 +54,7 @@ function addressChoice(i18n: I18n, { saved, typed }: Form, fields: Html): Html {
   if (saved.length === 0) return html`${hidden({ to: newAddress })} ${fields}`
   return html`${saved.map(({ id, ...address }) => choice(id, addressLines(i18n, address).join(', ')))}
     ${choice(newAddress, i18n.t('checkout.elsewhere'))}
-    <div class="elsewhere">${fields}</div>`
+    <div class="new-address">${fields}</div>`
 }
 
 function contactFields(i18n: I18n, form: Form): Html {
@@ -98,7 +98,7 @@ function summary(i18n: I18n, { items, total, currency }: CartView): Html {
         const remark = forSale ? was && i18n.t('cart.priceWas', { price: was }) : i18n.t('cart.gone')
         return html`<li>
           ${productImage(image, '', 'thumbnail')}
-          <span class="what">
+          <span class="item-details">
             ${title}<br />
             <small>${quantity} × ${i18n.money(unitPrice, currency)}</small>
             ${remark === false ? '' : html`<small class="remark">${remark}</small>`}

@@ -70,7 +70,7 @@ function confirmation(
 
 /** The cancel button is inside a `<details>` element, which serves as the confirmation step. */
 function cancelForm(i18n: I18n, { id, payment }: OrderRecord): Html {
-  return html`<details class="ask">
+  return html`<details class="confirm">
     <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
     <form method="post" action="/orders/${id}/cancel">
       <p>${i18n.t('order.cancelAsk')} ${payment === undefined ? '' : i18n.t('order.cancelPaid')}</p>

@@ -62,7 +62,7 @@ test('a validation error does not mask a concurrent edit', async () => {
     title: 'Imprint',
     revision: revisionIn(wrong.text),
   })
-  expect([late.status, late.text.includes('Somebody else has changed')]).toEqual([412, true])
+  expect([late.status, late.text.includes('Someone else changed')]).toEqual([412, true])
 })
 
 test('resubmitting a new page after a lost response creates it once', async () => {

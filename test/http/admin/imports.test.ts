@@ -31,13 +31,7 @@ test('the preview shows prices and errors, and confirming on any node imports th
   const clerk = await AdminClient.at(one)
   const address = await preview(clerk, one)
   const { text } = await clerk.get(address, other)
-  for (const seen of [
-    '$129.99 → $116.99',
-    'Line 4',
-    'is not a price',
-    'Import 2 products',
-    '1 line left out',
-  ])
+  for (const seen of ['$129.99 → $116.99', 'Line 4', 'is not a price', 'Import 2 products', '1 line skipped'])
     expect(text).toContain(seen)
   expect(one.node.catalog.version()).toBe(3)
   const imported = (await clerk.post(address, {}, other)).headers.get('location') ?? ''
@@ -58,10 +52,10 @@ test('confirming an evicted preview asks for the file again and changes nothing'
   const first = await preview(clerk, app)
   for (let count = 0; count < previewFilesMax; count += 1) await preview(clerk, app)
   const answer = await clerk.post(first, {})
-  expect([answer.status, answer.text.includes('Choose the file again')]).toEqual([404, true])
+  expect([answer.status, answer.text.includes('Upload the file again')]).toEqual([404, true])
   expect(answer.text).toContain('type="file"')
   expect(app.node.catalog.version()).toBe(3)
   const broken = await preview(clerk, app, 'Handle\n"never closed')
-  expect((await clerk.get(broken)).text).toContain('The preview failed')
-  expect((await clerk.get('/admin')).text).toContain('no import failed')
+  expect((await clerk.get(broken)).text).toContain('Preview failed')
+  expect((await clerk.get('/admin')).text).toContain('No rejected orders or failed imports')
 })

@@ -33,13 +33,13 @@ describe('the list', () => {
 
   test('ships the selected orders once and confirms it', async () => {
     const { app, clerk, orders } = await setUp('Ada', 'Grace', 'Noor')
-    const fields = readFormFields((await clerk.get('/admin/orders?status=placed')).text, 'picking')
+    const fields = readFormFields((await clerk.get('/admin/orders?status=placed')).text, 'selectable')
     const picked = { ...fields, [`pick.${orders[0]?.id}`]: 'on', [`pick.${orders[1]?.id}`]: 'on' }
     for (let time = 0; time < 2; time += 1) {
       const answer = await clerk.post('/admin/orders/ship', picked)
       expect(answer.headers.get('location')).toBe('/admin/orders?status=placed&shipped=2')
     }
-    expect((await clerk.get('/admin/orders?status=placed&shipped=2')).text).toContain('2 orders are shipped')
+    expect((await clerk.get('/admin/orders?status=placed&shipped=2')).text).toContain('2 orders shipped')
     expect(await Promise.all(orders.map(({ id }) => getStatus(app, id)))).toEqual([
       'shipped',
       'shipped',
@@ -60,7 +60,7 @@ describe('the list', () => {
     const ticked = Object.fromEntries([ada, grace, noor].map((id) => [`pick.${id}`, 'on']))
     const asked = await clerk.post('/admin/orders/parcels', { ...ticked, key: 'k' })
     const fields = {
-      ...readFormFields(asked.text, 'picking'),
+      ...readFormFields(asked.text, 'selectable'),
       carrier: 'dhl',
       [`tracking.${grace}`]: '00 34',
     }
@@ -77,11 +77,11 @@ describe('the list', () => {
     }
     const answer = await clerk.post('/admin/orders/ship', fields)
     expect(answer.status).toBe(409)
-    expect(answer.text).toContain('1 of 3 orders are shipped')
-    expect(answer.text).toContain('The order is cancelled already')
-    expect(answer.text).toContain('try again in a moment')
+    expect(answer.text).toContain('1 of 3 orders were shipped')
+    expect(answer.text).toContain('status has changed to “Canceled”')
+    expect(answer.text).toContain('Try again in a moment')
     expect(await getStatus(app, noor)).toBe('shipped')
-    const left = readFormFields(answer.text, 'picking')
+    const left = readFormFields(answer.text, 'selectable')
     expect(left).toMatchObject({ [`pick.${grace}`]: 'on', [`tracking.${grace}`]: '00 34', carrier: 'dhl' })
     expect(left).not.toHaveProperty(`pick.${noor}`)
     app.node.orders.change = change
@@ -101,14 +101,14 @@ describe('the order page', () => {
     expect(own.json['shipment']).toMatchObject({ carrier: 'DHL', tracking: '0034' })
     const page = await fetchFrom(app, `/orders/${id}`, { token, headers: { accept: 'text/html' } })
     expect(page.text).toMatch(
-      /Sent with DHL[\s\S]*Tracking number: <a href="https:\/\/www\.dhl\.com[^"]*0034"/,
+      /Shipped with DHL[\s\S]*Tracking number: <a href="https:\/\/www\.dhl\.com[^"]*0034"/,
     )
     // A form loaded before the shipment must not overwrite the tracking number.
     const late = await clerk.post(path, { ...fields, key: 'other', tracking: '99' })
-    expect([late.status, late.text.includes('The order is shipped already')]).toEqual([409, true])
+    expect([late.status, late.text.includes('status has changed to “Shipped”')]).toEqual([409, true])
     await clerk.post(path, { ...fields, revision: '3', key: 'third', tracking: '0035' })
     const { text } = await clerk.get(path)
-    for (const seen of ['0035', 'shipped by Zoë', 'ordered by the shopper', '1 Bazaar Street<br />Lisbon'])
+    for (const seen of ['0035', 'Shipped by Zoë', 'Submitted by the customer', '1 Bazaar Street<br />Lisbon'])
       expect(text).toContain(seen)
   })
 
@@ -150,13 +150,16 @@ describe('the order page', () => {
 test('the dashboard shows open orders, best sellers and problems, and renders without the sales summary', async () => {
   const { app, clerk, orders } = await setUp('Ada', 'Grace')
   const { text } = await clerk.get('/admin')
-  for (const seen of ['Today', 'Ada', '$519.96', '2 orders', 'Brass Lamp', 'All is well'])
+  for (const seen of ['Dashboard', 'Ada', '$519.96', '2 orders', 'Brass Lamp', 'All is well'])
     expect(text).toContain(seen)
   await clerk.post(`/admin/orders/${orders[0]?.id}`, { status: 'cancelled', key: 'k' })
   await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toContain('$259.98'), 10_000)
   app.node.orders.summary = () => Promise.reject(new SoukError('no-primary', 'no voter'))
   const without = await clerk.get('/admin')
-  expect([without.status, without.text.includes('can’t be reached right now')]).toEqual([200, true])
+  expect([without.status, without.text.includes('Sales figures are temporarily unavailable')]).toEqual([
+    200,
+    true,
+  ])
 })
 
 test('the admin search finds products, and orders by number, name and email', async () => {
@@ -169,7 +172,7 @@ test('the admin search finds products, and orders by number, name and email', as
   const lamp = (await find('lamp')).text
   expect(lamp).toContain('href="/admin/products/lamp"')
   expect(lamp).toContain(`/admin/orders/${orders[0]?.id}`)
-  expect((await find('nothing like it')).text.match(/None found/g)).toHaveLength(2)
+  expect((await find('nothing like it')).text.match(/No results/g)).toHaveLength(2)
   expect((await find('')).headers.get('location')).toBe('/admin')
   expect((await find('x'.repeat(300))).status).toBe(400)
 })

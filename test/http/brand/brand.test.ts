@@ -44,12 +44,12 @@ test('branding set on one node appears on the pages of all nodes', async () => {
 test('an invalid text override is rejected with its key and the reason, and changes nothing', async () => {
   const { app } = await startShop()
   const wrong: [string, string, string][] = [
-    ['problem.number', 'Number {number', 'a “{” has no “}”'],
-    ['problem.number', 'Number {id}', 'there is no {id} here: this text has {number}'],
-    ['frame.cart', 'Cart {count}', 'there is no {count} here: this text has none'],
+    ['problem.number', 'Number {number', 'a “{” is not closed'],
+    ['problem.number', 'Number {id}', 'unknown placeholder {id}: this message takes {number}'],
+    ['frame.cart', 'Cart {count}', 'unknown placeholder {count}: this message takes none'],
     ['problem.number', '{number, plural, one {x} other {y}}', '{number} can’t be used in this way here'],
     ['problem.number', '{number, plural, one {x}}', 'needs the case “other {…}”'],
-    ['frame.nothing', 'x', 'there is no text of this name'],
+    ['frame.nothing', 'x', 'unknown message key'],
   ]
   for (const [name, text, reason] of wrong) {
     const { status, json } = await put(app, { texts: { [name]: text } })

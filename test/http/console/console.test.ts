@@ -17,7 +17,7 @@ function card(text: string, node: string): string {
 
 function chart(text: string, title: string): string {
   const figures = text.match(/<figure[^]*?<\/figure>/g) ?? []
-  return figures.find((figure) => figure.includes(`aria-label="${title}, the last hour"`)) ?? ''
+  return figures.find((figure) => figure.includes(`aria-label="${title}, last hour"`)) ?? ''
 }
 
 async function operator(app: TestNode): Promise<{
@@ -35,14 +35,14 @@ test("shows a health problem with its remedy in the headline, on the node's card
   const { cluster, app } = await startShop({ nodes: 3 })
   const well = await page(app)
   expect(well).toMatch(/<h1>All is well\.<\/h1>/)
-  expect(well).not.toContain('class="wrong"')
+  expect(well).not.toContain('class="error"')
   cluster.host('n3').kill()
   await vi.waitFor(async () => {
     const text = await page(app)
     expect(text).toMatch(/<h1>n3 is dead\. Orders go on[^<]*<\/h1>/)
-    expect(card(text, 'n3')).toMatch(/dead for [^]*class="wrong"[^]*Start n3\./)
+    expect(card(text, 'n3')).toMatch(/dead for [^]*class="error"[^]*Start n3\./)
     expect(card(text, 'n2')).not.toBe('')
-    expect(card(text, 'n2')).not.toContain('class="wrong"')
+    expect(card(text, 'n2')).not.toContain('class="error"')
     expect(text).toMatch(/<ol id="events"[^]*n3 was killed or crashed\./)
   }, waitTimeoutMs)
 })
@@ -58,12 +58,12 @@ test('the charts show the last hour of every member, and label the outlier', asy
   // The chart is 40 units high, and y counts from the top.
   const peak = /<path class="worst" d="[^"]*[ML]\d+ 2(?![\d.])[^"]*">\s*<title>n2</
   cluster.host('n2').loadPercent = 95
-  const busy = await load(/<strong>95<small> %[^]* at n2</)
+  const busy = await load(/<strong>95<small>%[^]* on n2</)
   expect(busy).toContain('class="chart bad"')
   expect(busy).toMatch(peak)
   expect(busy).toMatch(/<path class="" d="M[^"]+">\s*<title>n1</)
   cluster.host('n2').loadPercent = 60
-  const calm = await load(/<strong>60<small> %/)
+  const calm = await load(/<strong>60<small>%/)
   expect(calm).not.toContain('class="chart bad"')
   expect(calm).toMatch(peak)
 })
@@ -95,10 +95,10 @@ test('an action on a member needs the admin token and a confirmation', async () 
   expect(isDraining()).toBe(false)
   expect((await post(drain)).headers.get('location')).toBe('/cluster')
   expect(isDraining()).toBe(true)
-  expect(card(await page(app), 'n2')).toContain('Take shoppers')
+  expect(card(await page(app), 'n2')).toContain('Undrain')
   // Removing the member would leave only one replica of the orders.
   const refused = await post('/admin/cluster/n2/remove')
-  expect([refused.status, refused.text.includes('all the same')]).toEqual([409, true])
+  expect([refused.status, refused.text.includes('anyway')]).toEqual([409, true])
   expect((await post('/admin/cluster/n2/remove', 'confirm=one-disk')).status).toBe(303)
   await vi.waitFor(async () => expect(card(await page(app), 'n2')).toBe(''), waitTimeoutMs)
   expect((await post('/admin/cluster/n1/burn')).status).toBe(400)

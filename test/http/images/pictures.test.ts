@@ -77,7 +77,7 @@ test('rejects non-images, oversized images and SVG, with a reason', async () => 
   expect((await upload(app, svg, 'image/svg+xml')).status).toBe(415)
   expect(await upload(app, svg, 'image/png')).toMatchObject({
     status: 400,
-    json: { detail: expect.stringContaining('no picture') as string },
+    json: { detail: expect.stringContaining('not a supported image') as string },
   })
   expect((await upload(app, Buffer.alloc(0))).status).toBe(400)
   const cut = (await photo(600, 600).jpeg().toBuffer()).subarray(0, 2_000)

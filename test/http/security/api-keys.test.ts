@@ -127,12 +127,15 @@ test('staff log in with their key, see what their role allows, and are told when
   const found = await clerk.get('/admin/search?q=lamp')
   expect([found.status, found.text.includes('Orders')]).toEqual([200, false])
   const refused = await clerk.get('/admin/orders')
-  expect([refused.status, refused.text]).toEqual([403, expect.stringContaining('It has the role catalog.')])
+  expect([refused.status, refused.text]).toEqual([
+    403,
+    expect.stringContaining('Your API key has the role catalog.'),
+  ])
   await fetchFrom(app, `${keys}/Zo%C3%AB`, { method: 'DELETE', headers: asAdmin })
   const gone = await clerk.get('/admin/products')
   expect(gone.headers.get('location')).toBe('/admin/login?next=%2Fadmin%2Fproducts&over=true')
   const entry = await clerk.get(String(gone.headers.get('location')))
-  expect(entry.text).toContain('You are logged off, because your key is no longer valid.')
+  expect(entry.text).toContain('You were logged out because your API key is no longer valid.')
   const wrong = await clerk.post('/admin/login', {
     token: 'souk_wrong',
     name: 'Ada',
@@ -157,5 +160,5 @@ test('the API keys page creates a key exactly once, and revokes it', async () =>
   expect((await clerk.post('/admin/keys/till', { role: 'reader', ends: '2999-12-31' })).status).toBe(303)
   expect((await clerk.get('/admin/keys')).text).toContain('after <time datetime="3000-01-01T00:00:00.000Z"')
   expect((await clerk.post('/admin/keys/till/revoke', {})).status).toBe(303)
-  expect((await clerk.get('/admin/keys')).text).toContain('Nobody has a key of their own yet.')
+  expect((await clerk.get('/admin/keys')).text).toContain('No API keys yet.')
 })

@@ -30,10 +30,10 @@ test('fragments report additions and changes, and offer to undo a removal', asyn
   const added = await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' }, htmxHeaders)
   expect(added.text).toMatch(/^<div class="added">[^]*2 × Brass Lamp[^]*\$259\.98[^]*href="\/cart"/)
   const changed = await shopper.post('/cart/change', { sku: 'LAMP', quantity: '3', key: 'b' }, htmxHeaders)
-  expect(changed.text).toMatch(/role="status">\s*Brass Lamp: now 3\. Total: \$389\.97\./)
+  expect(changed.text).toMatch(/role="status">\s*Brass Lamp: quantity updated to 3\. Total: \$389\.97\./)
   const gone = { sku: 'LAMP', quantity: '3', remove: 'true', title: '<b>Lamp', was: '3', key: 'c' }
   const removed = await shopper.post('/cart/change', gone, htmxHeaders)
-  expect(removed.text).toContain('&lt;b&gt;Lamp is no longer in your cart.')
+  expect(removed.text).toContain('&lt;b&gt;Lamp was removed from your cart.')
   await shopper.send('/cart/change')
   expect(shopper.form('/cart/change')['quantity']).toBe('3')
 })
@@ -68,11 +68,11 @@ test('an item that is not for sale is rejected, in the full page and in the frag
   const { shopper } = await visit()
   const draft = { sku: 'SECRET', quantity: '1', key: 'a' }
   const refused = await shopper.post('/cart/items', draft)
-  expect([refused.status, refused.text]).toEqual([409, expect.stringContaining('not for sale right now')])
+  expect([refused.status, refused.text]).toEqual([409, expect.stringContaining('currently unavailable')])
   const part = await shopper.post('/cart/items', draft, htmxHeaders)
   expect([part.status, part.text]).toEqual([
     200,
-    expect.stringMatching(/^<div class="added">[^]*not for sale/),
+    expect.stringMatching(/^<div class="added">[^]*currently unavailable/),
   ])
 })
 
@@ -81,7 +81,7 @@ test('checkout is not offered until items that are no longer for sale are remove
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
   await shopper.open('/cart')
-  expect(shopper.text).toContain('Please remove what is no longer for sale.')
+  expect(shopper.text).toContain('Remove unavailable items to check out.')
   expect(shopper.text).not.toContain('href="/checkout"')
 })
 

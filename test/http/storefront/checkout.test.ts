@@ -26,7 +26,7 @@ describe('the checkout', () => {
     await shopper.post('/checkout', form)
     const { path } = shopper
     expect(path).toMatch(/^\/orders\/o\w+\?new=true$/)
-    expect(shopper.text).toMatch(/Thank you, Ada Lovelace![^]*S-000001[^]*What happens now/)
+    expect(shopper.text).toMatch(/Thank you, Ada Lovelace![^]*S-000001[^]*What happens next/)
     expect(shopper.text).toContain('Ring &lt;twice&gt;')
     expect(shopper.cookie('souk_items')).toBe('0')
     await shopper.post('/checkout', form)
@@ -85,7 +85,10 @@ describe('the checkout', () => {
     }
     const { key } = shopper.form('/checkout')
     const unknown = await shopper.send('/checkout', ada)
-    expect([unknown.status, unknown.text]).toEqual([504, expect.stringContaining('it will be one order')])
+    expect([unknown.status, unknown.text]).toEqual([
+      504,
+      expect.stringContaining('will not create a duplicate order'),
+    ])
     expectInputPreserved(shopper)
     expect(shopper.form('/checkout')['key']).toBe(key)
     app.node.orders.place = place
@@ -125,7 +128,7 @@ describe('an order', () => {
     const { shopper, orders } = await atCheckout()
     await shopper.send('/checkout', ada)
     const id = orders()[0]?.id ?? ''
-    expect(shopper.text).toMatch(/<details[^]*Do you really want to cancel[^]*Yes, cancel it/)
+    expect(shopper.text).toMatch(/<details[^]*Cancel the entire order[^]*Yes, cancel order/)
     await shopper.send(`/orders/${id}/cancel`)
     expect(shopper.text).toContain('data-status="cancelled"')
     const again = shopper.form(`/orders/${id}/again`)
@@ -142,7 +145,7 @@ describe('an order', () => {
     const shipped = { headers: asAdmin, json: { status: 'shipped' }, method: 'PATCH' }
     expect((await fetchFrom(app, `/api/admin/orders/${id}`, shipped)).status).toBe(200)
     const late = await shopper.send(`/orders/${id}/cancel`)
-    expect([late.status, late.text]).toEqual([409, expect.stringContaining('can’t be cancelled any more')])
+    expect([late.status, late.text]).toEqual([409, expect.stringContaining('can no longer be canceled')])
   })
 
   test('is reordered without the items that are no longer for sale', async () => {
@@ -154,7 +157,7 @@ describe('an order', () => {
     const id = orders()[0]?.id ?? ''
     await shopper.open(`/orders/${id}`)
     await shopper.send(`/orders/${id}/again`)
-    expect(shopper.text).toContain('Some of these items are no longer for sale.')
+    expect(shopper.text).toContain('Some items are no longer available.')
     expect(shopper.cookie('souk_items')).toBe('2')
   })
 })

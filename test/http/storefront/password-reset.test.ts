@@ -56,7 +56,7 @@ test('a shopper requests a reset, follows the link without JavaScript, and is lo
   await shopper.send('/new-password', { password: 'battery staple' })
   expect([shopper.path, shopper.text]).toEqual([
     '/account?changed=password',
-    expect.stringContaining('The password is changed.'),
+    expect.stringContaining('Your password has been changed.'),
   ])
   expect((await shopper.open('/cart')).text).toContain('Brass Lamp')
   expect((await atHome.open('/account')).text).toContain('action="/log-on"')
@@ -134,6 +134,6 @@ test('reset requests are rate limited per account and per IP address', async () 
   const typed = new URLSearchParams({ ...shopper.form('/forgot'), email: account.email }).toString()
   const type = 'application/x-www-form-urlencoded'
   const refused = await fetchFrom(app, '/forgot', { body: typed, type, from: '203.0.113.7' })
-  expect([refused.status, refused.text]).toEqual([429, expect.stringContaining('There were many attempts.')])
+  expect([refused.status, refused.text]).toEqual([429, expect.stringContaining('Too many attempts.')])
   expect(await requestReset(app, account.email, '203.0.113.8')).toBe(204)
 })

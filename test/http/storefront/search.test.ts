@@ -70,7 +70,7 @@ test('without JavaScript, a form with options adds the matching variant or repor
   expect(cart.json['items']).toMatchObject([{ sku: 'Blue-M', quantity: 2 }])
   const missing = await post(app, '/cart/items', `${choice}&option2=S`, cookie)
   const { text } = await page(app, missing.headers.get('location') ?? '')
-  expect(text).toContain('“Blue / S” is not available. Is “Blue / M” right, too?')
+  expect(text).toContain('“Blue / S” is unavailable. We selected “Blue / M” instead.')
   expect(text).toMatch(/name="quantity"\s+value="2"/)
   expect((await fetchFrom(app, '/api/cart', { headers: { cookie } })).json['items']).toHaveLength(1)
   expect((await page(app, '/products/tee?sku=White-M')).text).toMatch(/value="M"\s+checked/)
@@ -80,8 +80,8 @@ test('a typo is corrected, and both the page and the API report the correction',
   const { app } = await stockedShop()
   const { text } = await page(app, '/?q=linnen+shrit')
   expect(text).toContain('Linen Shirt')
-  expect(text).toContain('Nothing fits “linnen shrit”. These fit “linen shirt”.')
-  expect((await page(app, '/?q=linen+lamp')).text).toContain('No product has all of “linen lamp”.')
+  expect(text).toContain('No results for “linnen shrit”. Showing results for “linen shirt”.')
+  expect((await page(app, '/?q=linen+lamp')).text).toContain('No exact matches for “linen lamp”.')
   const strict = await fetchFrom(app, '/api/products?q=shrit')
   expect([strict.json['total'], 'nearest' in strict.json]).toEqual([0, false])
   const near = await fetchFrom(app, '/api/products?q=shrit&nearest=true')
@@ -124,9 +124,9 @@ test.each([
 test('an empty result offers alternatives', async () => {
   const { app } = await stockedShop()
   const none = await page(app, '/?q=xyzzy')
-  expect(none.text).toMatch(/Nothing fits “xyzzy”[\s\S]*href="\/\?category=lamps"/)
+  expect(none.text).toMatch(/No results for “xyzzy”[\s\S]*href="\/\?category=lamps"/)
   const narrow = await page(app, '/?q=linen&category=lamps')
-  expect(narrow.text).toMatch(/href="\/\?q=linen"[^>]*>See the 1 product that fits without them/)
+  expect(narrow.text).toMatch(/href="\/\?q=linen"[^>]*>Clear filters \(1 product\)/)
 })
 
 test('suggestions list priced products and categories, in the API and as HTML', async () => {
@@ -158,7 +158,7 @@ test('synonyms are parsed by line, and an error names the line', () => {
     ['sofa', 'couch', 'settee'],
     ['tv', 'television'],
   ])
-  expect(parseSynonyms('a = b\nsofa =')).toMatch(/^Line 2 needs two words/)
+  expect(parseSynonyms('a = b\nsofa =')).toMatch(/^Line 2 needs at least two synonyms/)
   expect(formatSynonyms([['sofa', 'couch', 'settee']])).toBe('sofa = couch, settee')
 })
 

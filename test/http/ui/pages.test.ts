@@ -49,7 +49,7 @@ describe('storefront', () => {
     expect(narrowed.text).toContain('$48.50 – $60.00 ×')
     expect(narrowed.text).toMatch(/name="from"[^>]*value="48.50"/)
     expect(narrowed.text).toContain('href="/?q=linen"')
-    expect((await get('/?to=1')).text).toContain('Nothing fits all of your choices')
+    expect((await get('/?to=1')).text).toContain('No products match your filters')
     expect((await get('/?from=1e3')).status).toBe(400)
     expect((await get('/?tag=%3Cscript%3E')).text).not.toContain('<script>')
   })
@@ -69,7 +69,7 @@ describe('storefront', () => {
     expect(text).toMatch(/name="option1" value="M"/)
     const missing = await get('/products/secret')
     expect([missing.status, missing.headers.get('content-type')]).toEqual([404, 'text/html; charset=utf-8'])
-    expect((await get('/nothing')).text).toContain('We can’t find this page')
+    expect((await get('/nothing')).text).toContain('Page not found')
   })
 
   test('cross-site forms are rejected (CSRF)', async () => {
@@ -113,18 +113,21 @@ describe('storefront', () => {
     const cookie = readCookie(made.headers)
     const shown = await fetchFrom(app, '/account', { headers: { ...browser, cookie } })
     expect(shown.text).toMatch(
-      /ada@example.org[\s\S]*Change password[\s\S]*Log off everywhere[\s\S]*Delete my account/,
+      /ada@example.org[\s\S]*Change password[\s\S]*Log out everywhere[\s\S]*Delete my account/,
     )
     const wrong = await post('/account/password', 'current=nope&password=battery+staple', cookie)
-    expect([wrong.status, wrong.text]).toEqual([403, expect.stringContaining('current password is wrong')])
+    expect([wrong.status, wrong.text]).toEqual([
+      403,
+      expect.stringContaining('current password is incorrect'),
+    ])
     const changed = await post('/account/password', 'current=correct+horse&password=battery+staple', cookie)
     expect([changed.status, changed.headers.get('location')]).toEqual([303, '/account?changed=password'])
     const again = await post('/account/password', 'current=correct+horse&password=battery+staple', cookie)
     expect(again.headers.get('location')).toBe('/log-on?next=/account&ended=true')
-    expect((await get('/log-on?ended=true')).text).toContain('log on with the new one')
+    expect((await get('/log-on?ended=true')).text).toContain('log in with the new one')
     const fresh = readCookie(changed.headers)
     const page = await fetchFrom(app, '/account?changed=password', { headers: { ...browser, cookie: fresh } })
-    expect(page.text).toContain('The password is changed.')
+    expect(page.text).toContain('Your password has been changed.')
     expect((await post('/account/log-off', '', fresh)).headers.get('location')).toBe('/')
     const gone = await fetchFrom(app, '/account', { headers: { ...browser, cookie: fresh } })
     expect(gone.headers.get('location')).toBe('/log-on?next=/account')

@@ -31,7 +31,7 @@ test('facets filter the list, and "change all" applies only to the filtered prod
   expect(narrowed).toContain('from $100.00 ×')
   expect(narrowed).toContain('<input type="hidden" name="minPrice" value="10000" />')
   const preview = await post('/admin/bulk', { action: 'archived', minPrice: '10000', status: 'active' })
-  expect(preview.text).toContain('Change 1 product<')
+  expect(preview.text).toContain('Update 1 product<')
   expect(preview.text).toContain('name="minPrice" value="10000"')
 })
 
@@ -128,7 +128,7 @@ test('concurrent edits on two nodes get a conflict instead of a lost update', as
   expect((await post('/admin/products/lamp', { ...first, title: 'Lamp of one' }, one)).status).toBe(303)
   const late = await post('/admin/products/lamp', { ...second, vendor: 'Other' }, other)
   expect(late.status).toBe(412)
-  expect(late.text).toContain('somebody else changed this product')
+  expect(late.text).toContain('Someone else changed this product')
   expect(late.text).toContain('<td>Lamp of one</td>')
   expect(await product('lamp')).toMatchObject({ title: 'Lamp of one', vendor: '' })
   // The input is preserved, and saving again overwrites deliberately.
@@ -151,19 +151,19 @@ test('validation errors appear in the form, with the input preserved', async () 
   const { app, get, post } = await setUp()
   const fields = readFormFields((await get('/admin/products/lamp')).text)
   for (const [wrong, input, reason] of [
-    [{ title: ' ' }, 'title', 'Give the product a title'],
-    [{ 'price.0': '1,000' }, 'price.0', 'is not a price. Write it like 129.99'],
-    [{ 'price.0': '' }, 'price.0', 'Give it a price'],
+    [{ title: ' ' }, 'title', 'Enter a title'],
+    [{ 'price.0': '1,000' }, 'price.0', 'is not a price. Use a format such as 129.99'],
+    [{ 'price.0': '' }, 'price.0', 'Enter a price'],
     [{ 'sku.0': 'SHIRT-M' }, 'sku.0', 'belongs to product shirt'],
-    [{ 'sku.0': '' }, 'sku.0', 'Give the product a SKU'],
-    [{ category: 'x'.repeat(300) }, 'category', 'too long'],
-    [{ status: 'gone' }, 'status', 'Choose a status'],
+    [{ 'sku.0': '' }, 'sku.0', 'Enter a SKU'],
+    [{ category: 'x'.repeat(300) }, 'category', 'exceeds the maximum'],
+    [{ status: 'gone' }, 'status', 'Select a status'],
   ] as const) {
     const answer = await post('/admin/products/lamp', { ...fields, vendor: 'Typed Vendor', ...wrong })
     expect([400, 409]).toContain(answer.status)
     expect(answer.text).toContain('Not saved')
     expect(answer.text).toContain(reason)
-    expect(answer.text).toContain(`id="wrong-${input.replace('.', '-')}"`)
+    expect(answer.text).toContain(`id="error-${input.replace('.', '-')}"`)
     expect(answer.text).toContain('Typed Vendor')
   }
   expect((await post('/admin/products/lamp', { ...fields, version: 'x' })).status).toBe(400)
@@ -238,7 +238,7 @@ test('generating variants keeps existing rows, proposes the rest, and saves noth
   ])
   const many = Array.from({ length: 30 }, (_, index) => index).join()
   const tooMany = await post('/admin/products/shirt', { ...typed, 'values.0': many, 'values.1': many })
-  expect(tooMany.text).toContain('too many variants')
+  expect(tooMany.text).toContain('at most 500 variants')
 })
 
 test('a new product gets its handle from the title, and can generate variants from options', async () => {
@@ -259,7 +259,7 @@ test('the preview renders the storefront page and saves nothing', async () => {
   expect([preview.status, preview.text.includes('Almost Ready')]).toEqual([200, true])
   expect(preview.text).toContain('action="/cart/items"')
   expect((await post('/admin/products/-/preview', { title: 'New', status: 'draft' })).text).toContain(
-    'There is no preview yet',
+    'Preview unavailable',
   )
   expect(app.node.catalog.version()).toBe(3)
 })
@@ -299,6 +299,6 @@ test('the form keeps its input when saving fails', async () => {
   app.node.catalog.change = () => Promise.reject(new SoukError('no-primary', 'there is no primary now'))
   const answer = await post('/admin/products/lamp', { ...fields, vendor: 'Typed Vendor' })
   expect(answer.status).toBe(503)
-  expect(answer.text).toContain('Nothing was changed; try again in a moment')
+  expect(answer.text).toContain('No changes were made. Try again in a moment')
   expect(readFormFields(answer.text)).toMatchObject({ vendor: 'Typed Vendor', title: 'Brass Lamp' })
 })

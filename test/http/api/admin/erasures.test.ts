@@ -45,10 +45,10 @@ test('the admin page erases only after the confirmation', async () => {
   const clerk = await AdminClient.at(app)
   const preview = async (given: string): Promise<string> =>
     (await clerk.post('/admin/erasures/preview', { email: given })).text
-  expect(await preview('eve@example.org')).toContain('No account and no order')
+  expect(await preview('eve@example.org')).toContain('No account or orders')
   expect(await preview(email)).toMatch(new RegExp(`/admin/orders/${id}[^]*Yes, erase`))
-  expect((await clerk.get('/admin/orders?sort=newest')).text).not.toContain('erasure pending')
-  expect((await clerk.post('/admin/erasures', { email })).text).toContain('The person is erased')
+  expect((await clerk.get('/admin/orders?sort=newest')).text).not.toContain('Erasure pending')
+  expect((await clerk.post('/admin/erasures', { email })).text).toContain('Customer data erased')
   for (const path of ['/admin/orders?sort=newest', `/admin/orders/${id}`])
-    expect((await clerk.get(path)).text).toMatch(/^(?=[^]*Ada)[^]*erasure pending/)
+    expect((await clerk.get(path)).text).toMatch(/^(?=[^]*Ada)[^]*Erasure pending/)
 })

@@ -83,8 +83,8 @@ test('the dashboard reports a webhook that was disabled automatically, but not b
   await order(shop.app)
   await vi.waitFor(async () => {
     const { text } = await clerk.get('/admin')
-    expect(text).toMatch(/The webhook books was\s+switched off/)
-    expect(text).not.toContain('The webhook mail')
+    expect(text).toMatch(/Webhook books was\s+disabled/)
+    expect(text).not.toContain('Webhook mail')
   }, 10_000)
 })
 
@@ -96,7 +96,7 @@ test('an operator creates a webhook in the admin UI and sees the receiver’s re
   const page = '/admin/webhooks'
   expect((await clerk.get(page)).text).toContain('New webhook')
   const wrong = await clerk.post(page, { name: 'Books!', url: receiver.url })
-  expect([wrong.status, wrong.text]).toEqual([400, expect.stringContaining('small letters')])
+  expect([wrong.status, wrong.text]).toEqual([400, expect.stringContaining('lowercase letters')])
   const form = {
     name: 'books',
     url: receiver.url,
@@ -130,7 +130,7 @@ test('an operator creates a webhook in the admin UI and sees the receiver’s re
   receiver.statusFor = () => 500
   const done = await clerk.post(`${page}/books/test`, {})
   const shown = await clerk.get(String(done.headers.get('location')))
-  expect(shown.text).toMatch(/A test was sent[^]*a test[^]*500[^]*thanks/)
+  expect(shown.text).toMatch(/Test event sent[^]*test event[^]*500[^]*thanks/)
   expect((await clerk.post(`${page}/books/replay`, { after: 'x' })).status).toBe(400)
   expect((await clerk.post(`${page}/books/replay`, { after: 'latest' })).status).toBe(303)
   // A browser may resubmit a form after a lost response.

@@ -45,7 +45,7 @@ test('an address can be saved at checkout, edited and deleted', async () => {
   const [, path = ''] = /href="(\/account\/addresses\/(?!new)[\w-]+)"/.exec(shopper.text) ?? []
   await shopper.open(path)
   const refused = await shopper.send(path, { city: '' })
-  expect([refused.status, refused.text]).toEqual([422, expect.stringContaining('Please type the city.')])
+  expect([refused.status, refused.text]).toEqual([422, expect.stringContaining('Enter a city.')])
   await shopper.send(path, { city: 'Boston' })
   expect(shopper.text).toContain('Boston 10001')
   await shopper.send(`${path}/delete`)

@@ -60,7 +60,7 @@ describe('a read without a quorum', () => {
     expect([local.headers.get('souk-stale'), local.json['stale']]).toEqual([null, undefined])
     const headers = { cookie: `souk_session=${token}` }
     for (const path of ['/orders', `/orders/${order?.id}`])
-      expect((await fetchFrom(app, path, { headers })).text).toContain('the latest that we know')
+      expect((await fetchFrom(app, path, { headers })).text).toContain('may be out of date')
   })
 })
 

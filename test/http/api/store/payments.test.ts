@@ -15,7 +15,7 @@ async function atPayment() {
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')
-  expect(shopper.text).toMatch(/Place the order[^]*You pay on the next page/)
+  expect(shopper.text).toMatch(/Place order[^]*You’ll pay on the next page/)
   await shopper.send('/checkout', ada)
   const id = /\/orders\/(\w+)/.exec(shopper.path)?.[1] ?? ''
   const refresh = shopper.page?.headers.get('refresh') ?? ''
@@ -56,10 +56,10 @@ describe('a shopper', () => {
       (await other.post('/find-order', { number: 'S-000001', email: ada.email })).text,
     ]
     for (const text of await pages()) expect(text).toContain('Pay now')
-    expect((await shopper.open(`/orders/${id}?new=true`)).text).toContain('As soon as it is paid, we pack')
+    expect((await shopper.open(`/orders/${id}?new=true`)).text).toContain('once we receive your payment')
     await patch(app, id, { status: 'paid', reference: 'pi_1' })
     await vi.waitFor(async () => expect((await pages()).join()).not.toContain('Pay now'), 10_000)
-    expect((await shopper.open(`/orders/${id}?new=true&paying=3`)).text).toContain('Your payment has arrived')
+    expect((await shopper.open(`/orders/${id}?new=true&paying=3`)).text).toContain('received your payment')
     await shopper.open(`/orders/${id}/pay`)
     expect(shopper.path).toBe(`/orders/${id}?new=true`)
   })
@@ -67,7 +67,9 @@ describe('a shopper', () => {
   test('who returns before the payment is confirmed sees it as awaited, and the page polls for a limited time', async () => {
     const { shopper, id } = await atPayment()
     const back = await shopper.open(`/orders/${id}?new=true&paying=1`)
-    expect(back.text).toMatch(/We have not heard of your payment yet[^]*Did it not work\? <a[^>]*>Pay now/)
+    expect(back.text).toMatch(
+      /waiting for your payment to be confirmed[^]*Payment didn’t go through\? <a[^>]*>Pay now/,
+    )
     expect(back.text).toContain(`hx-get="/orders/${id}?new=true&amp;paying=2"`)
     expect((await shopper.open(`/orders/${id}?paying=150`)).text).not.toContain('hx-get="/orders/')
   })
@@ -76,21 +78,21 @@ describe('a shopper', () => {
     const { app, shopper, id } = await atPayment()
     await patch(app, id, { status: 'paid', reference: 'pi_1' })
     await shopper.open(`/orders/${id}`)
-    expect(shopper.text).toContain('You get your money back')
+    expect(shopper.text).toContain('You will receive a refund.')
     await shopper.send(`/orders/${id}/cancel`)
-    expect(shopper.text).toContain('You get money back from us')
+    expect(shopper.text).toContain('You will receive a refund for this order')
     const clerk = await AdminClient.at(app)
     await vi.waitFor(
-      async () => expect((await clerk.get('/admin')).text).toMatch(/The money of[^]*1 order/),
+      async () => expect((await clerk.get('/admin')).text).toMatch(/1 order<\/a>\s+needs\s+a\s+refund/),
       10_000,
     )
     expect((await clerk.get('/admin')).text).not.toContain('All is well')
     const list = await clerk.get('/admin/orders?status=&payment=refund-due')
-    expect(list.text).toMatch(/S-000001[^]*to refund/)
+    expect(list.text).toMatch(/S-000001[^]*Refund due<\/span>/)
     const refund = { status: 'refunded', reference: 're_1', revision: '4', key: 'k' }
     await clerk.post(`/admin/orders/${id}`, refund)
     expect((await clerk.get(`/admin/orders/${id}`)).text).toMatch(
-      /refunded\s+by Zoë[^]*re_1[^]*The money went back/,
+      /Refunded\s+by Zoë[^]*re_1[^]*The payment was refunded/,
     )
   })
 })
@@ -200,11 +202,11 @@ test('a free order needs no payment and is ready to ship', async () => {
   expect([shopper.path.endsWith('?new=true'), shopper.text.includes('Pay now')]).toEqual([true, false])
   const clerk = await AdminClient.at(app)
   const list = await clerk.get(String((await clerk.get('/admin/orders')).headers.get('location')))
-  expect(list.text).toMatch(/aria-current="page">To ship[^]*S-000001[^]*to ship<\/span>/)
+  expect(list.text).toMatch(/aria-current="page">To ship[^]*S-000001[^]*To ship<\/span>/)
   expect((await clerk.get('/admin/orders?open=unpaid')).text).not.toContain('S-000001')
   const today = (await clerk.get('/admin')).text
-  expect(today).toMatch(/<dd>1 <small>[^]*Ship them[^]*the oldest first[^]*S-000001/)
-  expect(today).not.toContain('to pay')
+  expect(today).toMatch(/<dd>1 <small>[^]*View orders[^]*oldest first[^]*S-000001/)
+  expect(today).not.toContain('awaiting payment')
   for (const [open, count] of Object.entries({ any: 1, paid: 1, unpaid: 0 })) {
     const found = await fetchFrom(app, `/api/admin/orders?open=${open}`, { headers: asAdmin })
     expect(found.json['items']).toHaveLength(count)
@@ -216,11 +218,11 @@ test('the admin UI ships paid orders and lists unpaid orders separately', async 
   const clerk = await AdminClient.at(app)
   const first = await clerk.get('/admin/orders')
   expect(first.headers.get('location')).toBe('/admin/orders?status=&open=paid&sort=oldest')
-  expect((await clerk.get('/admin')).text).toMatch(/nothing waits[^]*1 to pay/)
-  expect((await clerk.get('/admin/orders?open=unpaid')).text).toMatch(/S-000001[^]*to pay/)
+  expect((await clerk.get('/admin')).text).toMatch(/Nothing to ship[^]*1 awaiting payment/)
+  expect((await clerk.get('/admin/orders?open=unpaid')).text).toMatch(/S-000001[^]*Awaiting payment/)
   expect((await clerk.get('/admin/orders?open=paid')).text).not.toContain('S-000001')
   const early = await clerk.post('/admin/orders/ship', { [`pick.${id}`]: 'on', key: 'k' })
-  expect([early.status, early.text.includes('It is not paid yet')]).toEqual([409, true])
+  expect([early.status, early.text.includes('Not paid yet')]).toEqual([409, true])
   await clerk.post(`/admin/orders/${id}`, { status: 'paid', reference: 'bank 7', revision: '2', key: 'p' })
   expect((await clerk.get('/admin/orders?open=paid')).text).toContain('S-000001')
   expect((await clerk.get('/admin/orders?open=unpaid')).text).not.toContain('S-000001')

@@ -36,8 +36,19 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
         modules.slice(0, index).includes(needed),
         `module ${name} needs ${needed.name} before it in the list`,
       )
-  const fields = modules.flatMap((module) => module.fields ?? [])
-  const rpcs = [logRpcs, clusterRpcs, homeRpcs, stateRpcs, ...modules.map((module) => module.rpcs ?? [])]
+  const changes = modules.flatMap((module) => module.changes ?? [])
+  const fields = [
+    ...modules.flatMap((module) => module.fields ?? []),
+    ...changes.map(({ announcement }) => announcement),
+  ]
+  const rpcs = [
+    logRpcs,
+    clusterRpcs,
+    homeRpcs,
+    stateRpcs,
+    changes.map(({ rpc }) => rpc),
+    ...modules.map((module) => module.rpcs ?? []),
+  ]
     .flat()
     .map((rpc: Rpc) => ({
       ...rpc,

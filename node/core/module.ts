@@ -3,6 +3,7 @@ import type { Rpc, Topic } from './network/messages.ts'
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
 import type { Core } from './wiring.ts'
+import type { Changes } from './cluster/changes.ts'
 import type { Fields } from './cluster/fields.ts'
 import type { AnyCommand } from './log/commands.ts'
 
@@ -47,6 +48,8 @@ type ModuleDefinition<Needs extends readonly Module[], Rows, LocalRows, OwnServi
   readonly topics?: readonly Topic[]
   /** The fields that the module adds to messages of the core. It supplies their values with `core.fields.provide`. */
   readonly fields?: readonly Fields[]
+  /** The change streams that carry the module's state to non-voters. `create` connects each with `core.changes`. */
+  readonly changes?: readonly Changes[]
 
   /** Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in `apply`. */
   rows?(database: Database, rows: Combined<Needs, 'rows'>): Rows

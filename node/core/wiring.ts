@@ -2,6 +2,7 @@
 import type { Environment } from '../util/environment.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
 import { Announcer } from './cluster/announcements.ts'
+import { ChangeStreams } from './cluster/changes.ts'
 import { ClusterControlService } from './cluster/control.ts'
 import { DrainTracker } from './cluster/draining.ts'
 import { FailureDetector } from './cluster/failure-detector.ts'
@@ -91,6 +92,7 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
     discovery,
     draining,
     replication,
+    changes: new ChangeStreams({ ...cluster, log, replication }),
     snapshots,
     events: new UserEventBus(),
   }
@@ -116,7 +118,16 @@ export function wireCore(options: Options) {
     core: { ...cluster, scrubber, homes, homeClient, homeService, control, links, siblings },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
-      [consistencyChecker, homes, rebalancer, scrubber, new Purger(cluster), links, siblings],
+      [
+        consistencyChecker,
+        homes,
+        rebalancer,
+        scrubber,
+        new Purger(cluster),
+        links,
+        siblings,
+        cluster.changes,
+      ],
     ].flat(),
   }
 }

@@ -6,6 +6,7 @@ import type { RaftDriver } from '../log/driver.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import type { Transport } from '../network/port.ts'
 import type { Announcer } from './announcements.ts'
+import type { ChangeStreams } from './changes.ts'
 import type { DrainTracker } from './draining.ts'
 import type { Members } from './members.ts'
 import type { FailureDetector } from './failure-detector.ts'
@@ -23,7 +24,7 @@ export type Context<Stores> = Environment & {
   /** Cluster time. Replicated data expires by this clock, never by the wall clock. */
   readonly clusterTime: ClusterTime
   readonly hasher: PasswordHasher
-  readonly transport: Pick<Transport, 'connected' | 'publish'>
+  readonly transport: Pick<Transport, 'connected'>
   readonly stores: Stores
   readonly members: Pick<
     Members,
@@ -52,6 +53,7 @@ export type Context<Stores> = Environment & {
   readonly rpc: RpcRouter
   readonly raftDriver: Pick<RaftDriver, 'applied'>
   readonly announcer: Pick<Announcer, 'announced' | 'heard' | 'soon'>
+  readonly changes: ChangeStreams
   readonly fields: MessageFields
   readonly readiness: Pick<Readiness, 'add'>
   readonly replication: Pick<Replication, 'register'>

@@ -11,9 +11,10 @@ const pullTimeoutMs = 2_000
 const retryDelayMs = 1_000
 
 /** A page contains every change after the requested index, up to and including `throughIndex`. */
-type ChangePage = { readonly throughIndex: LogIndex }
+export type ChangePage = { readonly throughIndex: LogIndex }
 
-type ChangePullerContext = Environment & {
+/** The dependencies of `ChangePuller`. */
+export type ChangePullerContext = Environment & {
   readonly log: Pick<LogClient, 'primary'>
   readonly members: { list(): readonly { readonly id: MemberId; readonly eligible: boolean }[] }
   readonly failureDetector: { alive(member: MemberId): boolean }
@@ -21,7 +22,7 @@ type ChangePullerContext = Environment & {
 
 interface ChangeSource<Page extends ChangePage> {
   /** The name of the changes in log messages. */
-  readonly title: string
+  readonly kind: string
   watermark(): LogIndex
   /** Reads a page from this node's own rows. */
   localPage(afterIndex: LogIndex): Page
@@ -48,7 +49,7 @@ export function pageEnd(
 }
 
 /** Pulls the changes after a watermark, for members that do not apply the log or were offline. */
-export class ChangePuller<Page extends ChangePage> {
+export class ChangePuller<Page extends ChangePage = ChangePage> {
   readonly #context: ChangePullerContext
   readonly #source: ChangeSource<Page>
   readonly #lag: LagTracker
@@ -87,11 +88,8 @@ export class ChangePuller<Page extends ChangePage> {
       },
       (error: unknown) => {
         this.#isPulling = false
-        const { title } = this.#source
-        this.#context.logger.warn(
-          { reason: String(error) },
-          `${title} could not be stored; this node tries again soon`,
-        )
+        const { kind } = this.#source
+        this.#context.logger.warn({ kind, reason: String(error) }, 'failed to store pulled changes; retrying')
         this.#retryLater()
       },
     )
@@ -127,8 +125,8 @@ export class ChangePuller<Page extends ChangePage> {
       } catch (error) {
         if (!isSoukError(error)) throw error
         this.#context.counters.add('peer_requests_failed_total')
-        const { title } = this.#source
-        this.#context.logger.debug({ member, code: error.code }, `a peer gave no ${title}`)
+        const { kind } = this.#source
+        this.#context.logger.debug({ kind, member, code: error.code }, 'failed to pull changes from a peer')
       }
     }
     return null

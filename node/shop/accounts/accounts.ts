@@ -69,7 +69,6 @@ export class UserService {
   readonly #homes: Pick<Homes, 'assign' | 'serverSet'>
   readonly #carts: UserCarts
   readonly #revocations: Revocations
-  readonly #revocationPuller: RevocationPuller
   readonly #mergeTimers = new Map<string, CancelTimer>()
   readonly erased: RevocationPuller['erased']
 
@@ -78,8 +77,7 @@ export class UserService {
     this.#homes = homes
     this.#carts = carts
     this.#revocations = new Revocations(context)
-    this.#revocationPuller = new RevocationPuller(context, (user) => carts.erase(user))
-    this.erased = this.#revocationPuller.erased
+    this.erased = new RevocationPuller(context, (user) => carts.erase(user)).erased
     const { accounts } = context.stores.shop
     context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))
     context.log.handleQuery(accountById, ({ user }) => accounts.get(user))
@@ -90,7 +88,6 @@ export class UserService {
 
   start(): void {
     this.#revocations.start()
-    this.#revocationPuller.start()
   }
 
   /** Returns the next page of accounts, ordered by id; empty after the last. @throws `no-primary` */

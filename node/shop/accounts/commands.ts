@@ -14,12 +14,9 @@ import type { LogIndex, UserId } from '../../util/ids.ts'
 import { isGuest } from '../../util/ids.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { succeeded, failed, effect } from '../../core/log/outcome.ts'
+import { succeeded, failed } from '../../core/log/outcome.ts'
 import { command } from '../../core/log/commands.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
-
-/** Reports that sessions were revoked or an account was erased, which every member must learn. */
-export const sessionsEnded = effect()
 
 /** Validates the result of a command that revokes all sessions of an account. */
 export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
@@ -80,7 +77,7 @@ function endSessions(tables: AccountRows, before: AccountRecord, after: AccountR
   const changed = { ...after, sessionsSince: index }
   tables.accounts.put(changed)
   updateAccountDigest(tables, before, changed)
-  return succeeded({ user: after.id, sessionsSince: index }, sessionsEnded())
+  return succeeded({ user: after.id, sessionsSince: index })
 }
 
 /** Changes the password and revokes all sessions, including stolen ones. */
@@ -135,7 +132,7 @@ const legacyDeleteAccount = command('account.delete', {
     if ('result' in account) return account
     deleteAccount(tables, account, index)
     tables.orders.eraseContacts(account.id)
-    return succeeded({ user: account.id, sessionsSince: index }, sessionsEnded())
+    return succeeded({ user: account.id, sessionsSince: index })
   },
 })
 
@@ -158,7 +155,7 @@ export const revokeTokens = command('tokens.revoke', {
   apply(tables: AccountRows, { tokens }, { index }) {
     tables.accounts.appendRevoked({ index, tokens })
     tables.accounts.dropRevokedBefore(tables.logTimeMs() - revokedGraceMs)
-    return succeeded(null, sessionsEnded())
+    return succeeded(null)
   },
 })
 

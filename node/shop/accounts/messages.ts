@@ -1,14 +1,15 @@
 import { z } from 'zod'
 import { orderIdSchema, userIdSchema } from '../../util/id-schemas.ts'
 import { revokedTokenSchema, revokedTokensMax } from './account.ts'
+import { changes } from '../../core/cluster/changes.ts'
 import { fields } from '../../core/cluster/fields.ts'
-import { announcementSchema, memberListSchema } from '../../core/cluster/messages.ts'
+import { memberListSchema } from '../../core/cluster/messages.ts'
 import { rpc, topic } from '../../core/network/messages.ts'
 
 const index = z.int().min(0)
 
 /** Returns session revocations and erasures in log order. */
-export const revocationsRpc = rpc('accounts-since', {
+const revocationsRpc = rpc('accounts-since', {
   request: z.object({ afterIndex: index }),
   response: z.object({
     /** These users' sessions that began before `index` are revoked. Includes linked guests. */
@@ -26,7 +27,14 @@ export const revocationsTopic = topic('revocations', {
   message: z.object({ tokens: z.array(revokedTokenSchema).max(revokedTokensMax) }),
 })
 
-/** The log index of the newest account change. */
-export const accountsAnnouncement = fields(announcementSchema, { accountsIndex: index })
+/** Delivers session revocations and erasures to every member. */
+export const revocationChanges = changes({
+  kind: 'revocations',
+  label: 'revoked sessions',
+  field: 'accountsIndex',
+  isFieldRequired: true,
+  rpc: revocationsRpc,
+})
+
 /** The sender's revocation watermark, which tells a starting node how far behind it is. */
 export const accountsMemberList = fields(memberListSchema, { accountsIndex: index })

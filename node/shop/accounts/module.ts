@@ -6,21 +6,21 @@ import { AddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { ErasureTable } from './erasures-table.ts'
 import { RevocationTable } from './revocations-table.ts'
-import { accountsAnnouncement, accountsMemberList, revocationsRpc, revocationsTopic } from './messages.ts'
+import { accountsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
 import { accountCommands } from './commands.ts'
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({
   name: 'accounts',
   needs: [cartsModule],
-  fields: [accountsAnnouncement, accountsMemberList],
+  fields: [accountsMemberList],
   rows: ({ connection, meta }) => ({
     accounts: new AccountTable(connection, meta),
     addresses: new AddressTable(connection),
     erasures: new ErasureTable(connection),
   }),
   localRows: ({ connection, meta }) => ({ revocations: new RevocationTable(connection, meta) }),
-  rpcs: [revocationsRpc],
+  changes: [revocationChanges],
   topics: [revocationsTopic],
   commands: accountCommands,
   create: (core, { carts }) => ({

@@ -2,10 +2,8 @@ import type { ResponseOf } from '../../core/network/messages.ts'
 import type { AccountContext } from './context.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
-import { accountsAnnouncement, accountsMemberList, revocationsRpc } from './messages.ts'
-import { collectEffects } from '../../core/module.ts'
-import { sessionsEnded } from './commands.ts'
+import { pageEnd } from '../../core/log/change-puller.ts'
+import { accountsMemberList, revocationChanges } from './messages.ts'
 
 /** Logged-out accounts per page, and as many erased ones: at most 3 MB with their guests. */
 const accountsPerPageMax = 500
@@ -18,13 +16,12 @@ const erasuresPerPageMax = 20
 /** How long a starting node delays readiness to catch up on revocations. */
 const catchUpTimeoutMs = 10_000
 
-type Page = ResponseOf<typeof revocationsRpc>
+type Page = ResponseOf<typeof revocationChanges.rpc>
 
 /** Pulls session revocations and erasures to every member, including non-voters, which store no accounts. */
 export class RevocationPuller {
   readonly #context: AccountContext
   readonly #erase: (user: UserId) => Promise<void>
-  readonly #puller: ChangePuller<Page>
   /** Emitted after this node has deleted an erased user's data, or has learned that an order was erased. */
   readonly erased = new Emitter<[id: UserId | OrderId]>()
 
@@ -32,45 +29,21 @@ export class RevocationPuller {
   constructor(context: AccountContext, erase: (user: UserId) => Promise<void>) {
     this.#context = context
     this.#erase = erase
-    this.#puller = new ChangePuller<Page>(context, {
-      title: 'news of accounts',
-      watermark: () => context.stores.local.revocations.watermark(),
-      localPage: (afterIndex) => this.#readPage(afterIndex),
-      fetchPage: (member, afterIndex, options) =>
-        context.rpc.request(member, revocationsRpc, { afterIndex }, options),
-      storePage: (page) => this.#applyPage(page),
+    const { changes, clock, fields, members, readiness, stores } = context
+    const puller = changes.follow(revocationChanges, {
+      newestIndex: () => stores.shop.accounts.newestIndex(),
+      watermark: () => stores.local.revocations.watermark(),
+      request: (afterIndex) => ({ afterIndex }),
+      since: ({ afterIndex }) => this.#readPage(afterIndex),
+      store: (page) => this.#applyPage(page),
     })
-    context.replication.register(
-      { kind: 'revocations', label: 'revoked sessions', handOff: 'log' },
-      this.#puller,
-    )
-    const { raftDriver, announcer, members, readiness, clock } = context
-    raftDriver.applied.on((batch) => {
-      const { accounts } = context.stores.shop
-      // Any order command can complete a deferred erasure, so check the table rather than the command.
-      const hasErased = accounts.erasedIndex() >= (batch[0]?.index ?? Infinity)
-      if (!hasErased && collectEffects(batch, sessionsEnded).length === 0) return
-      this.#puller.pullThrough(accounts.newestIndex())
-      announcer.soon()
-    })
-    const { fields, stores } = context
-    fields.provide(accountsAnnouncement, () => ({ accountsIndex: stores.shop.accounts.newestIndex() }))
     fields.provide(accountsMemberList, () => ({ accountsIndex: stores.local.revocations.watermark() }))
-    announcer.heard.on((message) =>
-      this.#puller.pullThrough(accountsAnnouncement.read(message).accountsIndex),
-    )
-    members.heard.on((list) => this.#puller.pullThrough(accountsMemberList.read(list).accountsIndex))
+    members.heard.on((list) => puller.pullThrough(accountsMemberList.read(list).accountsIndex))
     const createdAtMs = clock.monotonicMs()
     readiness.add(() => {
       const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs
-      return isWaiting && this.#puller.isBehind() ? 'is learning which sessions are over' : null
+      return isWaiting && puller.isBehind() ? 'is learning which sessions are over' : null
     })
-    context.rpc.handle(revocationsRpc, async (_from, { afterIndex }) => this.#readPage(afterIndex))
-  }
-
-  /** Catches up with the local `shop.db`, which can be ahead after a crash or restore; a primary gets no announcement. */
-  start(): void {
-    this.#puller.pullThrough(this.#context.stores.shop.accounts.newestIndex())
   }
 
   async #applyPage({ loggedOff, revoked, erased, erasures = [], throughIndex }: Page): Promise<void> {

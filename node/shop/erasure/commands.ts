@@ -1,6 +1,6 @@
 /** The erasure commands. They identify people only by random ids, and each does a bounded amount of work. */
 import { z } from 'zod'
-import { checkAccount, deleteAccount, revocationResultSchema, sessionsEnded } from '../accounts/commands.ts'
+import { checkAccount, deleteAccount, revocationResultSchema } from '../accounts/commands.ts'
 import type { Erasure, ErasureJob } from '../accounts/erasures-table.ts'
 import { isGuest } from '../../util/ids.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
@@ -45,7 +45,7 @@ function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
 
 function recordErasure(tables: OrderRows, erasure: Erasure): ApplyOutcome<null> {
   tables.erasures.append(erasure)
-  return succeeded(null, sessionsEnded())
+  return succeeded(null)
 }
 
 /** Erases an account and the first batch of its orders. */
@@ -61,7 +61,7 @@ export const eraseAccount = command('account.erase', {
     deleteAccount(tables, account, index)
     const guests = advanceJob(tables, { account: user, user, afterIndex: 0 })
     tables.erasures.append({ index, guests, orders: [] })
-    return succeeded({ user, sessionsSince: index }, sessionsEnded())
+    return succeeded({ user, sessionsSince: index })
   },
 })
 

@@ -5,8 +5,7 @@ import { homeRequestFields } from '../../core/homes/messages.ts'
 import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { contactSchema, noteLengthMax, orderRecordSchema, orderStatusSchema } from './order.ts'
 import type { OrderRequest } from './order.ts'
-import { fields } from '../../core/cluster/fields.ts'
-import { announcementSchema } from '../../core/cluster/messages.ts'
+import { changes } from '../../core/cluster/changes.ts'
 import { rpc } from '../../core/network/messages.ts'
 
 const index = z.int().min(0)
@@ -48,5 +47,11 @@ export const orderOutcomesRpc = rpc('sold-since', {
   }),
 })
 
-/** The log index of the newest order change. */
-export const ordersAnnouncement = fields(announcementSchema, { ordersIndex: index })
+/** Delivers the outcomes of orders to every member, for its carts. */
+export const orderOutcomeChanges = changes({
+  kind: 'order-outcomes',
+  label: 'order outcomes',
+  field: 'ordersIndex',
+  isFieldRequired: true,
+  rpc: orderOutcomesRpc,
+})

@@ -6,17 +6,17 @@ import { OrderTable } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
 import { OrderProxy } from './proxy.ts'
-import { orderOutcomesRpc, orderPlaceRpc, ordersAnnouncement, pendingOrdersRpc } from './messages.ts'
+import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
 import { orderCommands } from './commands.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
   name: 'orders',
   needs: [cartsModule, accountsModule],
-  fields: [ordersAnnouncement],
   rows: ({ connection, meta }) => ({ orders: new OrderTable(connection, meta, new TimelineTable(meta)) }),
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
-  rpcs: [orderPlaceRpc, pendingOrdersRpc, orderOutcomesRpc],
+  rpcs: [orderPlaceRpc, pendingOrdersRpc],
+  changes: [orderOutcomeChanges],
   commands: orderCommands,
   create: (core, { carts }) => {
     const orders = new OrderService(core, carts, core.homes)

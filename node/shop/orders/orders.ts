@@ -1,7 +1,7 @@
 import type { CartService } from '../carts/carts.ts'
 import type { Change } from '../carts/store.ts'
 import type { Homes } from '../../core/homes/homes.ts'
-import { OrderOutcomePuller } from './outcome-puller.ts'
+import { followOrderOutcomes } from './outcome-puller.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type {
   OrderRecord,
@@ -36,7 +36,6 @@ import { OrderSubscriptions } from './subscriptions.ts'
 import { OrderReads } from './reads.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { initialCurrency } from '../../util/currencies.ts'
-import { ordersAnnouncement } from './messages.ts'
 import { collectEffects } from '../../core/module.ts'
 import { orderChanged } from './apply.ts'
 import { changeOrder } from './commands.ts'
@@ -65,7 +64,6 @@ export class OrderService {
   readonly #outbox: Outbox
   readonly #reads: OrderReads
   readonly #subscriptions: OrderSubscriptions
-  readonly #outcomePuller: OrderOutcomePuller
   readonly #notifiedRevisions = new LruMap<OrderId, number>(notifiedOrdersMax)
 
   constructor(context: OrderContext, carts: CartService, homes: Homes) {
@@ -76,23 +74,15 @@ export class OrderService {
     })
     this.#reads = new OrderReads(context, homes, (user) => this.#pendingIntents(user))
     this.#subscriptions = new OrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
-    this.#outcomePuller = new OrderOutcomePuller(context, carts, homes.commit, (notices) =>
+    followOrderOutcomes(context, carts, homes.commit, (notices) =>
       this.#subscriptions.handleOutcomes(notices),
     )
     context.raftDriver.applied.on((batch) => this.#onApplied(batch))
-    context.fields.provide(ordersAnnouncement, () => ({
-      ordersIndex: context.stores.shop.orders.newestIndex(),
-    }))
-    context.announcer.heard.on((message) =>
-      this.#outcomePuller.catchUpTo(ordersAnnouncement.read(message).ordersIndex),
-    )
     carts.intentPending.on((intent) => this.#onPendingIntent(intent))
   }
 
   start(): void {
     this.#outbox.start()
-    // Catch up with the local `shop.db`, which can be ahead of the carts after a crash or restore.
-    this.#outcomePuller.catchUpTo(this.#context.stores.shop.orders.newestIndex())
   }
 
   stop(): void {
@@ -106,9 +96,6 @@ export class OrderService {
       this.#outbox.applied(order)
       this.#notify(order)
     }
-    if (decided.length === 0) return
-    this.#outcomePuller.catchUpTo(this.#context.stores.shop.orders.newestIndex())
-    this.#context.announcer.soon()
   }
 
   #count({ history }: OrderRecord): void {

@@ -1,11 +1,8 @@
 import { z } from 'zod'
-import { command, effect, failed, succeeded } from '../../core/module.ts'
+import { command, failed, succeeded } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
 import { settingLengthMax } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
-
-/** Reports that a setting has changed. */
-export const settingChanged = effect()
 
 /** Compare-and-set of one setting. Writing the current value succeeds, so retries are idempotent. */
 export const setSetting = command('preference.set', {
@@ -25,6 +22,6 @@ export const setSetting = command('preference.set', {
         revision: newest,
       })
     settings.put({ name, revision: index, json })
-    return succeeded({ revision: index }, settingChanged())
+    return succeeded({ revision: index })
   },
 })

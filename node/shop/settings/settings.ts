@@ -3,14 +3,12 @@ import { Watermark } from '../../util/timing.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { ChangePuller, pageEnd } from '../../core/log/change-puller.ts'
-import type { ResponseOf } from '../../core/network/messages.ts'
-import { settingsAnnouncement, settingsPerPageMax, settingsRpc } from './messages.ts'
+import type { ChangePuller } from '../../core/log/change-puller.ts'
+import { settingChanges } from './messages.ts'
 import { settingLengthMax } from './setting.ts'
 import type { Setting, SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
-import { setSetting, settingChanged } from './commands.ts'
-import { collectEffects } from '../../core/module.ts'
+import { setSetting } from './commands.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000
@@ -19,7 +17,6 @@ const updateAttemptsMax = 8
 /** How long the local replica counts as current without confirmation. Longer than an election or finding a relay. */
 const confirmationTtlMs = 10_000
 
-type Page = ResponseOf<typeof settingsRpc>
 type SettingsContext = Context<{ readonly shop: SettingRows }>
 
 /** Reads the merchant's settings from the local replica, and changes them through the log. */
@@ -28,7 +25,7 @@ export class SettingsService {
   readonly #changed = new Emitter()
   readonly #cache = new Map<string, SettingValue<unknown>>()
   readonly #newest: Watermark
-  readonly #puller: ChangePuller<Page>
+  readonly #puller: ChangePuller
   /** The latest revision announced by the primary, and when the announcement arrived (monotonic time). */
   #announced: { readonly index: LogIndex; readonly atMs: number }
   /** Arrival time of the last announcement that the local replica has caught up with. Initially the node's start time. */
@@ -36,41 +33,17 @@ export class SettingsService {
 
   constructor(context: SettingsContext) {
     this.#context = context
-    const { stores, raftDriver, announcer, rpc } = context
+    const { stores, announcer, changes } = context
     this.#confirmedAtMs = context.clock.monotonicMs()
     this.#announced = { index: 0, atMs: this.#confirmedAtMs }
     this.#newest = new Watermark(context.clock, () => stores.shop.settings.newestIndex())
-    this.#puller = new ChangePuller<Page>(context, {
-      title: 'preferences of the merchant',
-      watermark: () => this.#watermark(),
-      localPage: (afterIndex) => this.#readLocalPage(afterIndex),
-      fetchPage: (member, afterIndex, options) => rpc.request(member, settingsRpc, { afterIndex }, options),
-      storePage: async (page) => this.#storePage(page),
-    })
-    context.replication.register(
-      { kind: 'settings', label: 'settings and API keys', handOff: 'log' },
-      this.#puller,
-    )
-    raftDriver.applied.on((batch) => {
-      if (collectEffects(batch, settingChanged).length === 0) return
-      this.#refresh()
-      announcer.soon()
-    })
-    stores.shop.replaced.on(() => {
-      this.#refresh()
-      this.#puller.pullThrough(0)
-    })
-    context.fields.provide(settingsAnnouncement, () => ({
-      preferencesIndex: stores.shop.settings.newestIndex(),
-    }))
-    for (const signal of [announcer.heard, announcer.announced])
-      signal.on((message) => {
-        const { preferencesIndex = 0 } = settingsAnnouncement.read(message)
-        this.#announced = { index: preferencesIndex, atMs: context.clock.monotonicMs() }
+    this.#puller = changes.replicate(settingChanges, stores.shop.settings, () => this.#refresh())
+    for (const emitter of [announcer.heard, announcer.announced])
+      emitter.on((message) => {
+        const index = settingChanges.announcement.read(message)[settingChanges.field] ?? 0
+        this.#announced = { index, atMs: context.clock.monotonicMs() }
         this.#confirm()
-        this.#puller.pullThrough(preferencesIndex)
       })
-    rpc.handle(settingsRpc, async (_from, { afterIndex }) => this.#readLocalPage(afterIndex))
   }
 
   /**
@@ -150,34 +123,5 @@ export class SettingsService {
     this.#confirm()
     this.#newest.notify()
     this.#changed.emit()
-  }
-
-  /** Returns the index through which settings are replicated. A node that applies the log never needs to pull. */
-  #watermark(): LogIndex {
-    const { shop } = this.#context.stores
-    return shop.replicationMode() === 'log' ? Number.MAX_SAFE_INTEGER : shop.settings.newestIndex()
-  }
-
-  #storePage({ items }: Page): void {
-    const { shop } = this.#context.stores
-    shop.transaction(
-      ({ settings }) => {
-        // The node may have become a voter during the pull.
-        if (shop.replicationMode() === 'log') return
-        for (const item of items) settings.put(item)
-      },
-      // No fsync is needed: the settings are durable on the voters.
-      { isFlushed: false },
-    )
-    this.#refresh()
-  }
-
-  #readLocalPage(afterIndex: LogIndex): Page {
-    const { settings } = this.#context.stores.shop
-    const items = settings.since(afterIndex, settingsPerPageMax)
-    const throughIndex = pageEnd(settings.newestIndex(), [
-      { rows: items.map(({ revision }) => ({ index: revision })), limit: settingsPerPageMax },
-    ])
-    return { items, throughIndex }
   }
 }

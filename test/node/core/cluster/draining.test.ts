@@ -76,6 +76,6 @@ test('a node whose catalog is behind does not become a home server', async () =>
   expect(await cluster.until(() => late.parts.homes.isDraining(), 5_000)).toBe(true)
   for (let count = 0; count < 20; count += 1)
     expect((await cluster.add(cluster.guest(), voter)).home).not.toBe(late)
-  for (const method of ['judge', 'ask']) Reflect.deleteProperty(rpc, method)
+  for (const method of ['validate', 'request']) Reflect.deleteProperty(rpc, method)
   expect(await cluster.until(() => !late.parts.homes.isDraining(), 30_000)).toBe(true)
 })

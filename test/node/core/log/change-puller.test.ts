@@ -13,7 +13,7 @@ test('yields to the event loop between local pages', async () => {
     })
   const turns: number[] = []
   const feed = new ChangePuller({ clock: { defer, isStopped: false } } as Context, {
-    title: 'notices',
+    kind: 'notices',
     watermark: () => turns.length,
     localPage: (afterIndex) => ({ throughIndex: afterIndex + 1 }),
     fetchPage: () => Promise.reject(new Error('no peer is needed')),

@@ -1,0 +1,182 @@
+/**
+ * Change streams: how state that voters derive from the log reaches the other members. The primary announces the log index
+ * of the newest change, and each member pulls the pages after its own watermark.
+ */
+import { z } from 'zod'
+import { assert } from '../../util/errors.ts'
+import type { LogIndex } from '../../util/ids.ts'
+import { ChangePuller } from '../log/change-puller.ts'
+import type { ChangePage, ChangePullerContext } from '../log/change-puller.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import { rpc } from '../network/messages.ts'
+import type { Rpc } from '../network/messages.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { Stores } from '../state/databases.ts'
+import type { Announcer } from './announcements.ts'
+import { fields } from './fields.ts'
+import type { Fields, MessageFields } from './fields.ts'
+import { announcementSchema } from './messages.ts'
+import type { Replication } from './replication.ts'
+
+const index = z.int().min(0)
+
+type PageRequest = { readonly afterIndex: LogIndex }
+/** `revision` is the log index of the row's last change. */
+type Row = { readonly revision: LogIndex }
+
+type Names = {
+  /** The name in backlogs and metrics. */
+  readonly kind: string
+  /** The name in messages to operators. */
+  readonly label: string
+  /** The announcement field that carries the log index of the newest change. */
+  readonly field: string
+}
+
+/** A change stream. A module lists it in `changes`, and connects it to its tables with `core.changes`. */
+export type Changes<
+  Request extends PageRequest = PageRequest,
+  Page extends ChangePage = ChangePage,
+> = Names & {
+  /** Returns the page of changes after `afterIndex`. */
+  readonly rpc: Rpc<Request, Page>
+  readonly announcement: Fields<Record<string, LogIndex | undefined>>
+}
+
+/** Defines a change stream with its own page format. Leave `isFieldRequired` unset: earlier releases omit a new field. */
+export function changes<Request extends PageRequest, Page extends ChangePage>(
+  definition: Names & { readonly rpc: Rpc<Request, Page>; readonly isFieldRequired?: true },
+): Changes<Request, Page> {
+  const schema = definition.isFieldRequired === true ? index : index.optional()
+  return { ...definition, announcement: fields(announcementSchema, { [definition.field]: schema }) }
+}
+
+/** Defines the change stream of a table that every node stores. `rpc` is a wire name. A page must fit in one frame. */
+export function tableChanges<R extends Row>(
+  definition: Names & { readonly rpc: string; readonly row: z.ZodType<R>; readonly pageSize: number },
+): TableChanges<R> {
+  const { row, pageSize } = definition
+  const request = z.object({ afterIndex: index })
+  const response = z.object({ items: z.array(row).max(pageSize), throughIndex: index })
+  return { ...changes({ ...definition, rpc: rpc(definition.rpc, { request, response }) }), pageSize }
+}
+
+type TableChanges<R> = Changes<PageRequest, ChangePage & { items: R[] }> & { readonly pageSize: number }
+
+/**
+ * A table of `shop.db` that is copied to non-voters. A deletion must leave a tombstone row, and one log entry may change at
+ * most `pageSize` rows.
+ */
+type ReplicatedTable<R> = {
+  /** Returns the highest revision, or 0. */
+  newestIndex(): LogIndex
+  /** Returns up to `limit` rows with a revision above `afterIndex`, in revision order. */
+  since(afterIndex: LogIndex, limit: number): R[]
+  put(row: R): void
+}
+
+type Follower<Request, Page> = {
+  /** Returns the log index of the newest change in this node's `shop.db`. Called for every applied batch. */
+  newestIndex(): LogIndex
+  /** Returns the log index through which `store` has processed the changes. */
+  watermark(): LogIndex
+  /** Returns the request for the page after `afterIndex`. */
+  request(afterIndex: LogIndex): Request
+  /** Reads a page from this node's `shop.db`. */
+  since(request: Request): Page
+  /** Processes a page, then advances the watermark. Must be idempotent. */
+  store(page: Page): Promise<void>
+}
+
+type Options = ChangePullerContext & {
+  readonly stores: Pick<Stores, 'shop'>
+  readonly rpc: RpcRouter
+  readonly fields: MessageFields
+  readonly raftDriver: Pick<RaftDriver, 'applied'>
+  readonly announcer: Pick<Announcer, 'heard' | 'soon'>
+  readonly replication: Pick<Replication, 'register'>
+}
+
+/** Announces, serves and pulls the modules' change streams, and reports their backlogs. */
+export class ChangeStreams {
+  readonly #options: Options
+  readonly #catchUps: (() => void)[] = []
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Catches up with the local `shop.db`, which can be ahead after a crash or restore. A primary gets no announcement. */
+  start(): void {
+    for (const catchUp of this.#catchUps) catchUp()
+  }
+
+  /** Passes every change to `follower.store` on this node, whether it is a voter or not. */
+  follow<Request extends PageRequest, Page extends ChangePage>(
+    stream: Changes<Request, Page>,
+    follower: NoInfer<Follower<Request, Page>>,
+  ): ChangePuller {
+    const { announcer, raftDriver, replication, stores, rpc: router } = this.#options
+    const { kind, label, field, announcement } = stream
+    const puller = new ChangePuller<Page>(this.#options, {
+      kind,
+      watermark: () => follower.watermark(),
+      localPage: (afterIndex) => follower.since(follower.request(afterIndex)),
+      fetchPage: (member, afterIndex, options) =>
+        router.request(member, stream.rpc, follower.request(afterIndex), options),
+      storePage: (page) => follower.store(page),
+    })
+    router.handle(stream.rpc, async (_from, request) => follower.since(request))
+    replication.register({ kind, label, handOff: 'log' }, puller)
+    this.#options.fields.provide(announcement, () => ({ [field]: follower.newestIndex() }))
+    announcer.heard.on((message) => puller.pullThrough(announcement.read(message)[field] ?? 0))
+    raftDriver.applied.on(([first]) => {
+      const newest = follower.newestIndex()
+      if (first === undefined || newest < first.index) return
+      puller.pullThrough(newest)
+      announcer.soon()
+    })
+    stores.shop.replaced.on(() => puller.pullThrough(0))
+    this.#catchUps.push(() => puller.pullThrough(follower.newestIndex()))
+    return puller
+  }
+
+  /** Copies a table from the voters to all other members. Calls `onChange` whenever this node's rows have changed. */
+  replicate<R extends Row>(
+    stream: TableChanges<R>,
+    table: NoInfer<ReplicatedTable<R>>,
+    onChange = (): void => undefined,
+  ): ChangePuller {
+    const { shop } = this.#options.stores
+    const appliesLog = (): boolean => shop.replicationMode() === 'log'
+    shop.replaced.on(onChange)
+    this.#options.raftDriver.applied.on(([first]) => {
+      if (first !== undefined && table.newestIndex() >= first.index) onChange()
+    })
+    return this.follow(stream, {
+      newestIndex: () => table.newestIndex(),
+      watermark: () => (appliesLog() ? Number.MAX_SAFE_INTEGER : table.newestIndex()),
+      request: (afterIndex) => ({ afterIndex }),
+      since: ({ afterIndex }) => readTablePage(table, afterIndex, stream.pageSize),
+      store: async ({ items }) => {
+        // The node may have become a voter during the pull.
+        if (appliesLog()) return
+        // No fsync is needed: the rows are durable on the voters.
+        shop.transaction(() => items.forEach((row) => table.put(row)), { isFlushed: false })
+        onChange()
+      },
+    })
+  }
+}
+
+/** Reads a page of rows. It never splits the rows of one log entry, because the watermark would skip the rest. */
+export function readTablePage<R extends Row>(
+  table: Omit<ReplicatedTable<R>, 'put'>,
+  afterIndex: LogIndex,
+  pageSize: number,
+): ChangePage & { items: R[] } {
+  const rows = table.since(afterIndex, pageSize + 1)
+  const items = rows.filter(({ revision }) => revision !== rows[pageSize]?.revision)
+  assert(items.length > 0 || rows.length === 0, 'one log entry changes at most a page of rows')
+  return { items, throughIndex: items.at(-1)?.revision ?? table.newestIndex() }
+}

@@ -182,8 +182,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
   #halt(): void {
     this.#clock.stop()
     // No timer fires any more, so each service must reject its pending requests itself.
-    const { raftDriver, snapshots, events, log } = this.parts
-    for (const service of [...this.#services, raftDriver, snapshots, events]) service.stop?.()
+    const { raftDriver, snapshots, userEvents, log } = this.parts
+    for (const service of [...this.#services, raftDriver, snapshots, userEvents]) service.stop?.()
     log.abandon()
   }
 

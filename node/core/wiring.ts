@@ -56,7 +56,7 @@ export type Core<Rows = unknown, LocalRows = unknown> = ReturnType<typeof wireCo
 function wireLog(options: Options) {
   const { log, shop } = options.stores
   const clusterTime = new ClusterClock({ ...options, shop })
-  const base = { ...options, life: log.incarnation().id, shop, clusterTime }
+  const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime }
   const snapshotStore = new SnapshotStore(base)
   const applier = new Applier({ ...base, log })
   const raftDriver = new RaftDriver({ ...base, applier, oldestRead: () => snapshotStore.pinnedIndex() })
@@ -94,7 +94,7 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
     replication,
     changes: new ChangeStreams({ ...cluster, log, replication }),
     snapshots,
-    events: new UserEventBus(),
+    userEvents: new UserEventBus(),
   }
 }
 

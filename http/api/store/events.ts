@@ -4,6 +4,8 @@ import { shopper } from '../endpoint.ts'
 import type { ServerSentEvent } from '../../common/event-streams.ts'
 import { serializeCart, serializeOrderForShopper } from '../../common/serializers.ts'
 import { streamEndpoint, eventStreamResponse } from '../streams.ts'
+import { cartEvent } from '../../../node/shop/carts/subscriptions.ts'
+import { orderEvent } from '../../../node/shop/orders/subscriptions.ts'
 
 function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
   return { event, data: JSON.stringify(data) }
@@ -22,16 +24,11 @@ export const eventRoutes: readonly Endpoint[] = [
         subject: user,
         isGood: () => shop.auth.isSessionValid(session.claims),
         subscribe: (channel) =>
-          shop.node.onUserEvent(user, ({ kind, data }) =>
-            channel.publish(
-              kind,
-              JSON.stringify(
-                kind === 'cart'
-                  ? serializeCart(data, catalog.currency())
-                  : serializeOrderForShopper(data, catalog.currency()),
-              ),
-            ),
-          ),
+          shop.node.onUserEvent(user, (event) => {
+            const publish = (document: object): void => channel.publish(event.kind, JSON.stringify(document))
+            if (cartEvent.is(event)) publish(serializeCart(event.data, catalog.currency()))
+            if (orderEvent.is(event)) publish(serializeOrderForShopper(event.data, catalog.currency()))
+          }),
         snapshot: async () => [toFrame('cart', serializeCart(await carts.view(user), catalog.currency()))],
       })
     },

@@ -18,7 +18,7 @@ import type { MessageFields } from './fields.ts'
 /** The cluster services that higher layers depend on. `Stores` is the part of the databases that a module may access. */
 export type Context<Stores> = Environment & {
   /** The unique id of this incarnation of the node. */
-  readonly life: IncarnationId
+  readonly incarnationId: IncarnationId
   /** `met` resolves once peers have had time to report that this node runs on a stale data directory. */
   readonly incarnations: { met(): Promise<void> }
   /** Cluster time. Replicated data expires by this clock, never by the wall clock. */
@@ -57,5 +57,5 @@ export type Context<Stores> = Environment & {
   readonly fields: MessageFields
   readonly readiness: Pick<Readiness, 'add'>
   readonly replication: Pick<Replication, 'register'>
-  readonly events: UserEventBus
+  readonly userEvents: UserEventBus
 }

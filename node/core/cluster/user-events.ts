@@ -1,10 +1,20 @@
 import { SoukError } from '../../util/errors.ts'
 import type { UserId } from '../../util/ids.ts'
 
-/** Maps each event kind to its data. Modules add their kinds by declaration merging. */
-export interface UserEvents {}
-/** An event on a shopper's event stream. */
-export type UserEvent = { [K in keyof UserEvents]: { kind: K; data: UserEvents[K] } }[keyof UserEvents]
+/** An event on a user's event stream. `UserEventKind.is` narrows its `data`. */
+export type UserEvent<Data = unknown> = { readonly kind: string; readonly data: Data }
+
+/** Creates and recognizes the user events of one kind. */
+export type UserEventKind<Data> = {
+  (data: Data): UserEvent<Data>
+  is(event: UserEvent): event is UserEvent<Data>
+}
+
+/** Defines a kind of user event. */
+export function userEvent<Data>(kind: string): UserEventKind<Data> {
+  const is = (event: UserEvent): event is UserEvent<Data> => event.kind === kind
+  return Object.assign((data: Data) => ({ kind, data }), { is })
+}
 
 /** Cancels a subscription. */
 export type Unsubscribe = () => void

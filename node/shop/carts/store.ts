@@ -55,7 +55,7 @@ export class CartStore {
   readonly #sources: CartSources = {
     documents: new LruMap(openDocumentsMax, ({ user }) => this.#locks.isLocked(user)),
     read: (cart) => this.#loadOrRepair(cart),
-    writer: (user) => writerId(user, this.#context.life, this.#commit.failures + this.#discardCount),
+    writer: (user) => writerId(user, this.#context.incarnationId, this.#commit.failures + this.#discardCount),
   }
   /** Acks that are not on disk yet. Losing them only costs another probe. */
   readonly #dirtyAcks = new Map<UserId, CartHead['delivered']>()

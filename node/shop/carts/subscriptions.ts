@@ -8,6 +8,7 @@ import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import type { CartProxy } from './proxy.ts'
 import { cartUpdateRpc } from './messages.ts'
+import { userEvent } from '../../core/cluster/user-events.ts'
 
 /** Interval for checking whether a subscribed cart has a new home server. */
 const pollIntervalMs = 1_000
@@ -20,11 +21,8 @@ const subscribedCartsMax = 20_000
 const renewalsPerPollMax = 500
 const notifyTimeoutMs = 1_000
 
-declare module '../../core/cluster/user-events.ts' {
-  interface UserEvents {
-    cart: CartView
-  }
-}
+/** Emitted when a subscribed cart changes. */
+export const cartEvent = userEvent<CartView>('cart')
 
 type Subscription = {
   home: MemberId | null
@@ -71,12 +69,12 @@ export class CartSubscriptions {
    * @throws `overloaded` beyond the listener limit
    */
   listen(user: UserId, listener: (event: UserEvent) => void): Unsubscribe {
-    const end = this.#context.events.subscribe(user, listener)
+    const end = this.#context.userEvents.subscribe(user, listener)
     if (!this.#subscriptions.has(user))
       this.#subscribe(user, { home: null, isRenewing: false, renewAtMs: 0, lastFingerprint: null })
     return () => {
       end()
-      if (!this.#context.events.hasListener(user)) this.#subscriptions.delete(user)
+      if (!this.#context.userEvents.hasListener(user)) this.#subscriptions.delete(user)
     }
   }
 
@@ -128,7 +126,7 @@ export class CartSubscriptions {
     const subscription = this.#subscriptions.get(cart.user)
     if (subscription === undefined) return
     subscription.lastFingerprint = fingerprint(cart)
-    this.#context.events.emit(cart.user, { kind: 'cart', data: cart })
+    this.#context.userEvents.emit(cart.user, cartEvent(cart))
   }
 
   #addSubscriber(user: UserId, subscriber: MemberId): void {

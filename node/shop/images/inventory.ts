@@ -66,12 +66,12 @@ export class ImageInventory {
 
   /** Returns the cursor after the newest image, or null if none has arrived. */
   cursor(): string | null {
-    return this.#arrivals.length === 0 ? null : `${this.#context.life}:${this.#arrivals.length}`
+    return this.#arrivals.length === 0 ? null : `${this.#context.incarnationId}:${this.#arrivals.length}`
   }
 
   /** Returns the images that arrived after `cursor`. A cursor from an earlier incarnation restarts at the beginning. */
   page(cursor: string | null): ImagePage {
-    const prefix = `${this.#context.life}:`
+    const prefix = `${this.#context.incarnationId}:`
     const start = cursor?.startsWith(prefix) === true ? Number(cursor.slice(prefix.length)) || 0 : 0
     const end = Math.min(this.#arrivals.length, start + imagesPerPageMax)
     const images = this.#arrivals.slice(start, end).flatMap((name) => {

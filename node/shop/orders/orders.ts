@@ -32,7 +32,7 @@ import {
   withContact,
 } from './checkout.ts'
 import { trimRefusedIntent } from './refusals.ts'
-import { OrderSubscriptions } from './subscriptions.ts'
+import { OrderSubscriptions, orderEvent } from './subscriptions.ts'
 import { OrderReads } from './reads.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { initialCurrency } from '../../util/currencies.ts'
@@ -50,12 +50,6 @@ const notifiedOrdersMax = 10_000
 const lockedProposeTimeoutMs = 500
 /** A refusal holds no lock, so it can wait as long as a linearizable read. */
 const refusalTimeoutMs = 2_000
-
-declare module '../../core/cluster/user-events.ts' {
-  interface UserEvents {
-    order: OrderRecord
-  }
-}
 
 /** Places, reads and changes orders. Any error but `outcome-unknown` means that nothing was or will be ordered. */
 export class OrderService {
@@ -113,7 +107,7 @@ export class OrderService {
     // A deduplicated result may be older than what listeners have seen.
     if ((this.#notifiedRevisions.get(order.id) ?? 0) >= order.history.length) return
     this.#notifiedRevisions.set(order.id, order.history.length)
-    this.#context.events.emit(order.user, { kind: 'order', data: order })
+    this.#context.userEvents.emit(order.user, orderEvent(order))
   }
 
   #onPendingIntent(intent: OrderIntent): void {

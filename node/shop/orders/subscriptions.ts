@@ -4,6 +4,7 @@ import type { OrderRecord, OrderUpdate } from './order.ts'
 import type { OrderContext } from './context.ts'
 import type { OrderReads } from './reads.ts'
 import type { CancelTimer } from '../../util/clock.ts'
+import { userEvent } from '../../core/cluster/user-events.ts'
 
 /** Kept low, so that these reads don't delay client requests. */
 const concurrentReadsMax = 8
@@ -33,7 +34,7 @@ export class OrderSubscriptions {
   handleOutcomes(notices: readonly OrderUpdate[]): void {
     const { shop } = this.#context.stores
     for (const notice of notices) {
-      if (!this.#context.events.hasListener(notice.user)) continue
+      if (!this.#context.userEvents.hasListener(notice.user)) continue
       const own = shop.replicationMode() === 'log' ? shop.orders.get(notice.order) : null
       // `notify` drops duplicates.
       if (own !== null) this.#notify(own)
@@ -73,7 +74,7 @@ export class OrderSubscriptions {
 
   /** Returns false if the read must be retried. */
   async #read(notice: OrderUpdate): Promise<boolean> {
-    if (!this.#context.events.hasListener(notice.user)) return true
+    if (!this.#context.userEvents.hasListener(notice.user)) return true
     try {
       const found = await this.#reads.find(notice.order)
       if (found === null) return true
@@ -87,3 +88,6 @@ export class OrderSubscriptions {
     }
   }
 }
+
+/** Emitted when one of the user's orders changes. */
+export const orderEvent = userEvent<OrderRecord>('order')

@@ -327,12 +327,12 @@ describe('events', () => {
   test('reach the user’s listeners until they unsubscribe', async () => {
     const cluster = await startCluster({ nodes: 1 })
     const [ada, bob] = [cluster.guest(), cluster.guest()]
-    const { events } = cluster.host('n1').parts
+    const { userEvents: events } = cluster.host('n1').parts
     const heard: string[] = []
     const listener = (): void => void heard.push('ada')
     const stops = [events.subscribe(ada, listener), events.subscribe(ada, listener)]
     events.subscribe(bob, () => heard.push('bob'))
-    const event = { kind: 'order', data: { id: 'o' } } as never
+    const event = { kind: 'order', data: { id: 'o' } }
     events.emit(ada, event)
     expect(heard).toEqual(['ada', 'ada'])
     for (const stop of [...stops, ...stops]) stop()
@@ -344,14 +344,14 @@ describe('events', () => {
   })
 
   test('a throwing listener does not block the others, and its error surfaces', async () => {
-    const { events } = (await startCluster({ nodes: 1 })).host('n1').parts
+    const { userEvents: events } = (await startCluster({ nodes: 1 })).host('n1').parts
     const heard: string[] = []
     const ada = 'gada' as UserId
     events.subscribe(ada, () => {
       throw new Error('a bug')
     })
     const stop = events.subscribe(ada, ({ kind }) => heard.push(kind))
-    const event = { kind: 'order', data: { id: 'o' } } as never
+    const event = { kind: 'order', data: { id: 'o' } }
     expect(() => events.emit(ada, event)).toThrow('a bug')
     expect(heard).toEqual(['order'])
     stop()

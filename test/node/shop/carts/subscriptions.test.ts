@@ -5,6 +5,7 @@ import type { UserEvent } from '../../../../node/core/cluster/user-events.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
+import { cartEvent } from '../../../../node/shop/carts/subscriptions.ts'
 
 let cluster: SimulatedCluster
 
@@ -15,7 +16,7 @@ test('a subscription on another node survives a failover and a rebalancing', asy
   const app = cluster.hosts.find((node) => !node.parts.homes.serverSet(user).includes(node.id)) as Host
   const seen: CartView[] = []
   const end = app.parts.cartSubscriptions.listen(user, (event: UserEvent) => {
-    if (event.kind === 'cart') seen.push(event.data)
+    if (cartEvent.is(event)) seen.push(event.data)
   })
   const shows = async (total: number, limitMs: number): Promise<boolean> =>
     await cluster.until(() => seen.at(-1)?.total === total, limitMs)

@@ -5,6 +5,7 @@ import type { Host } from '../../../sim/machines/host.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { merge, variant } from '../../../fixtures/stores.ts'
+import { orderEvent } from '../../../../node/shop/orders/subscriptions.ts'
 
 /** A shopper on a simulated cluster whose voters are separate from the home servers, so that they can fail separately. */
 export class Customer {
@@ -82,7 +83,7 @@ export class Customer {
   /** Collects the order events that this customer gets at the node. */
   listen(at = this.home): OrderRecord[] {
     const told: OrderRecord[] = []
-    at.api.onUserEvent(this.user, (event) => event.kind === 'order' && told.push(event.data))
+    at.api.onUserEvent(this.user, (event) => orderEvent.is(event) && told.push(event.data))
     return told
   }
 

@@ -67,9 +67,9 @@ test.each([{ method: 'PATCH', json: { eligible: false } }, { method: 'DELETE' }]
     expect(problemIn(asked)).toEqual([409, '/problems/needs-confirmation'])
     expect(asked.json).toMatchObject({
       detail: expect.stringMatching(
-        /^orders would be on one disk, that of n1; .*\?confirm=one-disk$/,
+        /^committed data would be on one disk, that of n1; .*\?confirm=one-disk$/,
       ) as string,
-      consequence: 'orders would be on one disk, that of n1',
+      consequence: 'committed data would be on one disk, that of n1',
     })
     const wrong = await fetchFrom(app, `${path}?confirm=yes`, { ...request, headers: asAdmin })
     expect(problemIn(wrong)).toEqual([400, '/problems/invalid-request'])

@@ -40,7 +40,7 @@ test('at level debug, each request is logged with its trace id and without perso
   const passedOn = shop.cluster.sent.filter(({ request }) => request.kind === 'cart-change')
   expect(passedOn).toMatchObject([{ request: { trace: headers.traceparent } }])
   const atHome = expect.objectContaining({ kind: 'cart-change', trace: traceId }) as object
-  expect(toldAtHome).toHaveBeenCalledWith(atHome, 'did a request as home')
+  expect(toldAtHome).toHaveBeenCalledWith(atHome, 'served a forwarded request')
 })
 
 test('an unexpected error is logged with the route pattern, not the URL', async () => {

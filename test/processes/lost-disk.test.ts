@@ -9,16 +9,16 @@ test('a node that lost its disk causes no split brain when the whole cluster res
     await cluster.command('down')
     rmSync(join(cluster.directory, 'n1'), { recursive: true })
     await cluster.launch('n1')
-    const reason = `no answer from 127.0.0.1:${cluster.basePort + 1002}`
+    const reason = `no response from 127.0.0.1:${cluster.basePort + 1002}`
     await until('n1 logs why it waits', () => cluster.log('n1').includes(reason))
     // The launcher shows that reason when it gives up.
     await expect(cluster.restart('n1', 0)).rejects.toThrow(
-      /n1 is not ready[^]*this node is in no cluster yet/,
+      /n1 is not ready[^]*this node is not in a cluster yet/,
     )
     const readiness = await fetch(cluster.url('n1', '/readyz'))
     expect([readiness.status, await readiness.text()]).toEqual([
       503,
-      expect.stringContaining('no answer from'),
+      expect.stringContaining('no response from'),
     ])
     await Promise.all(['n2', 'n3'].map((node) => cluster.command('start', node)))
     await cluster.command('wipe', 'n1')

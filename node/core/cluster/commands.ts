@@ -46,7 +46,7 @@ function applyClusterBegin(
   begin: { readonly currency: string; readonly currencyDigits?: number; readonly member: MemberJoin },
   { index }: EntryPosition,
 ): MemberOutcome {
-  if (tables.members.all().length > 0) return failed('conflict', 'the cluster has begun already')
+  if (tables.members.all().length > 0) return failed('conflict', 'the cluster already exists')
   if (tables.members.currency() === null) tables.members.setCurrency(begin.currency, begin.currencyDigits)
   return saveMember(tables, { ...begin.member, draining: false, joinedIndex: index }, index)
 }
@@ -73,8 +73,8 @@ const legacyCreateCluster = command('cluster.begin', {
 export function findNameConflict({ node, replaceable }: MemberRecord): string | null {
   if (replaceable === true) return null
   return (
-    `the name ${node} belongs to another member of this cluster. If that one's disk is lost, let this node take its place: ` +
-    `souk replace ${node}; else give this node another --name`
+    `the name ${node} belongs to another member of this cluster. If that member's disk is lost, let this node replace it: ` +
+    `souk replace ${node}; otherwise give this node another --name`
   )
 }
 
@@ -88,7 +88,7 @@ function applyMemberJoin(
   index: LogIndex,
   draining = false,
 ): MemberOutcome {
-  if (tables.members.currency() === null) return failed('conflict', 'the cluster has not begun')
+  if (tables.members.currency() === null) return failed('conflict', 'the cluster does not exist yet')
   if (tables.members.removed().includes(join.id))
     return failed(
       'forbidden',
@@ -103,10 +103,7 @@ function applyMemberJoin(
   const levelInUse = others.length > 0 ? commonFeatureLevel(others) : (replaced?.level ?? 1)
   // The log may already hold commands of this feature level. A voter on an older release would halt at them.
   if (existing === undefined && (join.level ?? 1) < levelInUse)
-    return failed(
-      'conflict',
-      `${join.node} runs an older program than the cluster; start it with a newer one`,
-    )
+    return failed('conflict', `${join.node} runs an older release than the cluster; upgrade it`)
   if (replaced !== undefined) tables.members.remove(replaced.id)
   const inherited = existing ?? replaced
   const member: MemberRecord = {
@@ -192,7 +189,7 @@ export const retireMember = command('member.retire', {
     const eligible = tables.members.all().filter((member) => member.eligible)
     const left = eligible.filter(({ id }) => id !== retire.id)
     if (left.length === 1 && eligible.length === 2 && !retire.confirmed)
-      return failed('needs-confirmation', `orders would be on one disk, that of ${left[0]?.node}`, {
+      return failed('needs-confirmation', `committed data would be on one disk, that of ${left[0]?.node}`, {
         confirm: 'one-disk',
       })
     return updateMember.apply(tables, { id: retire.id, eligible: false }, position)

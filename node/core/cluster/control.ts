@@ -99,7 +99,7 @@ export class ClusterControlService {
       const isDifferent = (primary: { id: MemberId; term: Term }): boolean =>
         before === null || primary.id !== before.id || primary.term !== before.term
       const primary = await this.#waitForPrimary(isDifferent, deadlineMs)
-      if (primary === null) throw noPrimary('there is no primary to hand the lease over')
+      if (primary === null) throw noPrimary('there is no primary to transfer the role from')
       const timeoutMs = Math.max(1, deadlineMs - clock.monotonicMs())
       try {
         return await rpc.request(primary.id, transferPrimaryRpc, request, { timeoutMs })
@@ -227,7 +227,7 @@ export class ClusterControlService {
       .list()
       .flatMap(({ id, node, eligible }) => (eligible && !failureDetector.alive(id) ? [node] : []))
     const how = absent.length === 0 ? 'ask again' : `start or remove ${absent.join(' and ')} first`
-    return noPrimary(`no other member has taken its place as a voter yet, so it stays one; ${how}`)
+    return noPrimary(`no other member has replaced it as a voter yet; ${how}`)
   }
 
   #memberId(node: NodeName): MemberId {
@@ -259,12 +259,12 @@ export class ClusterControlService {
       )
     if (to === selfId) return { primary: selfId, term: raftDriver.raft.term }
     if (raftDriver.config.voters.length < 2)
-      throw new SoukError('conflict', 'there is no other voter to hand the lease to')
+      throw new SoukError('conflict', 'there is no other voter to transfer the primary role to')
     const termBefore = raftDriver.raft.term
     const done = await withTimeout(clock, raftDriver.transfer(to), transferTimeoutMs, () =>
-      noPrimary('the lease was not taken over in time'),
+      noPrimary('the primary transfer timed out'),
     )
-    if (!done) throw noPrimary('the other voter did not take the lease; this node keeps it')
+    if (!done) throw noPrimary('the primary transfer failed; this node remains the primary')
     counters.add('hand_overs_total')
     return this.#waitForSuccessor(termBefore)
   }
@@ -273,7 +273,7 @@ export class ClusterControlService {
   async #waitForSuccessor(termBefore: Term): Promise<{ primary: MemberId; term: Term }> {
     const deadlineMs = this.#options.clock.monotonicMs() + transferTimeoutMs
     const primary = await this.#waitForPrimary(({ term }) => term > termBefore, deadlineMs)
-    if (primary === null) throw noPrimary('the lease was given away, but no successor was heard of in time')
+    if (primary === null) throw noPrimary('this node stepped down, but no new primary is known yet')
     return { primary: primary.id, term: primary.term }
   }
 }

@@ -119,9 +119,9 @@ export class DrainTracker {
     const before = this.#trouble
     this.#trouble = trouble
     const reason = trouble === 'halted' ? raftDriver.halted : trouble && reasonTexts[trouble]
-    if (trouble === null) logger.info({ before }, 'this node takes users again')
+    if (trouble === null) logger.info({ before }, 'this node accepts users again')
     else if (this.#hasBeenReady && !this.#isStopping)
-      logger.warn({ reason }, 'this node gives its users and its lease to members that can serve them')
+      logger.warn({ reason }, 'this node is draining its users and the primary role')
     clock.defer(() => failureDetector.announce())
     return trouble
   }

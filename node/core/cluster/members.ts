@@ -258,7 +258,7 @@ export class Members {
           throw error
         this.#options.logger.debug(
           { peer, reason: String(error) },
-          'a peer did not say what it knows, or there is no space for it; gossip will',
+          'could not fetch or store a peer’s member list',
         )
         this.#retryLater(peer)
       })

@@ -152,7 +152,7 @@ export class PrimaryTracker {
         this.#requestSnapshot(from)
         return
       }
-      if (!ignoreDiskFull(this.#options.logger, 'the log is not followed yet', () => shop.startFromLog()))
+      if (!ignoreDiskFull(this.#options.logger, 'cannot start following the log', () => shop.startFromLog()))
         return
     }
     raftDriver.receive(from, message)
@@ -169,7 +169,7 @@ export class PrimaryTracker {
       .catch((error: unknown) => {
         this.#options.logger.debug(
           { primary, reason: String(error) },
-          'the primary gave no snapshot yet; it is asked again',
+          'the snapshot request failed; retrying',
         )
       })
   }
@@ -182,7 +182,9 @@ export class PrimaryTracker {
     if (hint.voters.includes(selfId) || hint.learners.includes(selfId)) return
     if (hint.configIndex <= raftDriver.appliedIndex && raftDriver.config.voters.includes(selfId)) return
     if (clock.monotonicMs() - this.#lastAppendMs < appendSilenceMs) return
-    if (ignoreDiskFull(logger, 'still bound to the log', () => stores.shop.setFeed('broadcast')))
+    if (
+      ignoreDiskFull(logger, 'cannot switch to the catalog broadcast', () => stores.shop.setFeed('broadcast'))
+    )
       logger.info({}, 'no longer a voter: following the catalog broadcast from now on')
   }
 
@@ -191,7 +193,7 @@ export class PrimaryTracker {
     const { clock, logger, stores, raftDriver } = this.#options
     const { log, shop } = stores
     const { index, term, config } = shop.applied()
-    const isMoved = ignoreDiskFull(logger, 'the log begins behind the snapshot later', () => {
+    const isMoved = ignoreDiskFull(logger, 'cannot reset the log to the snapshot yet', () => {
       shop.flush()
       if (log.termAt(index) === term) log.compact(index, term, config)
       // An older snapshot must not discard entries that this node has acknowledged since.

@@ -129,8 +129,10 @@ export class Reconciler {
     const member = describeSelf(this.#options)
     log
       .propose(createCluster, 'cluster.begin' as CommandId, { currency, currencyDigits, member })
-      .then(() => logger.info({ currency, currencyDigits }, 'the cluster has begun'))
-      .catch((error: unknown) => logger.warn({ reason: String(error) }, 'the cluster could not begin yet'))
+      .then(() => logger.info({ currency, currencyDigits }, 'created the cluster'))
+      .catch((error: unknown) =>
+        logger.warn({ reason: String(error) }, 'could not create the cluster; retrying'),
+      )
       .finally(() => {
         this.#isCreatingCluster = false
       })
@@ -201,7 +203,7 @@ export class Reconciler {
     work
       .catch((error: unknown) => {
         if (!isSoukError(error)) throw error
-        this.#options.logger.debug({ what, reason: error.message }, 'the voters could not be changed now')
+        this.#options.logger.debug({ what, reason: error.message }, 'could not change the voters; retrying')
       })
       .finally(() => {
         this.#isChanging = false
@@ -222,10 +224,7 @@ export class Reconciler {
         // `conflict` is benign: the member's catalog advanced by broadcast meanwhile, and it now waits for the next
         // snapshot.
         const level = isSoukError(error) && error.code === 'conflict' ? 'info' : 'warn'
-        this.#options.logger[level](
-          { to, reason: String(error) },
-          'a snapshot did not arrive; it is sent again',
-        )
+        this.#options.logger[level]({ to, reason: String(error) }, 'a snapshot transfer failed; retrying')
         this.#options.clock.timer(snapshotRetryDelayMs, () => {
           this.#sending.delete(to)
           raftDriver.input({ kind: 'snapshot-sent', to, ok: false, index: 0 })
@@ -236,9 +235,9 @@ export class Reconciler {
 
   async #handleSnapshotRequest(from: MemberId): Promise<Record<string, never>> {
     const { config } = this.#options.raftDriver
-    if (!this.#options.raftDriver.isPrimary()) throw noPrimary('only the primary hands out full snapshots')
+    if (!this.#options.raftDriver.isPrimary()) throw noPrimary('only the primary sends full snapshots')
     if (!config.voters.includes(from) && !config.learners.includes(from))
-      throw new SoukError('forbidden', 'only voters and learners get accounts and orders')
+      throw new SoukError('forbidden', 'only voters and learners get full snapshots')
     this.#sendSnapshot(from)
     return {}
   }

@@ -75,7 +75,7 @@ export class HandOffTracker {
       .propose(completeHandOff, log.freshCommandId(), { version })
       .catch((error: unknown) => {
         if (!isSoukError(error)) throw error
-        logger.debug({ code: error.code }, 'earlier lists of members could not be forgotten yet')
+        logger.debug({ code: error.code }, 'could not drop earlier placements; retrying')
       })
       .finally(() => {
         this.#isProposing = false

@@ -93,7 +93,7 @@ export class HomeClient {
     }
     const changing = new SoukError(
       'no-home',
-      'the home of this user is changing',
+      'the user’s home server is changing',
       {},
       { retryAfterSeconds: 1 },
     )
@@ -165,7 +165,7 @@ export class HomeClient {
     if (!isUnknown) return refusal
     return new SoukError(
       'outcome-unknown',
-      'the home of this user died or did not answer',
+      'the user’s home server died or did not respond',
       {},
       { cause: refusal },
     )

@@ -50,18 +50,21 @@ export class HomeService {
     const { selfId, clock, logger } = this.#context
     if (from === selfId) return await this.#runAsHome(request, isVisit, work)
     if (this.#forwarded >= forwardedMax)
-      throw retryableError('overloaded', 'the home of this user has too much to do')
+      throw retryableError('overloaded', 'the user’s home server is overloaded')
     this.#forwarded += 1
     const beganMs = clock.monotonicMs()
     try {
       if (!(await this.#hasCatalog(request.catalogVersion)))
-        throw retryableError('behind', 'the catalog of the home of this user is behind')
+        throw retryableError('behind', 'the catalog of the user’s home server is behind')
       return await this.#runAsHome(request, isVisit, work)
     } finally {
       this.#forwarded -= 1
       const { trace } = request
       const durationMs = Math.round(clock.monotonicMs() - beganMs)
-      logger.debug({ kind, from, durationMs, trace: trace && getTraceId(trace) }, 'did a request as home')
+      logger.debug(
+        { kind, from, durationMs, trace: trace && getTraceId(trace) },
+        'served a forwarded request',
+      )
     }
   }
 

@@ -247,7 +247,7 @@ export class Homes {
   async assign(user: UserId, isNew: boolean): Promise<HomeLocation> {
     const { home, epoch } = await this.find(user, { isNew })
     const address = this.#context.members.address(home)
-    if (address === null) throw noHome('the home of this user is not a member any more')
+    if (address === null) throw noHome('the user’s home server is no longer a member')
     const serverSet = this.serverSet(user).flatMap((member) => this.#context.members.address(member) ?? [])
     return { home: address, epoch, serverSet }
   }
@@ -318,7 +318,7 @@ export class Homes {
       if (assumed !== null) return assumed
       excluded.add(record.home)
     }
-    throw noHome('no member of this user’s server set became home in time')
+    throw noHome('no member of this user’s server set became home server in time')
   }
 
   /** A rejected node can't replicate, so the next home server would miss the changes that it accepted. */
@@ -363,7 +363,8 @@ export class Homes {
     isNew = false,
   }: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
     const { selfId, members, counters } = this.#context
-    if (record.home !== selfId) throw new SoukError('invalid-request', 'the record names another home')
+    if (record.home !== selfId)
+      throw new SoukError('invalid-request', 'the assignment names another home server')
     if (!this.isInSet(user)) {
       throw new SoukError('conflict', 'this node is not in the user’s server set', {
         membersVersion: members.version(),

@@ -42,7 +42,7 @@ export class LivenessProbe {
     return await new Promise<T>((resolve, reject) => {
       const giveUp = (): void => {
         waiting.delete(giveUp)
-        reject(new SoukError('outcome-unknown', 'the member is silent'))
+        reject(new SoukError('outcome-unknown', 'the member is unresponsive'))
       }
       waiting.add(giveUp)
       response.then(resolve, reject).finally(() => waiting.delete(giveUp))

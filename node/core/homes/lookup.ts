@@ -114,7 +114,7 @@ export class HomeLookup {
     this.#context.counters.add('peer_requests_failed_total')
     this.#context.logger.debug(
       { kind, member, code: error.code, reason: error.message },
-      'a peer gave no answer',
+      'a peer did not respond',
     )
   }
 }

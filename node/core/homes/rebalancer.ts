@@ -43,7 +43,7 @@ export class Rebalancer {
   }
 
   start(): void {
-    const failureMessage = 'moving users failed; it is tried again'
+    const failureMessage = 'rebalancing failed; retrying'
     repeatingTask(this.#context, rebalanceIntervalMs, () => this.#tick(), failureMessage)
   }
 

@@ -11,7 +11,12 @@ export type FailureKind = 'refused' | 'not-done' | 'unknown'
 
 /** Returns the `no-home` error of a member that is not the home server. It carries the assignment that the member knows. */
 export function notHome(record: HomeAssignment | null): SoukError {
-  return new SoukError('no-home', 'another member is home of this user', { record }, { retryAfterSeconds: 1 })
+  return new SoukError(
+    'no-home',
+    'another member is the user’s home server',
+    { record },
+    { retryAfterSeconds: 1 },
+  )
 }
 
 /** Classifies an error from a home server for the retry logic. */

@@ -68,7 +68,7 @@ export class BackupService {
 
   #assertIdle(): void {
     if (!this.#isTaking) return
-    throw new SoukError('overloaded', 'this node is taking a back-up already', {}, { retryAfterSeconds: 60 })
+    throw new SoukError('overloaded', 'this node is already taking a backup', {}, { retryAfterSeconds: 60 })
   }
 
   async *#stream(): AsyncGenerator<Uint8Array> {
@@ -100,7 +100,7 @@ export class BackupService {
     if (missingImages > 0) logger.warn({ missingImages }, 'a backup lacks images that no live member has')
     const unreached = cartExport.unreached()
     if (unreached.length > 0)
-      logger.warn({ unreached }, 'members gave no carts for a back-up; it lacks what only they have')
+      logger.warn({ unreached }, 'a backup lacks the carts that only unreachable members have')
     if (missingImages > 0 || unreached.length > 0) counters.add('backups_incomplete_total')
     yield encodeSummaryPart({
       cluster: stores.local.clusterId() as ClusterId,
@@ -148,11 +148,11 @@ export class BackupService {
         if (!isSoukError(error)) throw error
         logger.warn(
           { voter, reason: error.message },
-          'a voter gave no copy for a back-up; the next one is asked',
+          'a voter could not provide a snapshot for a backup; trying the next',
         )
       }
     }
-    throw noPrimary('no voter gave a copy of the orders')
+    throw noPrimary('no voter could provide a snapshot')
   }
 
   async #openAt(voter: MemberId, index: LogIndex): Promise<ResponseOf<typeof backupOpenRpc>> {
@@ -172,7 +172,7 @@ export class BackupService {
   async #open(from: MemberId, index: LogIndex): Promise<ResponseOf<typeof backupOpenRpc>> {
     const { primaryTracker, raftDriver, log, snapshots } = this.#context
     if (!primaryTracker.followsLog() || raftDriver.halted !== null)
-      throw noPrimary('this node does not have all orders, or has wrong ones')
+      throw noPrimary('this node is not a voter, or its state machine has halted')
     await log.reads.waitApplied(index, applyWaitMs)
     const { id, source } = await snapshots.snapshotStore.open('backup', from, index)
     const { applied, catalog, contents, sizeBytes } = source

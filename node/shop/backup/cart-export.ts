@@ -131,7 +131,7 @@ export class CartExport {
         })
       } catch (error) {
         if (!isSoukError(error)) throw error
-        logger.debug({ member, attempt, code: error.code }, 'a member gave no carts for a back-up')
+        logger.debug({ member, attempt, code: error.code }, 'could not fetch a member’s carts for a backup')
         if (attempt === attemptsMax) this.#unreached.add(member)
         else await pause(clock, retryDelayMs)
       }

@@ -88,7 +88,7 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
 }
 
 function corruptBackup(reason: string): SoukError {
-  return new SoukError('invalid-request', `this is no whole back-up: ${reason}`)
+  return new SoukError('invalid-request', `this is not a valid backup: ${reason}`)
 }
 
 /** Yields all parts except the checksum, which it verifies last. If it throws, discard everything it yielded. */
@@ -96,22 +96,22 @@ function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
   const digest = createHash('sha256')
   const readExactly = (sizeBytes: number): Buffer => {
     const bytes = read(sizeBytes)
-    if (bytes.byteLength < sizeBytes) throw corruptBackup('its end is missing')
+    if (bytes.byteLength < sizeBytes) throw corruptBackup('it is truncated')
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
   const start = readExactly(magic.length)
-  if (!start.equals(magic)) throw corruptBackup('it does not begin as one')
+  if (!start.equals(magic)) throw corruptBackup('it has the wrong magic number')
   digest.update(start)
   for (;;) {
     const head = readExactly(headerSizeBytes)
     const kind = kinds[head.readUInt8()]
     const sizeBytes = head.readUInt32BE(1)
     if (kind === undefined || sizeBytes > partSizeBytesMax)
-      throw corruptBackup('it has a part of no known kind')
+      throw corruptBackup('it has an invalid part header')
     const bytes = readExactly(sizeBytes)
     if (kind === 'digest') {
-      if (!digest.digest().equals(bytes)) throw corruptBackup('its digest is not that of its contents')
-      if (read(1).byteLength > 0) throw corruptBackup('something follows its end')
+      if (!digest.digest().equals(bytes)) throw corruptBackup('its checksum does not match')
+      if (read(1).byteLength > 0) throw corruptBackup('it has trailing data')
       return
     }
     digest.update(head).update(bytes)

@@ -56,7 +56,7 @@ export class BackupScheduler {
     fields.provide(backupHeartbeat, () => ({ backups: this.#status() }))
     erased.on((id) => {
       const message =
-        'an erasure could not be noted beside the back-ups; the data would come back with an older one'
+        'could not record an erasure in --backup-to; restoring an older backup would bring the data back'
       schedule.place.noteErased(id).catch((error: unknown) => this.#logError(error, message))
     })
   }
@@ -66,7 +66,7 @@ export class BackupScheduler {
     if (schedule === null) return
     const begin = (): void => every(clock, pollIntervalMs, () => this.#poll(schedule))
     this.#loadNewestTime(schedule).then(begin, (error: unknown) => {
-      this.#logError(error, 'the back-ups of --backup-to can’t be read')
+      this.#logError(error, 'could not list the backups in --backup-to')
       begin()
     })
   }
@@ -113,10 +113,7 @@ export class BackupScheduler {
         if (isSoukError(error) && error.code === 'no-primary') return
         this.#context.counters.add('backups_failed_total')
         this.#failedUntilMs = this.#context.clock.monotonicMs() + failureBackoffMs
-        this.#logError(
-          error,
-          'a back-up failed; another node takes it, or this one tries again in ten minutes',
-        )
+        this.#logError(error, 'a backup failed; another node takes over, or this node retries in ten minutes')
       })
       .finally(() => {
         this.#isTaking = false
@@ -131,11 +128,11 @@ export class BackupScheduler {
     const sizeBytes = await place.write(atMs, await backups.take())
     this.#newestAtMs = atMs
     counters.add('backups_taken_total')
-    logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a back-up')
+    logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
       for (const old of (await place.times()).slice(keep)) await place.delete(old)
     } catch (error) {
-      this.#logError(error, 'an old back-up can’t be deleted')
+      this.#logError(error, 'could not delete an old backup')
     }
   }
 

@@ -168,7 +168,7 @@ export function applyCatalogChange(
   atMs: number,
 ): ApplyOutcome<CatalogChangeResult> {
   const currency = tables.members.currency()
-  if (currency === null) return failed('conflict', 'the cluster has not begun')
+  if (currency === null) return failed('conflict', 'the cluster does not exist yet')
   const own = tables.versions.current()
   const batch: Batch = {
     tables,

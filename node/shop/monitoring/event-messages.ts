@@ -51,8 +51,7 @@ function describeChange(
   { id, node, draining }: MemberRecord,
 ): EventMessage | null {
   if (before === undefined) return { kind: 'joined', node, sentence: `${node} joined.` }
-  if (before.id !== id)
-    return { kind: 'replaced', node, sentence: `${node} joined anew, with an empty disk.` }
+  if (before.id !== id) return { kind: 'replaced', node, sentence: `${node} rejoined with an empty disk.` }
   if (before.draining === draining) return null
   if (!draining) return { kind: 'taking', node, sentence: `${node} takes shoppers again.` }
   return { kind: 'draining', node, sentence: `${node} drains: an operator asked for it.` }
@@ -101,13 +100,13 @@ export function describeReportChanges(node: string, before: SelfReport, after: S
     events.push({
       kind: 'backup-failed',
       node,
-      sentence: `${node} could not take a back-up; its log says why.`,
+      sentence: `${node} could not take a backup; its log says why.`,
     })
   return events
 }
 
 function describeStall(node: string, { lastStandstillMs }: SelfReport): string {
-  return `${node} stood still for ${formatDuration(lastStandstillMs)}`
+  return `${node} stalled for ${formatDuration(lastStandstillMs)}`
 }
 
 /** What this node knows about the previous primary. */
@@ -137,7 +136,11 @@ export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): s
   const handedOverTerm = report?.handedOverTerm ?? 0
   // A primary with a full disk loses its lease without an acknowledged transfer.
   if (handedOverTerm >= term || (absence === null && trouble !== undefined)) {
-    const cause = isDraining ? 'it drains' : isEligible ? 'an operator asked for it' : 'it votes no longer'
+    const cause = isDraining
+      ? 'it drains'
+      : isEligible
+        ? 'an operator asked for it'
+        : 'it is no longer eligible to vote'
     return `${node} handed over, because ${trouble ?? cause}`
   }
   if (absence === 'dead' || absence === 'stopped') return `${node} ${departures[absence]}`

@@ -70,12 +70,7 @@ export class EventMonitor {
       this.#trackAbsent()
       this.#flushPendingChange()
     })
-    repeatingTask(
-      this.#options,
-      pollIntervalMs,
-      () => this.#backfill(),
-      'recent events could not be recalled',
-    )
+    repeatingTask(this.#options, pollIntervalMs, () => this.#backfill(), 'could not backfill recent events')
   }
 
   #onPrimaryChanged(primary: Primary | null): void {
@@ -186,7 +181,7 @@ export class EventMonitor {
       if (response.history !== undefined) statsHistory.backfill(response.history)
     } catch (error) {
       if (!isSoukError(error)) throw error
-      logger.debug({ from: other.node, reason: error.message }, 'a member did not say what happened lately')
+      logger.debug({ from: other.node, reason: error.message }, 'could not fetch a member’s recent events')
     }
   }
 }

@@ -94,7 +94,7 @@ export type HealthInput = {
 const underReplicatedThresholdMs = 60_000
 
 const recoveryRemedy =
-  'If their disks are lost, recover a survivor with souk recover (docs/operating.md, “A majority of the voters lost for ever”).'
+  'If their disks are lost, recover a survivor with souk recover (docs/operating.md, “A majority of the voters is lost”).'
 
 /**
  * Returns the cluster's health and its one-sentence summary, as shown by `souk status`, the probes, the pages and the log.
@@ -136,7 +136,7 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
   if (fault !== null && isNeeded)
     return blockingIssue('faulty-voter', [self], `${fault} at ${self}`, `The log of ${self} says more.`)
   const names = electorate.flatMap(({ node }) => node ?? [])
-  const remedy = `If it lasts, read the logs of ${formatList(names, 'and')}.`
+  const remedy = `If this persists, read the logs of ${formatList(names, 'and')}.`
   return blockingIssue('electing', names, `${count} and elect a primary`, remedy)
 }
 
@@ -174,19 +174,19 @@ const issueTexts: {
   ],
   dead: (names, are) => [
     `${names} ${are} dead`,
-    `Start ${names}. If a machine is lost for good: souk remove NODE.`,
+    `Start ${names}. If a machine is permanently lost: souk remove NODE.`,
   ],
   silent: (names, are) => [
     `${names} ${are} silent`,
-    `Look at the machine and the network of ${names}. If it is lost for good: souk remove NODE.`,
+    `Check the machine and the network of ${names}. If it is permanently lost: souk remove NODE.`,
   ],
   stopped: (names, are) => [
     `${names} ${are} stopped`,
-    `Start ${names}. If that is for good: souk remove NODE.`,
+    `Start ${names}. If it will not return: souk remove NODE.`,
   ],
   'disk-full': (names, are) => [
     `${are === 'is' ? 'The disk' : 'The disks'} of ${names} ${are} full`,
-    'Make space under --data; nothing is lost, and shoppers come back by themselves.',
+    'Free up space under --data. Nothing is lost, and the node resumes automatically.',
   ],
   halted: (names, are) => [
     `${names} ${are === 'is' ? 'applies' : 'apply'} nothing more from the log`,
@@ -202,11 +202,11 @@ const issueTexts: {
   ],
   behind: (names, are) => [
     `${are === 'is' ? 'The catalog' : 'The catalogs'} of ${names} ${are} behind`,
-    `It catches up by itself. If it lasts, read the log of ${names}.`,
+    `It catches up automatically. If this persists, read the log of ${names}.`,
   ],
   'few-disks': (names) => [
     `Some carts of ${names} are on too few disks`,
-    'Copies are made by themselves. If it lasts, start or add nodes.',
+    'Replicas are repaired automatically. If this persists, start or add nodes.',
   ],
   overloaded: (names, are) => [`${names} ${are} overloaded`, 'Add nodes.'],
 }
@@ -274,7 +274,7 @@ function findVoterShortage({ voters, eligible }: HealthInput): HealthIssue | nul
   const wanted = targetVoterCount(eligible.length)
   if (count === 0 || count >= wanted) return null
   const sentence = `Orders are on ${count} of ${wanted} disks.`
-  return { kind: 'few-voters', nodes: [], sentence, remedy: 'The next node gets its vote by itself.' }
+  return { kind: 'few-voters', nodes: [], sentence, remedy: 'The next node becomes a voter automatically.' }
 }
 
 /** Returns the sentence that describes how absent members affect orders, or '' if that does not apply. */
@@ -288,5 +288,5 @@ function describeImpact(
   const aliveCount = voters.filter(({ alive }) => alive).length
   const isVoter = voters.some(({ node }) => node !== null && nodes.includes(node))
   const isLast = isVoter && aliveCount <= quorumSize(voters.length)
-  return isLast ? '. Orders go on, but will wait if another voter dies' : '. Orders go on'
+  return isLast ? '. Orders continue, but will wait if another voter dies' : '. Orders continue'
 }

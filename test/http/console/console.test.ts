@@ -39,7 +39,7 @@ test("shows a health problem with its remedy in the headline, on the node's card
   cluster.host('n3').kill()
   await vi.waitFor(async () => {
     const text = await page(app)
-    expect(text).toMatch(/<h1>n3 is dead\. Orders go on[^<]*<\/h1>/)
+    expect(text).toMatch(/<h1>n3 is dead\. Orders continue[^<]*<\/h1>/)
     expect(card(text, 'n3')).toMatch(/dead for [^]*class="error"[^]*Start n3\./)
     expect(card(text, 'n2')).not.toBe('')
     expect(card(text, 'n2')).not.toContain('class="error"')

@@ -59,16 +59,16 @@ test('a corrupt or truncated file is rejected, and nothing is written', async ()
   for (const length of [0, 4, 10, size >> 1, size - 33, size - 1]) {
     writeFileSync(path, whole)
     truncateSync(path, length)
-    expect(() => runRestore(path, directory, ports), `${length} bytes`).toThrow('no whole back-up')
+    expect(() => runRestore(path, directory, ports), `${length} bytes`).toThrow('not a valid backup')
   }
   for (const place of [3, 9, 20, size >> 1, size - 100, size - 20]) {
     const rotten = Buffer.from(whole)
     rotten[place] = (rotten[place] ?? 0) ^ 0x10
     writeFileSync(path, rotten)
-    expect(() => runRestore(path, directory, ports), `byte ${place}`).toThrow('no whole back-up')
+    expect(() => runRestore(path, directory, ports), `byte ${place}`).toThrow('not a valid backup')
   }
   writeFileSync(path, Buffer.concat([whole, Buffer.from('x')]))
-  expect(() => runRestore(path, directory, ports)).toThrow('no whole back-up')
+  expect(() => runRestore(path, directory, ports)).toThrow('not a valid backup')
   expect(existsSync(directory)).toBe(false)
 })
 

@@ -64,7 +64,7 @@ test("the guide's commands for a lost disk, routine operations and exports work"
     expect(run('A lost disk')).toContain('Start n3 with an empty directory now')
     rmSync(join(cluster.directory, 'n3'), { recursive: true })
     await cluster.restart('n3')
-    await until('n3 has joined anew', () => told().includes('n3 joined anew, with an empty disk.'))
+    await until('n3 has joined anew', () => told().includes('n3 rejoined with an empty disk.'))
 
     expect(run('Back-ups')).toMatch(/^a back-up of .+carts: 0/s)
     expect(readFileSync(join(directory, 'catalog.csv'), 'utf8')).toContain('hammered-copper-table-lamp')

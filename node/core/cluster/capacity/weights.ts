@@ -55,10 +55,10 @@ export class WeightController {
     log
       .propose(weighMember, log.freshCommandId(), { id, share })
       .then(
-        () => logger.info(data, 'the load of a member has changed the share of its capacity that is used'),
+        () => logger.info(data, 'changed a member’s weight because of its load'),
         (error: unknown) => {
           if (!isSoukError(error)) throw error
-          logger.info({ ...data, reason: error.message }, 'the share of a member could not be changed now')
+          logger.info({ ...data, reason: error.message }, 'could not change a member’s weight')
         },
       )
       .finally(() => {

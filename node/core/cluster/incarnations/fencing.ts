@@ -53,18 +53,14 @@ export class RecoveryFence {
     if (hello.successions.length === 0 || members.get(id) === null) return
     const merged = mergeRecoveryRecords(stores.log.successions(), hello.successions)
     if (merged === null) return
-    if (
-      ignoreDiskFull(logger, 'an earlier cluster is not remembered', () =>
-        stores.log.setRecoveryRecords(merged),
-      )
-    )
+    if (ignoreDiskFull(logger, 'cannot store a recovery record', () => stores.log.setRecoveryRecords(merged)))
       learnt()
   }
 }
 
 function formatFencedReason(own: ClusterId, { to }: RecoveryRecord, survivor: string | undefined): string {
   return (
-    `cluster ${own} lost its majority and was recovered from node ${survivor} as cluster ${to}, which goes on in its place; ` +
+    `cluster ${own} lost its majority and was recovered from node ${survivor} as cluster ${to}, which replaces it; ` +
     'empty this directory and start the node with --join and the address of a member of that cluster'
   )
 }

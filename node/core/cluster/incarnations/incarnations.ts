@@ -92,7 +92,7 @@ export class IncarnationTracker {
       this.#isSuperseded = true
       this.#options.superseded(reason)
     }
-    throw new SoukError('forbidden', `${id} remembers a start of this node that this directory does not know`)
+    throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`)
   }
 
   /** Records a connection. By accepting the handshake, the peer confirmed that it descends from the known incarnation. */
@@ -172,7 +172,7 @@ export class IncarnationTracker {
       const life = this.#known.get(peer)
       return life === undefined ? [] : [[peer, life] as const]
     })
-    const isSaved = ignoreDiskFull(logger, 'the lives of peers are not remembered', () =>
+    const isSaved = ignoreDiskFull(logger, 'cannot store the incarnations of peers', () =>
       stores.log.saveIncarnations(isOlder, new Map(incarnations)),
     )
     if (!isSaved) {

@@ -47,11 +47,11 @@ export class RejectionMonitor {
     const { logger } = this.#options
     const reason = this.refusal()
     if ((reason === null) === (this.#loggedReason === null)) return
-    if (reason === null) logger.info({}, 'the members accept this node again')
+    if (reason === null) logger.info({}, 'the cluster accepts this node again')
     else
       logger.error(
         { reason },
-        'no member accepts this node, so it serves no shoppers; mend what the reason says and start it again',
+        'no member accepts this node, so it serves no users; fix the cause and restart it',
       )
     this.#loggedReason = reason
   }

@@ -65,7 +65,7 @@ export class Admission {
     correction
       .catch((error: unknown) => {
         const data = { reason: String(error) }
-        logger.debug(data, 'the own member entry could not be updated yet')
+        logger.debug(data, 'could not update this node’s member record; retrying')
       })
       .finally(() => {
         this.#isReconciling = false
@@ -127,7 +127,7 @@ export class Admission {
    */
   async admit(from: MemberId, member: MemberJoin, currency: string | null): Promise<MemberList> {
     const { members, log, random } = this.#options
-    if (member.id !== from) throw new SoukError('forbidden', 'a node can only ask for itself')
+    if (member.id !== from) throw new SoukError('forbidden', 'a node can request only its own membership')
     // The cluster must be created first: `cluster.create` is refused once any member exists.
     if (!members.selfIsMember()) throw notInCluster()
     const refusal = checkCurrencyFlag(currency, members.currency()?.code ?? null)

@@ -82,12 +82,12 @@ export class Bootstrap {
     const silent = [...this.#dialResults]
       .filter(([, { kind }]) => kind === 'silent')
       .map(([address]) => address)
-    const noAnswer = silent.length === 0 ? '' : `; no answer from ${silent.join(', ')}`
-    if (expect === null) return `waits for a member of the cluster to join through${noAnswer}`
+    const noAnswer = silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`
+    if (expect === null) return `waiting for a cluster member at a --join address${noAnswer}`
     const count = this.#emptyNodes().length
     if (silent.length > 0 || count < expect)
-      return `waits for a member to join through, or for ${expect} nodes without data: ${count} met${noAnswer}`
-    return eligible ? null : 'waits for an eligible node to begin the cluster'
+      return `waiting for a cluster member, or for ${expect} nodes without data: ${count} met${noAnswer}`
+    return eligible ? null : 'waiting for an eligible node to bootstrap the cluster'
   }
 
   /** Returns the sorted ids of all empty nodes, including this node. */
@@ -119,14 +119,14 @@ export class Bootstrap {
    */
   refusal(from: MemberId, { nodes, currency }: BootstrapProposal): string | null {
     const { self } = this.#options
-    if (this.#hasData) return 'one of the others is in a cluster already'
+    if (this.#hasData) return 'a peer is already in a cluster'
     if (currency !== this.#options.currency)
-      return `--currency is ${currency} here and ${this.#options.currency} at another node; give all the same`
+      return `--currency is ${currency} here and ${this.#options.currency} at another node; use the same value on all nodes`
     if ([...this.#dialResults.values()].some(({ kind }) => kind === 'silent' || kind === 'member'))
-      return 'one of the others has not met everybody yet'
+      return 'a peer has not reached all nodes yet'
     if (this.#emptyNodes().join() !== [...nodes].sort().join())
-      return 'one of the others has met other nodes; give all the same --join, with the addresses of all'
-    if (this.#attempt !== null && self < from) return 'one of the others is about to begin it'
+      return 'a peer sees other nodes; use the same --join on all nodes, with all addresses'
+    if (this.#attempt !== null && self < from) return 'a peer is already bootstrapping'
     this.#attempt = null
     return null
   }

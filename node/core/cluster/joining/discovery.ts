@@ -59,7 +59,7 @@ export class Discovery {
   #cancelRound: CancelTimer = () => undefined
   #joining = false
   #joinAttempts = 0
-  #reason = 'looks for the other nodes'
+  #reason = 'searching for other nodes'
   #warningDueMs = 0
 
   constructor(options: DiscoveryOptions) {
@@ -88,7 +88,7 @@ export class Discovery {
     const refusal = members.refusal()
     if (refusal !== null) return refusal
     const hasHeard = members.list().length === 1 || members.hasReceivedList() || announcer.hint() !== null
-    return hasHeard || upMs >= cutOffAfterMs ? null : 'has not heard from another member yet'
+    return hasHeard || upMs >= cutOffAfterMs ? null : 'no contact with another member yet'
   }
 
   start(): void {
@@ -162,7 +162,7 @@ export class Discovery {
     this.#options.transport.dial(address, dialTimeoutMs).then(
       ({ id, hello }: PeerInfo) => onResult({ kind: hello.clusterId === null ? 'empty' : 'member', id }),
       (error: unknown) => {
-        this.#options.logger.debug({ address, reason: String(error) }, 'a --join address does not answer')
+        this.#options.logger.debug({ address, reason: String(error) }, 'a --join address is unreachable')
         onResult({ kind: isSoukError(error) && error.data['self'] === true ? 'self' : 'silent' })
       },
     )
@@ -190,7 +190,7 @@ export class Discovery {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs < this.#warningDueMs) return
     this.#warningDueMs = nowMs + warningIntervalMs
-    this.#options.logger.warn({ reason }, 'this node is in no cluster yet; it keeps trying')
+    this.#options.logger.warn({ reason }, 'this node is not in a cluster yet; retrying')
   }
 
   #requestConsent(others: readonly MemberId[], proposal: BootstrapProposal): void {
@@ -210,7 +210,7 @@ export class Discovery {
       (error: unknown) => {
         this.#bootstrap.abandon(attempt)
         this.#reportWaiting(
-          `waits to begin a cluster: ${error instanceof Error ? error.message : String(error)}`,
+          `waiting to bootstrap a cluster: ${error instanceof Error ? error.message : String(error)}`,
         )
       },
     )
@@ -219,10 +219,10 @@ export class Discovery {
   #createCluster(attempt: object): void {
     const { stores, random, logger } = this.#options
     const cluster = Buffer.from(random.bytes(clusterIdSizeBytes)).toString('hex') as ClusterId
-    const isOnDisk = ignoreDiskFull(logger, 'no cluster begins', () => stores.log.bootstrap(cluster))
+    const isOnDisk = ignoreDiskFull(logger, 'cannot create the cluster', () => stores.log.bootstrap(cluster))
     if (!isOnDisk) return this.#bootstrap.abandon(attempt)
     this.#bootstrap.end()
-    logger.info({ cluster }, 'this node begins a new cluster')
+    logger.info({ cluster }, 'bootstrapping a new cluster')
     this.#complete(() => stores.shop.replaced.emit('full'))
   }
 

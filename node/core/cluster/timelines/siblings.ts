@@ -105,7 +105,7 @@ export class SiblingDetector {
       const address = addresses[this.#dialed % addresses.length] as string
       this.#dialed += 1
       transport.dial(address, dialTimeoutMs).catch((error: unknown) => {
-        logger.debug({ address, reason: String(error) }, 'no member was met at a former address')
+        logger.debug({ address, reason: String(error) }, 'no node responded at a former member’s address')
         if (isSoukError(error) && error.code === 'forbidden') this.#observeRefusal(address)
       })
     }

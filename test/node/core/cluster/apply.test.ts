@@ -114,7 +114,7 @@ describe('members', () => {
     expect(retire('idn2')).toEqual({
       ok: false,
       code: 'needs-confirmation',
-      message: 'orders would be on one disk, that of n1',
+      message: 'committed data would be on one disk, that of n1',
       data: { confirm: 'one-disk' },
     })
     expect([retire('idn3').ok, retire('nobody'), eligible()]).toEqual([

@@ -41,7 +41,7 @@ test('one member takes all backups until it dies and another takes over; old bac
 
 test('on a full disk the next member takes over; if all are full, each retries every ten minutes and keeps its backups', async () => {
   const { cluster, disks } = await begin()
-  cluster.mayLog = /a back-up failed/
+  cluster.mayLog = /a backup failed/
   await cluster.runFor(everyMs / 2)
   const first = disks.find(({ attempts }) => attempts === 1) as BackupDisk
   first.isFull = true

@@ -30,7 +30,7 @@ test.each<[string, Ending]>([
   ['was killed or crashed', (_, primary) => primary.kill()],
   ['is silent', (_, primary) => primary.kill({ dark: true })],
   [
-    'stood still for 2.5 s',
+    'stalled for 2.5 s',
     (cluster, primary) => {
       cluster.network.pause(primary.id)
       return cluster.runFor(2_500).then(() => cluster.network.resume(primary.id))
@@ -105,7 +105,7 @@ test('joining, draining and leaving are events; other member changes are not', (
     'n2 drains: an operator asked for it.',
   ])
   const emptied = { id: 'another' } as unknown as Partial<MemberRecord>
-  expect(changes([member('n1'), member('n2', emptied)])).toEqual(['n2 joined anew, with an empty disk.'])
+  expect(changes([member('n1'), member('n2', emptied)])).toEqual(['n2 rejoined with an empty disk.'])
   expect(describeMemberChanges([], before)).toEqual([])
 })
 
@@ -123,7 +123,7 @@ test('changes in a self-report are events, except for starting and stopping', ()
       ({ sentence }) => sentence,
     )
   expect(changes({}, { repairs: 1 })).toEqual(['n1 replaced its catalog, which was damaged.'])
-  expect(changes({}, { standstills: 1, lastStandstillMs: 61_000 })).toEqual(['n1 stood still for 61 s.'])
+  expect(changes({}, { standstills: 1, lastStandstillMs: 61_000 })).toEqual(['n1 stalled for 61 s.'])
   expect(changes({}, { trouble: 'behind' })).toEqual(['The catalog of n1 is behind.'])
   expect(changes({ trouble: 'halted' }, {})).toEqual(['n1 applies the log again.'])
   expect(changes({ trouble: 'disk-full' }, { trouble: 'stopping' })).toEqual([])

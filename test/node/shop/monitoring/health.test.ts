@@ -87,13 +87,13 @@ describe('while orders are accepted', () => {
   const full = { trouble: 'disk-full' }
   test.each([
     [{}, 'All is well.'],
-    [{ n2: { absence: 'dead' } }, 'n2 is dead. Orders go on, but will wait if another voter dies.'],
-    [{ n4: { absence: 'dead' } }, 'n4 is dead. Orders go on.'],
-    [{ n4: { absence: 'silent' } }, 'n4 is silent. Orders go on.'],
-    [{ n4: { absence: 'stopped', ...full } }, 'n4 is stopped. Orders go on.'],
+    [{ n2: { absence: 'dead' } }, 'n2 is dead. Orders continue, but will wait if another voter dies.'],
+    [{ n4: { absence: 'dead' } }, 'n4 is dead. Orders continue.'],
+    [{ n4: { absence: 'silent' } }, 'n4 is silent. Orders continue.'],
+    [{ n4: { absence: 'stopped', ...full } }, 'n4 is stopped. Orders continue.'],
     [
       { n2: { absence: 'dead' }, n4: { absence: 'dead' } },
-      'n2 and n4 are dead. Orders go on, but will wait if another voter dies.',
+      'n2 and n4 are dead. Orders continue, but will wait if another voter dies.',
     ],
     [{ n3: full }, 'The disk of n3 is full.'],
     [{ n2: full, n3: full }, 'The disks of n2 and n3 are full.'],

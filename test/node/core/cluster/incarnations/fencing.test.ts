@@ -37,9 +37,7 @@ test('a returning majority of old members stops permanently and logs the remedy'
   await waitUntilFenced(cluster, others)
   expect(cluster.violations).toEqual([])
   const [first] = others as [Host]
-  expect(() => first.start()).toThrow(
-    `as cluster ${getClusterId(survivor)}, which goes on in its place; empty this`,
-  )
+  expect(() => first.start()).toThrow(`as cluster ${getClusterId(survivor)}, which replaces it; empty this`)
   for (const host of others) {
     host.wipe([survivor.nodeConfig.p2p])
     host.start()

@@ -39,8 +39,8 @@ describe('an empty node', () => {
   })
 
   test.each([
-    ['one address that does not answer', { ...all, 'c:1': silent }, {}, 'no answer from c:1'],
-    ['the same with enough others', { ...all, 'd:1': silent }, {}, 'no answer from d:1'],
+    ['one address that does not answer', { ...all, 'c:1': silent }, {}, 'no response from c:1'],
+    ['the same with enough others', { ...all, 'd:1': silent }, {}, 'no response from d:1'],
     ['fewer than it expects', all, { expect: 4 }, '4 nodes without data: 3 met'],
     [
       'two addresses of one node',
@@ -48,7 +48,7 @@ describe('an empty node', () => {
       {},
       '3 nodes without data: 2 met',
     ],
-    ['no --expect', all, { expect: null }, 'waits for a member'],
+    ['no --expect', all, { expect: null }, 'waiting for a cluster member'],
     ['no right to vote', all, { eligible: false }, 'an eligible node'],
   ])('waits and gives the reason: %s', (_what, answers, more, reason) => {
     const step = createBootstrap('a', answers, more).next()
@@ -65,7 +65,7 @@ describe('an empty node', () => {
     const asked = (answers: { readonly [address: string]: DialResult }): string | null =>
       createBootstrap('a', answers).refusal(id('b'), proposal)
     expect(asked(all)).toBeNull()
-    expect(asked({ ...all, 'c:1': silent })).toContain('has not met everybody')
+    expect(asked({ ...all, 'c:1': silent })).toContain('has not reached all nodes')
     expect(asked({ ...all, 'd:1': empty('d') })).toContain('the same --join')
     const euros = createBootstrap('a', all).refusal(id('b'), { ...proposal, currency: 'EUR' })
     expect(euros).toContain('--currency is EUR here and USD at another node')

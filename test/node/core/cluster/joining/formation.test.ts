@@ -70,7 +70,7 @@ test('nodes that share one host name in --join create one cluster once it resolv
     const addresses = cluster.hosts.map(({ nodeConfig }) => nodeConfig.p2p)
     const [first] = cluster.hosts as [Host]
     for (const [found, reason] of [
-      [0, 'no answer from souk:7000'],
+      [0, 'no response from souk:7000'],
       [2, '2 met'],
     ] as const) {
       cluster.network.names.set('souk:7000', addresses.slice(0, found))
@@ -102,7 +102,7 @@ test('a node that lost its disk while the others are down does not bootstrap, an
   const { ready, reason } = lost.api.cluster.ready()
   expect(ready).toBe(false)
   for (const { nodeConfig } of others) expect(reason).toContain(nodeConfig.p2p)
-  expect(cluster.events.join()).toContain('this node is in no cluster yet')
+  expect(cluster.events.join()).toContain('this node is not in a cluster yet')
   for (const host of others) host.start()
   await allowReplacement(cluster, lost)
   await cluster.waitFor('it joins the others', () => getClusterId(lost) === before[0])

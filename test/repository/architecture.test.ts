@@ -29,10 +29,12 @@ test('every file that it names exists', () => {
 })
 
 test('its table lists every module', () => {
-  const folders = [...files].flatMap((path) => /^(http|crdt|node\/[\w-]+)\/.*\.ts$/.exec(path)?.[1] ?? [])
-  const rooms = new Set(folders.filter((folder) => folder !== 'node/util'))
-  expect(rooms).toContain('node/core/log')
-  expect([...rooms].filter((room) => !page.includes(`| [${room}](${room}/README.md) |`))).toEqual([])
+  const folders = [...files].flatMap(
+    (path) => /^(http|crdt|node\/(?:process|(?:core|shop)\/[\w-]+))\/.*\.ts$/.exec(path)?.[1] ?? [],
+  )
+  const modules = new Set(folders.filter((folder) => folder !== 'node/shop/schema'))
+  expect(modules).toContain('node/core/log')
+  expect([...modules].filter((module) => !page.includes(`| [${module}](${module}/README.md) |`))).toEqual([])
 })
 
 test('CONTRIBUTING.md says what each package is for', () => {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { findCycles, findViolations } from './modules.ts'
+import { findCycles, findViolations, pureFiles } from './modules.ts'
 import { analyzeSource, repositoryFiles, root } from './sources.ts'
 
 const files = repositoryFiles()
@@ -18,13 +18,17 @@ describe('the repository', () => {
     expect(found.join('\n')).toBe('')
   })
 
+  test('has every file that is listed as pure', () => {
+    expect(pureFiles.filter((path) => !files.includes(path))).toEqual([])
+  })
+
   test('has no import cycles', () => {
-    const sources = files.filter((path) => isSource(path) && /^(command|node|http|crdt)\//.test(path))
+    const sources = files.filter((path) => isSource(path) && /^(cli|node|http|crdt)\//.test(path))
     const imports = sources.map((path) => {
       const targets = analyzeSource(path, read(path)).imports.map(({ target }) => target)
       return [path, targets] as const
     })
-    expect(new Map(imports).get('node/node.ts')).toContain('node/core/wiring.ts')
+    expect(new Map(imports).get('node/core/node.ts')).toContain('node/core/wiring.ts')
     expect(findCycles(new Map(imports))).toEqual([])
   })
 
@@ -69,32 +73,38 @@ describe('the checker itself', () => {
   const check = (path: string, source: string): string[] => findViolations(path, analyzeSource(path, source))
 
   const forbidden: [string, string][] = [
-    ['crdt/a.ts', `import { step } from '../node/raft/raft.ts'`],
+    ['crdt/a.ts', `import { step } from '../node/core/raft/raft.ts'`],
     ['crdt/a.ts', `import { readFileSync } from 'node:fs'`],
-    ['node/raft/a.ts', `import { open } from '../sqlite/open.ts'`],
-    ['node/raft/a.ts', `import { randomBytes } from 'node:crypto'`],
-    ['node/raft/a.ts', `const late = await import('../network/streams.ts')`],
-    ['node/raft/a.ts', `export * from '../node.ts'`],
-    ['node/raft/a.ts', `import { parse } from 'csv-parse'`],
-    ['node/homes/a.ts', `import { createTransport } from '../network/transport.ts'`],
-    ['node/orders/a.ts', `import { open } from '../sqlite/open.ts'`],
-    ['node/raft/a.ts', `const now = globalThis.Date.now()`],
-    ['node/raft/a.ts', `const chance = Math['random']()`],
-    ['node/kit/a.ts', `import type { Command } from '../log/commands.ts'`],
-    ['node/sqlite/a.ts', `import type { Frame } from '../network/frames.ts'`],
-    ['node/sqlite/a.ts', `setTimeout(() => {}, 1)`],
-    ['node/state/a.ts', `import { randomUUID } from 'node:crypto'`],
-    ['node/network/a.ts', `import Database from 'better-sqlite3'`],
-    ['node/homes/a.ts', `import type { Carts } from '../carts/carts.ts'`],
-    ['node/homes/a.ts', `import { setTimeout as sleep } from 'node:timers/promises'`],
-    ['node/homes/rules.ts', `import { Homes } from './homes.ts'`],
+    ['node/core/raft/a.ts', `import { open } from '../sqlite/open.ts'`],
+    ['node/core/raft/a.ts', `import { randomBytes } from 'node:crypto'`],
+    ['node/core/raft/a.ts', `const late = await import('../network/stream.ts')`],
+    ['node/core/raft/a.ts', `export * from '../node.ts'`],
+    ['node/core/raft/a.ts', `import { parse } from 'csv-parse'`],
+    ['node/core/raft/a.ts', `const now = globalThis.Date.now()`],
+    ['node/core/raft/a.ts', `const jitter = Math['random']()`],
+    ['node/core/homes/a.ts', `import { createTransport } from '../network/transport.ts'`],
+    ['node/core/homes/a.ts', `import { setTimeout as sleep } from 'node:timers/promises'`],
+    ['node/core/homes/placement.ts', `import { Homes } from './homes.ts'`],
+    ['node/core/sqlite/a.ts', `import type { Frame } from '../network/frames.ts'`],
+    ['node/core/sqlite/a.ts', `setTimeout(() => {}, 1)`],
+    ['node/core/state/a.ts', `import { randomUUID } from 'node:crypto'`],
+    ['node/core/network/a.ts', `import Database from 'better-sqlite3'`],
+    ['node/core/a.ts', `import type { Cart } from '../shop/carts/cart.ts'`],
+    ['node/core/a.ts', `import { application } from '../shop/modules.ts'`],
+    ['node/core/a.ts', `import type { CartDocument } from '../../crdt/cart.ts'`],
+    ['node/core/a.ts', `import { app } from '../../http/app.ts'`],
+    ['node/util/a.ts', `import type { Command } from '../core/log/commands.ts'`],
+    ['node/shop/orders/a.ts', `import { open } from '../../core/sqlite/open.ts'`],
     ['node/shop/orders/apply.ts', `import { readFileSync } from 'node:fs'`],
-    ['node/core/wiring.ts', `import { app } from '../http/app.ts'`],
-    ['http/a.tsx', `import { Node } from '../node/node.ts'`],
+    ['node/shop/carts/a.ts', `import type { OrderRecord } from '../orders/order.ts'`],
+    // Earlier in the list of modules, but not needed.
+    ['node/shop/carts/a.ts', `import type { Image } from '../images/image.ts'`],
+    ['http/a.ts', `import { SoukNode } from '../node/node.ts'`],
+    ['http/a.ts', `import Database from 'better-sqlite3'`],
+    ['http/api/a.ts', `import { page } from '../storefront/cart/pages.ts'`],
     ['cli/client.ts', `import { runNode } from '../node/main.ts'`],
-    ['command/verbs/a.ts', `import { Orders } from '../../node/shop/orders/orders.ts'`],
-    ['http/a.tsx', `import Database from 'better-sqlite3'`],
-    ['examples/a.ts', `import type { Money } from '../node/kit/money.ts'`],
+    ['cli/commands/a.ts', `import { OrderService } from '../../node/shop/orders/orders.ts'`],
+    ['examples/a.ts', `import type { Money } from '../node/util/money.ts'`],
     ['test/node/a.test.ts', `import '../../node/main.ts'`],
   ]
   test.each(forbidden)('%s may not: %s', (path, source) => {
@@ -103,28 +113,28 @@ describe('the checker itself', () => {
 
   const permitted: [string, string][] = [
     ['crdt/a.ts', `import * as Y from 'yjs'; import { createHash } from 'node:crypto'`],
+    ['node/core/raft/a.ts', `import { type Random } from '../../util/clock.ts'`],
     [
-      'node/raft/a.ts',
-      `import type { Clock } from '../kit/clock.ts'; import { type Random } from '../kit/clock.ts'`,
-    ],
-    [
-      'node/raft/a.ts',
+      'node/core/raft/a.ts',
       `// Date.now() in a comment\nconst text = 'setTimeout'; const o = { performance: 1 }; o.performance`,
     ],
-    ['node/raft/a.ts', `type Stamp = { Date: string; setTimeout(): void }`],
-    ['node/carts/a.ts', `import { Homes } from '../homes/homes.ts'; import { lru } from '../kit/lru.ts'`],
+    ['node/core/raft/a.ts', `type Stamp = { Date: string; setTimeout(): void }`],
     [
-      'node/homes/rules.ts',
-      `import type { Homes } from './homes.ts'; import { fold } from '../log/time-rules.ts'`,
+      'node/core/homes/placement.ts',
+      `import type { Homes } from './homes.ts'; import { advance } from '../log/cluster-time.ts'`,
     ],
-    ['node/state/a.ts', `import Database from 'better-sqlite3'; import { join } from 'node:path'`],
-    ['node/network/a.ts', `import { createLibp2p } from 'libp2p'; setTimeout(() => {}, 1)`],
+    ['node/core/state/a.ts', `import Database from 'better-sqlite3'; import { join } from 'node:path'`],
+    ['node/core/network/a.ts', `import { createLibp2p } from 'libp2p'; setTimeout(() => {}, 1)`],
+    ['node/shop/carts/a.ts', `import { Homes } from '../../core/homes/homes.ts'`],
+    // Needed through the carts module.
+    ['node/shop/orders/a.ts', `import { CatalogService } from '../catalog/catalog.ts'`],
     ['cli/commands/start.ts', `const { runNode } = await import('../../node/main.ts')`],
-    ['command/a.ts', `import type { ClusterView } from '../node/cluster/view.ts'; Date.now()`],
+    ['cli/a.ts', `import type { ClusterView } from '../node/shop/monitoring/status.ts'; Date.now()`],
     ['examples/a.ts', `import { createTransport } from 'nodemailer'; import { readFileSync } from 'node:fs'`],
     ['node/main.ts', `import { app } from '../http/app.ts'; Date.now()`],
     ['node/process/system.ts', `export const wallMs = () => Date.now()`],
-    ['http/a.tsx', `import type { Replica } from '../node/api.ts'; const page = <p>Date</p>`],
+    ['http/admin/a.tsx', `import type { NodeApi } from '../../node/api.ts'; const page = <p>Date</p>`],
+    ['http/admin/a.ts', `import { layout } from '../ui/layout.ts'`],
   ]
   test.each(permitted)('%s may: %s', (path, source) => {
     expect(check(path, source)).toEqual([])
@@ -142,8 +152,8 @@ describe('the checker itself', () => {
   })
 
   test('reports the location and the rule', () => {
-    expect(check('node/raft/a.ts', `\nconst now = Date.now()`)).toEqual([
-      'node/raft/a.ts:2 names Date; use a port',
+    expect(check('node/core/raft/a.ts', `\nconst now = Date.now()`)).toEqual([
+      'node/core/raft/a.ts:2 names Date; use a port',
     ])
   })
 })

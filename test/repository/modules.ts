@@ -1,140 +1,212 @@
 /** The layering rules: which module may import which, and which files may use clocks and randomness. */
+import type { Module } from '../../node/core/module.ts'
+import { application } from '../../node/shop/modules.ts'
 import type { SourceInfo, Import } from './sources.ts'
 
-type Module = {
-  readonly name: string
-  readonly files: RegExp
-  /** The npm packages that the module may import, besides zod. */
+type Layer = {
+  /** A file, or a folder that ends in a slash. A file belongs to the layer with the longest matching path. */
+  readonly path: string
+  /** The npm packages that the layer may import, besides zod. */
   readonly packages?: RegExp
-  /** Whether the module may import Node's built-in modules. All others may use only the hashing of node:crypto. */
+  /** Whether the layer may import Node's built-in modules. All others may use only the hashing of node:crypto. */
   readonly usesNode?: true
 }
 
-/**
- * The layers from top to bottom. A module imports only from itself and from modules below it. Tests, scripts, examples and
- * benchmarks are exempt.
- */
-const modules: readonly Module[] = [
-  { name: 'command', files: /^command\//, usesNode: true },
-  { name: 'the program', files: /^node\/main\.ts$/, packages: /./, usesNode: true },
+const httpFolders = [
+  ['', 'admin/', 'storefront/', 'console/', 'api/'],
+  ['import-export/', 'ui/', 'images/', 'brand/', 'i18n/', 'security/', 'common/'],
+].flat()
+const httpPackages = /^(?!better-sqlite3|yjs|libp2p|@libp2p\/|@chainsafe\/|@multiformats\/)/
+
+const shopExtras: { readonly [name: string]: Omit<Layer, 'path'> } = {
+  backup: { usesNode: true },
+  catalog: { packages: /^@orama\/stemmers\/.+$/ },
+}
+
+/** From top to bottom. A layer imports only from itself and from layers below it. Tests, scripts and benchmarks are exempt. */
+const layers: readonly Layer[] = [
+  { path: 'cli/', usesNode: true },
+  { path: 'node/main.ts', packages: /./, usesNode: true },
+  ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
+  { path: 'node/process/', packages: /^(pino|ipaddr\.js)$/, usesNode: true },
+  { path: 'node/' },
+  { path: 'node/shop/' },
+  ...application.modules
+    .toReversed()
+    .map(({ name }) => ({ path: `node/shop/${name}/`, ...shopExtras[name] })),
+  { path: 'node/shop/schema/' },
+  { path: 'crdt/', packages: /^yjs$/ },
+  { path: 'node/core/' },
+  { path: 'node/core/state/', packages: /^better-sqlite3$/, usesNode: true },
+  { path: 'node/core/homes/' },
+  { path: 'node/core/cluster/' },
+  { path: 'node/core/log/' },
   {
-    name: 'http',
-    files: /^http\//,
-    packages: /^(?!better-sqlite3|yjs|libp2p|@libp2p\/|@chainsafe\/|@multiformats\/)/,
+    path: 'node/core/network/',
+    packages: /^(libp2p|@libp2p\/.+|@chainsafe\/.+|@multiformats\/.+|ipaddr\.js)$/,
     usesNode: true,
   },
-  { name: 'node/process', files: /^node\/process\//, packages: /^pino$/, usesNode: true },
-  { name: 'node', files: /^node\/[\w-]+\.ts$/ },
-  { name: 'node/shop/backup', files: /^node\/backup\//, usesNode: true },
-  { name: 'node/core/state', files: /^node\/state\//, packages: /^better-sqlite3$/, usesNode: true },
-  { name: 'node/shop/webhooks', files: /^node\/webhooks\// },
-  { name: 'node/shop/events', files: /^node\/feed\// },
-  { name: 'node/shop/erasure', files: /^node\/erasure\// },
-  { name: 'node/shop/orders', files: /^node\/orders\// },
-  { name: 'node/shop/accounts', files: /^node\/accounts\// },
-  { name: 'node/shop/images', files: /^node\/pictures\// },
-  { name: 'node/shop/carts', files: /^node\/carts\// },
-  { name: 'node/shop/catalog', files: /^node\/catalog\//, packages: /^@orama\/stemmers\/.+$/ },
-  { name: 'node/shop/settings', files: /^node\/preferences\// },
-  { name: 'node/core/homes', files: /^node\/homes\// },
-  { name: 'node/core/cluster', files: /^node\/cluster\// },
-  { name: 'node/core/log', files: /^node\/log\// },
-  {
-    name: 'node/core/network',
-    files: /^node\/network\//,
-    packages: /^(libp2p|@libp2p\/.+|@chainsafe\/.+|@multiformats\/.+)$/,
-    usesNode: true,
-  },
-  { name: 'node/core/sqlite', files: /^node\/sqlite\//, packages: /^better-sqlite3$/, usesNode: true },
-  { name: 'node/core/raft', files: /^node\/raft\// },
-  { name: 'crdt', files: /^crdt\//, packages: /^yjs$/ },
-  { name: 'node/util', files: /^node\/kit\// },
+  { path: 'node/core/sqlite/', packages: /^better-sqlite3$/, usesNode: true },
+  { path: 'node/core/raft/' },
+  { path: 'node/util/', packages: /^(@prometheus-io\/client|ipaddr\.js)$/ },
 ]
 
-/** Files with only value types and their schemas, which any module may import. */
-const values =
-  /^node\/(catalog\/(product|queries|synonyms)|carts\/cart|orders\/order|erasure\/erasure|feed\/event|webhooks\/webhook|pictures\/picture|accounts\/account|preferences\/preference|cluster\/(member|view|user-events|operators\/(event|vitals)))\.ts$/
-/** The files of node/ that http/ may import. */
-const knownToHttp = new RegExp(`^node/(api\\.ts$|kit/)|${values.source}`)
+function findLayer(file: string): Layer | undefined {
+  const matching = layers.filter(({ path }) => file.startsWith(path))
+  return matching.toSorted((one, other) => other.path.length - one.path.length)[0]
+}
 
+function listNeeds({ needs = [] }: Module): string[] {
+  return needs.flatMap((needed) => [needed.name, ...listNeeds(needed)])
+}
+
+/** Maps the folder of each shop module to the module folders that it may import: its own, and its transitive `needs`. */
+const shopImports = new Map(
+  application.modules.map((module) => [
+    `node/shop/${module.name}/`,
+    [module.name, ...listNeeds(module)].map((name) => `node/shop/${name}/`),
+  ]),
+)
+
+/** Matches the files below `node/` with these names, which omit `.ts`. */
+function nodeFiles(...names: readonly string[]): RegExp {
+  return new RegExp(`^node/(${names.join('|')})\\.ts$`)
+}
+
+/** Files with only value types and their schemas, which http/ and pure files may import. */
+const values = nodeFiles(
+  'core/cluster/(member|user-events)',
+  'shop/catalog/(product|queries|synonyms)',
+  'shop/monitoring/(event|stats|status)',
+  'shop/(carts/cart|orders/order|erasure/erasure|events/event|webhooks/webhook)',
+  'shop/(images/image|accounts/account|settings/setting)',
+)
+/** The files of node/ that http/ may import, besides `values`. */
+const knownToHttp = nodeFiles('api', 'util/.+')
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
-const knownToCommand = /^node\/(kit\/|process\/(command-line|flag-values|flags)\.ts$)/
-const isProgramOf = (path: string, target: string): boolean =>
-  target === 'node/main.ts' && path.startsWith('cli/commands/')
+const knownToCli = nodeFiles('main', 'util/.+', 'process/(command-line|flag-values|flags)')
+
+/** Files that combine lower layers into one interface. Every file in `scope` may import their types. */
+const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[] = [
+  { files: /^http\/context\.ts$/, scope: 'http/' },
+  { files: nodeFiles('core/(module|application|catalog-hooks)'), scope: 'node/core/' },
+]
 
 /** Implementations that the simulator replaces. Modules reach them through ports, and only `usedBy` may import them. */
 const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] = [
   {
-    files: /^node\/network\/(?!(port|messages|peers|frames|hello)\.ts$)/,
-    usedBy: /^node\/(network\/|main\.ts$)/,
+    files: /^node\/core\/network\/(?!(port|messages|rpc|frames|handshake)\.ts$)/,
+    usedBy: nodeFiles('core/network/.+', 'main'),
   },
-  { files: /^node\/sqlite\/(open|connection)\.ts$/, usedBy: /^node\/(sqlite|state)\// },
+  { files: nodeFiles('core/sqlite/(open|connection)'), usedBy: nodeFiles('core/(sqlite|state)/.+') },
 ]
 
-/** Deterministic files, which may import only each other and types. */
-const pure = new RegExp(
-  '^(node/(raft|kit)/|crdt/)|/([a-z]+-)*(commands|decide|rules?|plan|placement|truncation|outcome|overload|voters|diff|canonical|digest)\\.ts$|^node/state/apply\\.ts$',
-)
-const usedByPure = new RegExp(
-  `^node/(log/bounds|cluster/backlog|network/hello|[a-z]+/messages)\\.ts$|${values.source}`,
-)
+/** The pure files that no pattern covers. A test checks that each exists, so that a rename cannot exempt it. */
+export const pureFiles = [
+  'core/cluster/capacity/overload',
+  'core/cluster/incarnations/recovery-record',
+  'core/cluster/incarnations/rollback-detection',
+  'core/cluster/joining/bootstrap',
+  'core/cluster/timelines/timeline-rules',
+  'core/cluster/voters',
+  'core/homes/placement',
+  'core/homes/retry-policy',
+  'core/homes/selection',
+  'core/log/cluster-time',
+  'core/log/compaction',
+  'core/log/outcome',
+  'core/state/entries',
+  'core/state/scrubber/verdict-rules',
+  'core/state/state-digest',
+  'shop/accounts/session-expiry',
+  'shop/backup/scheduler-choice',
+  'shop/carts/guest-expiry',
+  'shop/carts/pricing',
+  'shop/carts/replication/sync-plan',
+  'shop/catalog/apply-broadcast',
+  'shop/catalog/canonical',
+  'shop/catalog/diff',
+  'shop/catalog/validation',
+  'shop/monitoring/event-messages',
+  'shop/monitoring/health',
+  'shop/monitoring/replication-issues',
+  'shop/orders/outbox-plan',
+  'shop/orders/state-machine',
+  'shop/webhooks/queue',
+].map((name) => `node/${name}.ts`)
+const alwaysPure = nodeFiles('(core/raft|util)/.+', '.+/(commands|apply|digest)')
+
+/** Whether a file must compute the same results on every node. It may import only other pure files, values and types. */
+function isPure(path: string): boolean {
+  return path.startsWith('crdt/') || alwaysPure.test(path) || pureFiles.includes(path)
+}
+const usedByPure = nodeFiles('core/(module|log/limits|cluster/backlog|network/handshake)', '.+/messages')
 
 /** The files that may use clocks, randomness and timers directly. All others get them through ports. */
 const impureFiles =
-  /^(command\/|examples\/|node\/(main\.ts$|network\/|process\/)|http\/|scripts\/|test\/|bench\/)/
+  /^(cli\/|examples\/|node\/(main\.ts$|core\/network\/|process\/)|http\/|scripts\/|test\/|bench\/)/
 const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
 const impureUse =
   /^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|process\.hrtime|crypto\.(random.+|getRandomValues))$/
 const impureImport = /^(random.+|getRandomValues|webcrypto|\*)$/
 const hashing = /^(hash|createHash|createHmac|timingSafeEqual|Hash|Hmac)$/
 
-/** Returns a file's violations of its module's rules, each as `file:line message`. */
-export function findViolations(path: string, facts: SourceInfo): string[] {
-  const layer = modules.findIndex(({ files }) => files.test(path))
-  const found: string[] = []
-  for (const imported of facts.imports) {
-    const at = `${path}:${imported.line}`
-    const isProgram = isProgramOf(path, imported.target)
-    const why =
-      imported.target === 'node/main.ts' && !isProgram
-        ? 'only a verb may'
-        : checkImport(path, layer, imported)
-    if (why !== null) found.push(`${at} imports ${imported.target}, which ${why}`)
-  }
-  return impureFiles.test(path) ? found : [...found, ...findImpurities(path, facts)]
+const ours = /^(cli|node|crdt|http|scripts|test|bench)\//
+
+/** Returns a file's violations of its layer's rules, each as `file:line message`. */
+export function findViolations(path: string, source: SourceInfo): string[] {
+  const found = source.imports.flatMap((imported) => {
+    const why = ours.test(imported.target)
+      ? checkFileImport(path, imported)
+      : checkPackageImport(path, imported)
+    return why === null ? [] : [`${path}:${imported.line} imports ${imported.target}: ${why}`]
+  })
+  return impureFiles.test(path) ? found : [...found, ...findImpurities(path, source)]
 }
 
-const ours = /^(command|node|crdt|http|scripts|test|bench)\//
+/** Returns why `path` may not import this file of the repository, or null if it may. */
+function checkFileImport(path: string, { target, typeOnly }: Import): string | null {
+  if (path.startsWith('examples/')) return 'an example must work outside the repository'
+  if (target === 'node/main.ts' && !path.startsWith('cli/commands/'))
+    return 'only a CLI command may start a node'
+  const [from, to] = [findLayer(path), findLayer(target)]
+  if (from === undefined) return null
+  const scope = sharedTypes.find(({ files }) => files.test(target))?.scope
+  if (typeOnly && scope !== undefined && path.startsWith(scope)) return null
+  if (to === undefined || layers.indexOf(to) < layers.indexOf(from))
+    return `not in a layer below ${from.path}`
+  if (shopImports.has(to.path) && shopImports.get(from.path)?.includes(to.path) === false)
+    return `${to.path} is not among the module's needs`
+  if (path.startsWith('crdt/') && target.startsWith('node/core/')) return 'crdt/ is independent of the core'
+  if (
+    path.startsWith('http/') &&
+    !target.startsWith('http/') &&
+    !knownToHttp.test(target) &&
+    !values.test(target)
+  )
+    return 'http/ uses a node only through node/api.ts'
+  if (typeOnly) return null
+  if (path.startsWith('cli/'))
+    return target.startsWith('cli/') || knownToCli.test(target) ? null : 'the CLI uses a node only over HTTP'
+  if (replaced.some(({ files, usedBy }) => files.test(target) && !usedBy.test(path)))
+    return 'the simulator replaces it, so use a port'
+  if (isPure(path) && !isPure(target) && !usedByPure.test(target) && !values.test(target))
+    return 'a pure file may import only pure files and types'
+  return null
+}
 
-/** Returns why the import is forbidden, or null if it is allowed. */
-function checkImport(path: string, layer: number, { target, typeOnly, names }: Import): string | null {
-  // An example must work when copied out of the repository.
-  if (path.startsWith('examples/') && ours.test(target)) return 'an example may not know'
-  const module = modules[layer]
-  if (module === undefined) return null
-  if (ours.test(target)) {
-    const targetFloor = modules.findIndex(({ files }) => files.test(target))
-    if (targetFloor < layer) return `is no room below ${module.name}`
-    if (module.name === 'http' && !target.startsWith('http/') && !knownToHttp.test(target))
-      return 'http may not know'
-    if (module.name === 'command' && !typeOnly && !target.startsWith('cli/'))
-      return knownToCommand.test(target) || isProgramOf(path, target) ? null : 'command may not know'
-    const port = replaced.find(({ files }) => files.test(target))
-    if (!typeOnly && port?.usedBy.test(path) === false) return 'the simulator replaces: use a port'
-    const isRule = pure.test(target) || usedByPure.test(target)
-    return typeOnly || !pure.test(path) || isRule ? null : 'is no rule, as this file is'
-  }
+/** Returns why `path` may not import this npm package or built-in module, or null if it may. */
+function checkPackageImport(path: string, { target, typeOnly, names }: Import): string | null {
+  const layer = findLayer(path)
+  if (layer === undefined || target === 'zod') return null
+  const mustBePure = isPure(path) && !typeOnly
   if (!target.startsWith('node:')) {
-    const isOwn = module.packages?.test(target) === true
-    if (pure.test(path) && !typeOnly) {
-      const isNeeded = path.startsWith('crdt/') ? isOwn : target === 'zod'
-      return isNeeded ? null : 'is no rule, as this file is'
-    }
-    return target === 'zod' || isOwn ? null : `${module.name} may not`
+    if (layer.packages?.test(target) !== true) return `not a package of ${layer.path}`
+    return mustBePure && !/^(crdt|node\/util)\//.test(path) ? 'a pure file may import only zod' : null
   }
-  if (typeOnly || (module.usesNode === true && !pure.test(path))) return null
+  if (typeOnly || (layer.usesNode === true && !mustBePure)) return null
   const isHashing = target === 'node:crypto' && names.every((name) => hashing.test(name))
-  return isHashing ? null : `${module.name} may not, beyond hashing`
+  return isHashing ? null : 'this file may use Node.js only for hashing'
 }
 
 /** Returns the files that are part of an import cycle. */
@@ -142,10 +214,12 @@ export function findCycles(imports: ReadonlyMap<string, readonly string[]>): str
   let left = [...imports.keys()]
   for (let before = -1; before !== left.length;) {
     before = left.length
-    const held = new Set(left)
+    const remaining = new Set(left)
     const imported = new Set(left.flatMap((path) => imports.get(path) ?? []))
     // A file without remaining imports or importers cannot be in a cycle.
-    left = left.filter((path) => imported.has(path) && imports.get(path)?.some((target) => held.has(target)))
+    left = left.filter(
+      (path) => imported.has(path) && imports.get(path)?.some((target) => remaining.has(target)),
+    )
   }
   return left.toSorted()
 }

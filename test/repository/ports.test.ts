@@ -16,7 +16,9 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 /** The contract suites and their fixtures. */
 const suites = repositoryFiles()
-  .filter((path) => /^test\/(node\/(log\/store|network\/transport|state\/)|worlds\/store-world)/.test(path))
+  .filter((path) =>
+    /^test\/(node\/core\/(log\/store|network\/transport|state\/)|fixtures\/stores)/.test(path),
+  )
   .map(read)
   .join('\n')
 

@@ -15,7 +15,7 @@ function findFiles(folders: RegExp, pattern: RegExp): string[] {
   return files.filter((path) => pattern.test(readFileSync(join(root, path), 'utf8').replaceAll(comments, '')))
 }
 
-const product = /^(node|crdt|http|command|scripts|examples|docs)\//
+const product = /^(node|crdt|http|cli|scripts|examples|docs)\//
 const replicated = /^(node|crdt)\//
 
 test('no code uses Intl for currency digits or lists of valid values', () => {

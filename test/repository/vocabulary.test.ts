@@ -1,0 +1,66 @@
+/** Tests the text of the product: the core never mentions the shop, and every export is documented. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { repositoryFiles, root } from './sources.ts'
+
+const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+
+const shopWords =
+  /\b(orders|(an|one|per|each) order|carts?|products?|currenc(y|ies)|accounts?|webhooks?|shoppers?)\b/i
+/** In code, a bare `order` is the shop's too. In prose it is usually a sequence, as in "in log order". */
+const orderInCode = /\border\b/i
+const comments = /\/\*\*[^]*?\*\/|(?<!:)\/\/.*$/gm
+
+/** Returns the lines that name a concept of the shop, also inside a camelCase or snake_case name. */
+function findShopWords(path: string, source: string): string[] {
+  const text = source.replaceAll(/(?<=[a-z])(?=[A-Z])|_/g, ' ')
+  const code = path.endsWith('.ts')
+    ? text.replaceAll(comments, (comment) => comment.replaceAll(/./g, ''))
+    : ''
+  const codeLines = code.replaceAll(/ORDER BY|in order/g, '').split('\n')
+  return text.split('\n').flatMap((line, index) => {
+    const [word] = shopWords.exec(line) ?? orderInCode.exec(codeLines[index] ?? '') ?? []
+    return word === undefined ? [] : [`${path}:${index + 1} names "${word}"`]
+  })
+}
+
+/** Returns the exported declarations that do not follow a doc comment. Re-exports and overloads need none. */
+function findUndocumentedExports(path: string, source: string): string[] {
+  const declaration = /^export (?:async |abstract )?(function\*?|const|let|class|type|interface) (\w+)/
+  const documented = new Set<string>()
+  const lines = source.split('\n')
+  return lines.flatMap((line, index) => {
+    const [, kind, name] = declaration.exec(line) ?? []
+    if (name === undefined) return []
+    const previous = lines.slice(0, index).findLast((other) => !other.startsWith('//'))
+    if (previous?.endsWith('*/') === true) documented.add(`${kind} ${name}`)
+    return documented.has(`${kind} ${name}`) ? [] : [`${path}:${index + 1} ${name}`]
+  })
+}
+
+test('the core names no order, cart, product, currency, account or webhook', () => {
+  const files = repositoryFiles().filter((path) => path.startsWith('node/core/'))
+  expect(files).toContain('node/core/module.ts')
+  expect(files.flatMap((path) => findShopWords(path, read(path))).join('\n')).toBe('')
+})
+
+test.each([
+  ['const ordersIndex = 1', 1],
+  ['function placeOrder() {}', 1],
+  ["counters.add('cart_merges_total')", 1],
+  ['// Waits for an order.', 1],
+  ['// Applies the entries in log order.', 0],
+  ["const sql = 'SELECT id FROM members ORDER BY id'", 0],
+  ['const productionLimits = {}', 0],
+])('%s names the shop %i times', (source, count) => {
+  expect(findShopWords('a.ts', source)).toHaveLength(count)
+})
+
+test('every export of the product has a doc comment', () => {
+  const files = repositoryFiles().filter((path) => /^(node|crdt|http|cli|scripts)\/.*\.ts$/.test(path))
+  expect(files.flatMap((path) => findUndocumentedExports(path, read(path))).join('\n')).toBe('')
+  expect(findUndocumentedExports('a.ts', '/** A. */\nexport const a = 1\nexport type B = 2')).toEqual([
+    'a.ts:3 B',
+  ])
+})

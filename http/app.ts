@@ -176,7 +176,7 @@ function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audienc
   const { paymentUrl = null } = options
   const addresses = paymentUrl === null || publicUrl === null ? null : { page: paymentUrl, shop: publicUrl }
   const metrics = new RequestMetrics(node, version)
-  node.history.countsAnswers(metrics.toShoppers)
+  node.statsHistory.countsAnswers(metrics.toShoppers)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
   const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)

@@ -17,6 +17,6 @@ export class SoukNode extends ClusterNode<Modules> {
 
   constructor(options: NodeOptions) {
     super(application, options)
-    this.api = createApi(this.parts)
+    this.api = createApi(this)
   }
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Currency } from '../../node/util/currencies.ts'
 import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/orders/order.ts'
-import type { Assignment } from '../../node/api.ts'
+import type { HomeLocation } from '../../node/core/homes/homes.ts'
 import type { CartView } from '../../node/shop/carts/cart.ts'
 import type { UserInfo } from '../../node/shop/accounts/account.ts'
 import type { AppContext } from '../context.ts'
@@ -144,7 +144,7 @@ export function serializeCartErrorChanges(raw: unknown, sku: string, currency: C
 }
 
 /** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
-export function serializeSession(token: string | null, user: UserInfo, assignment: Assignment): object {
+export function serializeSession(token: string | null, user: UserInfo, assignment: HomeLocation): object {
   const { home, epoch, serverSet } = assignment
   return { ...(token === null ? {} : { token }), user, home, epoch, serverSet }
 }

@@ -196,7 +196,7 @@ export function consoleView({ node, now }: AppContext): View {
     <h2>Nodes <small>${aliveCount} of ${view.members.length} up, as seen by ${view.node}</small></h2>
     <div class="nodes">${view.members.map((member) => memberCard(snapshot, member))}</div>
     <h2>Last hour</h2>
-    ${chartsHtml(node.history.read())}
+    ${chartsHtml(node.statsHistory.read())}
     <h2>Events <small>times in UTC</small></h2>
     <div role="log" aria-label="Events, newest first">
       <ol id="events" class="events">

@@ -1,6 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import type { Preference, NodeApi } from '../../node/api.ts'
+import type { NodeApi } from '../../node/api.ts'
+import type { Setting } from '../../node/shop/settings/setting.ts'
 import type { Logger } from '../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { keyShownAgainMs, keysMax } from '../common/limits.ts'
@@ -23,7 +24,7 @@ const keySchema = z.object({
 /** An API key as it is stored. `ends` is its expiry (RFC 3339), or null if it never expires. */
 export type ApiKey = Readonly<z.infer<typeof keySchema>>
 
-const registry: Preference<readonly ApiKey[]> = {
+const registry: Setting<readonly ApiKey[]> = {
   name: 'keys',
   schema: z.array(keySchema).readonly(),
   initial: [],
@@ -32,7 +33,7 @@ const registry: Preference<readonly ApiKey[]> = {
  * The day of last use by key id. It is a separate setting, so that recording a use never conflicts with a change to the
  * keys.
  */
-const uses: Preference<{ readonly [id: string]: string }> = {
+const uses: Setting<{ readonly [id: string]: string }> = {
   name: 'key-uses',
   schema: z.record(z.string(), z.string()),
   initial: {},

@@ -7,7 +7,7 @@ import type { UserId } from '../../node/util/ids.ts'
 import type { AppContext } from '../context.ts'
 
 export function withHomeHeader(shop: AppContext, user: UserId, response: Response): Response {
-  const home = shop.node.carts.homeOf(user)
+  const home = shop.node.getHomeAddress(user)
   if (home !== null) response.headers.set('Souk-Home', `${home.node} ${home.url}`)
   return response
 }

@@ -40,7 +40,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
   readonly parts: Core<Combined<Modules, 'rows'>, Combined<Modules, 'localRows'>> &
     Combined<Modules, 'services'>
   readonly #background: readonly BackgroundService[]
-  readonly #services: readonly BackgroundService[]
+  /** The services of all modules, by name. */
+  readonly services: Combined<Modules, 'services'>
+  readonly #moduleServices: readonly BackgroundService[]
   readonly #clock: NodeClock
   #isFenced = false
 
@@ -69,7 +71,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#protocol = application
     this.#rpc.checkComplete(application)
     this.#background = background
-    this.#services = Object.values(services)
+    this.services = services as this['services']
+    this.#moduleServices = Object.values(services)
     this.parts = { ...core, ...services } as this['parts']
     this.parts.discovery.clusterKnown.on(() => this.#setHello())
     stores.shop.replaced.on(() => this.#setHello())
@@ -93,7 +96,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#incarnations.start()
     const { log, shop } = this.#options.stores
     if (shop.replicationMode() === 'log' || log.lastIndex() > 0) this.parts.raftDriver.wakeUp()
-    for (const service of [...this.#background, ...this.#services]) service.start?.()
+    for (const service of [...this.#background, ...this.#moduleServices]) service.start?.()
   }
 
   #setHello(successions = this.#options.stores.log.successions()): void {
@@ -183,7 +186,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#clock.stop()
     // No timer fires any more, so each service must reject its pending requests itself.
     const { raftDriver, snapshots, userEvents, log } = this.parts
-    for (const service of [...this.#services, raftDriver, snapshots, userEvents]) service.stop?.()
+    for (const service of [...this.#moduleServices, raftDriver, snapshots, userEvents]) service.stop?.()
     log.abandon()
   }
 

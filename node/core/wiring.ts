@@ -18,8 +18,6 @@ import { Reconciler } from './cluster/reconciler.ts'
 import { Replication } from './cluster/replication.ts'
 import { SiblingDetector } from './cluster/timelines/siblings.ts'
 import { UserEventBus } from './cluster/user-events.ts'
-import { HomeClient } from './homes/home-client.ts'
-import { HomeService } from './homes/home-service.ts'
 import { Homes } from './homes/homes.ts'
 import { Rebalancer } from './homes/rebalancer.ts'
 import { LogClient } from './log/client.ts'
@@ -107,15 +105,11 @@ export function wireCore(options: Options) {
   const scrubber = new Scrubber(cluster)
   const homes = new Homes(cluster)
   const rebalancer = new Rebalancer(cluster, homes)
-  const homeClient = new HomeClient(cluster, homes)
-  const homeService = new HomeService(cluster, homes, (version) =>
-    cluster.catalogHooks.hooks.waitForVersion(version),
-  )
   const control = new ClusterControlService(cluster)
   const links = new LinkMonitor(cluster)
   const siblings = new SiblingDetector(cluster)
   return {
-    core: { ...cluster, scrubber, homes, homeClient, homeService, control, links, siblings },
+    core: { ...cluster, scrubber, homes, control, links, siblings },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
       [

@@ -44,7 +44,7 @@ export const clusterRoutes: readonly Endpoint[] = [
   anybody.get('/api/cluster/history', {
     summary: 'How all members fared in the last hour, as this node heard it',
     responses: { 200: clusterHistoryResponse },
-    handler: ({ shop }) => shop.responses.json(shop.node.history.read()),
+    handler: ({ shop }) => shop.responses.json(shop.node.statsHistory.read()),
   }),
   administrator('system').post('/api/admin/cluster/primary', {
     summary: 'Hands the lease over, to the node named or the best one',

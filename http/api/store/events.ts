@@ -24,7 +24,7 @@ export const eventRoutes: readonly Endpoint[] = [
         subject: user,
         isGood: () => shop.auth.isSessionValid(session.claims),
         subscribe: (channel) =>
-          shop.node.onUserEvent(user, (event) => {
+          shop.node.cartSubscriptions.listen(user, (event) => {
             const publish = (document: object): void => channel.publish(event.kind, JSON.stringify(document))
             if (cartEvent.is(event)) publish(serializeCart(event.data, catalog.currency()))
             if (orderEvent.is(event)) publish(serializeOrderForShopper(event.data, catalog.currency()))

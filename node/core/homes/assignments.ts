@@ -125,7 +125,7 @@ export class AssignmentStore {
 
   /**
    * With `toleratesDiskFull`, a full disk keeps the older row. A restart then forgets that another member is the home
-   * server, which is harmless: a node queries the server set before it first serves a cart.
+   * server, which is harmless: a node queries the server set before it first serves a user.
    */
   async #write(user: UserId, entry: CacheEntry, toleratesDiskFull = false): Promise<void> {
     entry.writing += 1

@@ -3,32 +3,26 @@ import { isSoukError } from '../../util/errors.ts'
 import type { PlacementVersions } from '../cluster/failure-detector.ts'
 import type { HomeContext } from './context.ts'
 import { completeHandOff } from '../cluster/commands.ts'
+import type { Homes } from './homes.ts'
 
 type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
-type HandOffCarts = {
-  /** Returns whether some local cart has been under-replicated continuously since `atMs`. */
-  hasWaitedSince(atMs: number): boolean
-  /** Returns whether this node has never served a user. */
-  isUnused(): boolean
-}
-
 /**
- * Tracks the hand-off of carts after a placement change, and has the log drop earlier placements once no cart depends on
- * them. Phase 1 (`placedVersion`): every member scans its carts under the new placement, so none writes to earlier sets
+ * Tracks the hand-off of user data after a placement change, and has the log drop earlier placements once no data depends on
+ * them. Phase 1 (`placedVersion`): every member scans its data under the new placement, so none writes to earlier sets
  * anymore. Phase 2 (`settledVersion`): every member waits until what it held by then is replicated in the new sets.
  */
 export class HandOffTracker {
   readonly #context: HomeContext
-  readonly #carts: HandOffCarts
+  readonly #homes: Homes
   #scanned: Checkpoint = { version: 0, atMs: 0 }
   #placed: Checkpoint = { version: 0, atMs: 0 }
   #own: PlacementVersions = { placedVersion: 0, settledVersion: 0 }
   #isProposing = false
 
-  constructor(context: HomeContext, carts: HandOffCarts) {
+  constructor(context: HomeContext, homes: Homes) {
     this.#context = context
-    this.#carts = carts
+    this.#homes = homes
     context.failureDetector.report(() => this.#own)
     context.members.changed.on(() => this.#dropFounderPlacements())
   }
@@ -39,10 +33,11 @@ export class HandOffTracker {
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context
     const first = members.placements().findLast((list) => list.members.some(({ id }) => id !== selfId))
-    if (first !== undefined && log.isPrimary() && this.#carts.isUnused()) this.#proposeSettled(first.since)
+    if (first !== undefined && log.isPrimary() && this.#homes.assignments.isEmpty())
+      this.#proposeSettled(first.since)
   }
 
-  /** Records that this node has scanned all its carts under member list `version`. */
+  /** Records that this node has scanned all its data under member list `version`. */
   scanned(version: LogIndex): void {
     if (version > this.#scanned.version) this.#scanned = this.#now(version)
   }
@@ -87,7 +82,7 @@ export class HandOffTracker {
   }
 
   #reached(before: LogIndex, { version, atMs }: Checkpoint): LogIndex {
-    return version > before && !this.#carts.hasWaitedSince(atMs) ? version : before
+    return version > before && !this.#homes.data.hasWaitedSince(atMs) ? version : before
   }
 
   /** Returns the minimum over all members. A member without a heartbeat counts as 0. */

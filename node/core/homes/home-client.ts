@@ -1,14 +1,14 @@
 import { pause } from '../../util/timing.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
-import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
-import type { Trace } from '../../util/trace.ts'
+import type { MemberId } from '../../util/ids.ts'
 import type { Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
 import type { Homes } from './homes.ts'
+import type { HomeRequest } from './messages.ts'
 import { classifyFailure } from './retry-policy.ts'
 import { LivenessProbe } from './liveness-probe.ts'
 
-/** The deadline of a shopper's request, including retries. A takeover takes at most a second. */
+/** The deadline of a client's request, including retries. A takeover takes at most a second. */
 const requestTimeoutMs = 8_000
 /** How long to keep retrying while no member of the server set is reachable. */
 const unreachableTimeoutMs = 1_000
@@ -16,11 +16,21 @@ const retryDelayMs = 100
 /** Bounds the attempts when each fails at once. Normally the deadline comes first. */
 const attemptsMax = 20
 
-/** The fields of every request to a home server. */
-type HomeRequest = { user: UserId; catalogVersion: CatalogVersion; trace?: Trace | undefined }
+type RequestOptions = {
+  /** `keyed` and `unkeyed` are writes with and without an idempotency key. Before it is forwarded, a write gets a `key`. */
+  readonly kind: 'read' | 'keyed' | 'unkeyed'
+  /** Extends the deadline. */
+  readonly workMs?: number
+}
 
-/** `keyed` and `unkeyed` are writes with and without an idempotency key. */
-type RequestOptions = { readonly kind: 'read' | 'keyed' | 'unkeyed'; readonly workMs?: number }
+/**
+ * Runs a request at the user's home server.
+ * @throws the home server's error, `no-home`, `overloaded`, or `outcome-unknown` if a write may have taken effect
+ */
+export type HomeCaller<Request, Response> = (
+  request: Omit<Request, 'catalogVersion'>,
+  options: RequestOptions,
+) => Promise<Response>
 
 /** The state of one request across its attempts. */
 type RetryState = {
@@ -35,32 +45,23 @@ type RetryState = {
   isSent: boolean
   /** True if an earlier attempt may have taken effect without a response. */
   isUnknown: boolean
-  /** The last `disk-full` or `behind` error, which tells the shopper more than `no-home`. */
+  /** The last `disk-full` or `behind` error, which tells the client more than `no-home`. */
   reason: SoukError | null
 }
 
-type ClientContext = HomeContext & {
-  /** Returns the trace context of the current shopper request. */
-  readonly currentTrace: () => Trace | undefined
-}
-
-/** Forwards a shopper's request to the user's home server, and fails over to a new home server if needed. */
+/** Forwards a client's request to the user's home server, and fails over to a new home server if needed. */
 export class HomeClient {
-  readonly #context: ClientContext
+  readonly #context: HomeContext
   readonly #homes: Homes
   readonly #probe: LivenessProbe
 
-  constructor(context: ClientContext, homes: Homes) {
+  constructor(context: HomeContext, homes: Homes) {
     this.#context = context
     this.#homes = homes
     this.#probe = new LivenessProbe(context)
   }
 
-  /**
-   * Runs the request at the home server. A write gets an idempotency key before it leaves this node. `workMs` extends the
-   * deadline.
-   * @throws the home server's error, `no-home`, or `outcome-unknown` if a write may have taken effect.
-   */
+  /** Implements `HomeCaller`. */
   async request<Request extends HomeRequest, Response>(
     rpc: Rpc<Request, Response>,
     request: Omit<NoInfer<Request>, 'catalogVersion'>,
@@ -141,7 +142,7 @@ export class HomeClient {
     return await this.#probe.whileResponsive(home, response)
   }
 
-  /** Returns if the request may be retried. Otherwise throws the error for the shopper. */
+  /** Returns if the request may be retried. Otherwise throws the error for the client. */
   async #handleFailure(home: MemberId, state: RetryState, error: SoukError): Promise<void> {
     const failure = classifyFailure(error)
     if (failure === 'refused') throw this.#finalError(state, error)

@@ -1,54 +1,60 @@
+import { Emitter } from '../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
+import { every } from '../../util/timing.ts'
 import { getTraceId } from '../../util/trace.ts'
-import type { Trace } from '../../util/trace.ts'
-import type { HomeContext } from './context.ts'
 import type { Rpc } from '../network/messages.ts'
+import type { HomeContext } from './context.ts'
 import type { Homes } from './homes.ts'
+import type { HomeRequest } from './messages.ts'
+import { notHome } from './retry-policy.ts'
 
 /** Backpressure: about half a second of work for a busy node. */
 const forwardedMax = 500
+/** Shorter than the liveness probe needs to trigger a takeover. */
+const stallThresholdMs = 500
+const stallCheckIntervalMs = 200
 
-type Context = Pick<HomeContext, 'selfId' | 'clock' | 'logger'>
-type HomeRequest = {
-  readonly user: UserId
-  readonly catalogVersion: CatalogVersion
-  readonly trace?: Trace | undefined
+/** How a home server handles an RPC. */
+export type HomeHandler<Request, Response> = {
+  /** Runs once this node is the user's home server and has activated the user's data. */
+  handle(request: Request, from: MemberId): Promise<Response>
+  /** Returns whether the request counts as activity of the user. By default, all do. */
+  isVisit?(request: Request): boolean
 }
 
 /** Serves local and forwarded requests as the user's home server. */
 export class HomeService {
-  readonly #context: Context
-  readonly #homes: Pick<Homes, 'serve'>
-  /** Resolves false if the local catalog does not reach the version in time. */
-  readonly #waitForVersion: (version: CatalogVersion) => Promise<boolean>
+  readonly #context: HomeContext
+  readonly #homes: Homes
+  /** Emitted when this node serves a request that counts as activity of the user. */
+  readonly visited = new Emitter<[user: UserId]>()
   /** The number of forwarded requests in flight. */
   #forwarded = 0
+  #lastTickAtMs = 0
 
-  constructor(
-    context: Context,
-    homes: Pick<Homes, 'serve'>,
-    waitForVersion: (version: CatalogVersion) => Promise<boolean>,
-  ) {
+  constructor(context: HomeContext, homes: Homes) {
     this.#context = context
     this.#homes = homes
-    this.#waitForVersion = waitForVersion
+  }
+
+  start(): void {
+    this.#lastTickAtMs = this.#context.clock.monotonicMs()
+    every(this.#context.clock, stallCheckIntervalMs, () => this.#detectStall())
   }
 
   /**
-   * Runs `work` if this node is the home server. `isVisit` marks shopper activity; a page that is merely open does not
-   * count.
-   * @throws `no-home`, `overloaded`, or `behind` if the local catalog is older than the caller's.
+   * Runs the handler if this node is the home server.
+   * @throws `no-home` with the known assignment, `overloaded`, or `behind` if the local catalog is older than the caller's
    */
-  async serve<T>(
+  async serve<Request extends HomeRequest, Response>(
     { kind }: Rpc,
+    handler: HomeHandler<Request, Response>,
+    request: Request,
     from: MemberId,
-    request: HomeRequest,
-    isVisit: boolean,
-    work: () => Promise<T>,
-  ): Promise<T> {
+  ): Promise<Response> {
     const { selfId, clock, logger } = this.#context
-    if (from === selfId) return await this.#runAsHome(request, isVisit, work)
+    if (from === selfId) return await this.#run(handler, request, from)
     if (this.#forwarded >= forwardedMax)
       throw retryableError('overloaded', 'the user’s home server is overloaded')
     this.#forwarded += 1
@@ -56,7 +62,7 @@ export class HomeService {
     try {
       if (!(await this.#hasCatalog(request.catalogVersion)))
         throw retryableError('behind', 'the catalog of the user’s home server is behind')
-      return await this.#runAsHome(request, isVisit, work)
+      return await this.#run(handler, request, from)
     } finally {
       this.#forwarded -= 1
       const { trace } = request
@@ -70,7 +76,7 @@ export class HomeService {
 
   async #hasCatalog(version: CatalogVersion): Promise<boolean> {
     try {
-      return await this.#waitForVersion(version)
+      return await this.#context.catalogHooks.hooks.waitForVersion(version)
     } catch (error) {
       // The version is too far ahead to wait for.
       if (isSoukError(error)) return false
@@ -78,9 +84,30 @@ export class HomeService {
     }
   }
 
-  async #runAsHome<T>({ user }: HomeRequest, isVisit: boolean, work: () => Promise<T>): Promise<T> {
-    await this.#homes.serve(user, isVisit)
-    return await work()
+  async #run<Request extends HomeRequest, Response>(
+    handler: HomeHandler<Request, Response>,
+    request: Request,
+    from: MemberId,
+  ): Promise<Response> {
+    const { user } = request
+    const homes = this.#homes
+    await this.#context.incarnations.met()
+    this.#detectStall()
+    if (homes.isHome(user)) await homes.data.activate(user)
+    // Activation queries other members, and may have revealed a higher assignment.
+    if (!homes.isHome(user) || this.#context.members.refusal() !== null) throw notHome(homes.record(user))
+    if (handler.isVisit?.(request) ?? true) {
+      homes.assignments.touch(user)
+      this.visited.emit(user)
+    }
+    return await handler.handle(request, from)
+  }
+
+  /** Deactivates all users after a stall, during which another member may have taken over. */
+  #detectStall(): void {
+    const nowMs = this.#context.clock.monotonicMs()
+    if (nowMs - this.#lastTickAtMs > stallThresholdMs) this.#homes.data.deactivateAll()
+    this.#lastTickAtMs = nowMs
   }
 }
 

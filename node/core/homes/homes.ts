@@ -1,14 +1,20 @@
 import { every } from '../../util/timing.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { selectHome, isHigher } from './selection.ts'
-import { notHome } from './retry-policy.ts'
+import { HandOffTracker } from './hand-off.ts'
+import { HomeClient } from './home-client.ts'
+import type { HomeCaller } from './home-client.ts'
+import { HomeService } from './home-service.ts'
+import type { HomeHandler } from './home-service.ts'
+import { noUserData } from './user-data.ts'
+import type { UserData } from './user-data.ts'
 import { serverSet } from './placement.ts'
 import type { Load } from './placement.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import type { Placement } from '../cluster/members-table.ts'
-import type { HomeAssignment } from './messages.ts'
-import type { RequestOf, ResponseOf } from '../network/messages.ts'
+import type { HomeAssignment, HomeRequest } from './messages.ts'
+import type { RequestOf, ResponseOf, Rpc } from '../network/messages.ts'
 import { homeAssignmentSchema, homeAssumeRpc, homeLookupRpc, pingRpc } from './messages.ts'
 import type { NodeAddress } from '../cluster/member.ts'
 import type { HomeContext } from './context.ts'
@@ -20,9 +26,8 @@ import { effectiveCapacity } from '../cluster/capacity/overload.ts'
 
 /** Rounds per search. Each round excludes a member or learns a higher assignment, so a few suffice. */
 const roundsMax = 4
-/** Shorter than the liveness probe needs to trigger a takeover. */
-const stallThresholdMs = 500
-const stallCheckIntervalMs = 200
+/** Only for an application without `UserData`. */
+const handOffIntervalMs = 1_000
 /** Size of the server set cache. */
 const cachedUsersMax = 20_000
 /** The addresses of a user's home server and server set, and the assignment's epoch. */
@@ -31,23 +36,10 @@ export type HomeLocation = { home: NodeAddress; epoch: number; serverSet: NodeAd
 type FindOptions = {
   /** Excludes members that have just failed to serve. */
   readonly isExcluded?: (member: MemberId) => boolean
-  /** The user is new and has no cart. */
+  /** The user is new and has no data. */
   readonly isNew?: boolean
   /** Requires a remote home server to confirm, for callers that can't retry elsewhere. */
   readonly mustConfirm?: boolean
-}
-
-interface HomeCarts {
-  /** Activates the cart: reads a quorum of its replicas before it is served. */
-  open(user: UserId): Promise<void>
-  /** Activates an empty cart for a new user, without any reads. */
-  begin(user: UserId): void
-  /** Deactivates the cart, because another member is its home server now. */
-  close(user: UserId): void
-  /** Deactivates all carts, so that each is read from a quorum again before it is served. */
-  closeAll(): void
-  /** Sends the cart to a member. Resolves false unless the member confirms the same content. */
-  deliver(user: UserId, to: MemberId): Promise<boolean>
 }
 
 const toSetKey = (set: readonly MemberId[]): string => set.toSorted().join()
@@ -59,15 +51,16 @@ function noHome(why: string): SoukError {
 /** Finds each user's home server, and appoints a new one from the server set when it is dead or draining. */
 export class Homes {
   readonly #context: HomeContext
-  /** Emitted when this node serves a shopper's request. */
-  readonly visited = new Emitter<[user: UserId]>()
   /** Emitted when the placement changes, so that users may have new server sets. */
   readonly setsChanged = new Emitter()
   readonly lookup: HomeLookup
   readonly assignments: AssignmentStore
-  /** Shared with the carts, so that a cart and its assignment commit together. */
+  /** Shared with the modules, so that a user's data and assignment commit together. */
   readonly commit: GroupCommit
-  #carts: HomeCarts | null
+  readonly service: HomeService
+  readonly handOff: HandOffTracker
+  readonly #client: HomeClient
+  data = noUserData
   /** Caches each user's current server set, and the earlier sets that may still hold changes. */
   #sets = new LruMap<UserId, { readonly present: MemberId[]; readonly earlier: readonly MemberId[][] }>(
     cachedUsersMax,
@@ -75,30 +68,36 @@ export class Homes {
   #placements: readonly Placement[] = []
   /** Coalesces concurrent searches per user, so that they don't appoint different home servers. */
   readonly #searches = new Map<UserId, Promise<HomeAssignment>>()
-  #lastTickAtMs = 0
   /** Users assigned to each member since its last heartbeat, so that a burst does not all go to one member. */
   readonly #recentlyAssigned = new Map<MemberId, { heardAtMs: number; count: number }>()
 
-  constructor(context: HomeContext, carts: HomeCarts | null = null) {
+  constructor(context: HomeContext) {
     this.#context = context
-    this.#carts = carts
     this.commit = new GroupCommit(context, context.stores.local, () => context.draining.foundNoSpace())
     this.assignments = new AssignmentStore(context.clusterTime, context.stores.local, this.commit)
     this.lookup = new HomeLookup(context, this)
+    this.service = new HomeService(context, this)
+    this.handOff = new HandOffTracker(context, this)
+    this.#client = new HomeClient(context, this)
     context.failureDetector.report(() => ({ users: context.stores.local.records.count(context.selfId) }))
     context.rpc.handle(pingRpc, async () => ({}))
     context.rpc.handle(homeLookupRpc, (_from, { user }) => this.#handleLookup(user))
     context.rpc.handle(homeAssumeRpc, (_from, request) => this.#handleAssume(request))
   }
 
-  /** Late binding: the cart service depends on this object, so it can't be passed to the constructor. */
-  attach(carts: HomeCarts): void {
-    this.#carts = carts
+  /** Registers the one module that keeps data at home servers. That module drives `handOff`. */
+  attach(data: UserData): void {
+    assert(this.data === noUserData, 'only one module can attach user data')
+    this.data = data
   }
 
-  get carts(): HomeCarts {
-    assert(this.#carts !== null, 'homes serve carts: CartService attaches itself')
-    return this.#carts
+  /** Handles an RPC on the user's home server, and returns a function that calls it from any node, with failover. */
+  route<Request extends HomeRequest, Response>(
+    rpc: Rpc<Request, Response>,
+    handler: NoInfer<HomeHandler<Request, Response>>,
+  ): HomeCaller<Request, Response> {
+    this.#context.rpc.handle(rpc, (from, request) => this.service.serve(rpc, handler, request, from))
+    return (request, options) => this.#client.request(rpc, request, options)
   }
 
   start(): void {
@@ -108,8 +107,12 @@ export class Homes {
       since = this.#context.members.placements()[0]?.since
       if (since !== before) this.setsChanged.emit()
     })
-    this.#lastTickAtMs = this.#context.clock.monotonicMs()
-    every(this.#context.clock, stallCheckIntervalMs, () => this.#detectStall())
+    this.service.start()
+    if (this.data !== noUserData) return
+    every(this.#context.clock, handOffIntervalMs, () => {
+      this.handOff.scanned(this.#context.members.version())
+      this.handOff.tick()
+    })
   }
 
   /** Returns whether this node is draining and is no user's home server anymore. */
@@ -126,7 +129,7 @@ export class Homes {
     return this.#getSets(user).present
   }
 
-  /** Returns the user's earlier server sets, whose members may still hold changes to the cart. */
+  /** Returns the user's earlier server sets, whose members may still hold changes to the user's data. */
   earlierSets(user: UserId): readonly MemberId[][] {
     return this.#getSets(user).earlier
   }
@@ -168,30 +171,30 @@ export class Homes {
     const { failureDetector, selfId } = this.#context
     const home = this.record(user)?.home
     const set = this.serverSet(user)
-    const order = home !== undefined && set.includes(home) ? [home, ...set] : set
+    const candidates = home !== undefined && set.includes(home) ? [home, ...set] : set
     // Right after startup, assume that members without a heartbeat are alive.
     const mayLive = (member: MemberId): boolean =>
       failureDetector.alive(member) ||
       (failureDetector.get(member) === null && !failureDetector.hasHeardAll())
-    return order.find(mayLive) === selfId
+    return candidates.find(mayLive) === selfId
   }
 
   /**
    * Adopts an assignment if it is higher than the local one, and returns whether it was. A member of the server set
-   * persists it first. If this node was the home server, the cart is deactivated.
+   * persists it first. If this node was the home server, the user is deactivated.
    */
   async adopt(user: UserId, record: HomeAssignment | null): Promise<boolean> {
     if (record === null || !isHigher(record, this.record(user))) return false
     const { selfId, stores } = this.#context
-    // Never store anything about an erased account.
+    // Never store anything about an erased user.
     if (stores.local.revocations.isErased(user)) return false
     const wasHome = this.record(user)?.home === selfId
     const taken = this.assignments.adopt(user, record, {
       persist: this.isInSet(user),
       isHome: record.home === selfId,
     })
-    // Even if this node stays the home server: another member may have served the cart in between.
-    if (wasHome) this.carts.close(user)
+    // Even if this node stays the home server: another member may have served the user in between.
+    if (wasHome) this.data.deactivate(user)
     return await taken
   }
 
@@ -213,28 +216,6 @@ export class Homes {
     const given = this.#recentlyAssigned.get(member)
     const isSame = given?.heardAtMs === info.heardAtMs
     this.#recentlyAssigned.set(member, { heardAtMs: info.heardAtMs, count: isSame ? given.count + 1 : 1 })
-  }
-
-  /**
-   * Resolves when this node may serve the user.
-   * @throws `no-home`, with the known assignment, if it is not the home server.
-   */
-  async serve(user: UserId, isVisit: boolean): Promise<void> {
-    await this.#context.incarnations.met()
-    this.#detectStall()
-    if (this.isHome(user)) await this.carts.open(user)
-    // Activation queries other members, and may have revealed a higher assignment.
-    if (!this.isHome(user) || this.#context.members.refusal() !== null) throw notHome(this.record(user))
-    if (!isVisit) return
-    this.assignments.touch(user)
-    this.visited.emit(user)
-  }
-
-  /** Deactivates all carts after a stall, during which another member may have taken over. */
-  #detectStall(): void {
-    const nowMs = this.#context.clock.monotonicMs()
-    if (nowMs - this.#lastTickAtMs > stallThresholdMs) this.carts.closeAll()
-    this.#lastTickAtMs = nowMs
   }
 
   /** Adopts the assignment carried by a `no-home` error, if any. */
@@ -278,13 +259,10 @@ export class Homes {
     }
   }
 
-  #findLocally(
-    user: UserId,
-    { isExcluded: isBarred, mustConfirm: isSure = false }: FindOptions,
-  ): HomeAssignment | null {
+  #findLocally(user: UserId, { isExcluded, mustConfirm = false }: FindOptions): HomeAssignment | null {
     const record = this.record(user)
-    if (record === null || isBarred?.(record.home) === true) return null
-    if (isSure && record.home !== this.#context.selfId) return null
+    if (record === null || isExcluded?.(record.home) === true) return null
+    if (mustConfirm && record.home !== this.#context.selfId) return null
     const { failureDetector, draining, selfId } = this.#context
     const set = this.serverSet(user)
     if (!set.includes(record.home) || draining.shouldYield(record.home, set)) return null
@@ -333,7 +311,7 @@ export class Homes {
     if (record.home === selfId) {
       if (record.epoch > 1) counters.add('takeovers_total')
       await this.adopt(user, record)
-      if (isNew) this.carts.begin(user)
+      if (isNew) this.data.activateNew(user)
       return this.record(user)?.home === selfId ? this.record(user) : null
     }
     const response = await this.lookup.assume(user, record, isNew)
@@ -378,16 +356,16 @@ export class Homes {
     }
     if (own !== null && own.home !== selfId && record.epoch > 1) counters.add('takeovers_total')
     await this.adopt(user, record)
-    if (isNew) this.carts.begin(user)
+    if (isNew) this.data.activateNew(user)
     else this.#prefetch(user)
     const taken = this.record(user) ?? record
     return { record: taken, serving: this.isHome(user) }
   }
 
-  /** Prefetches the cart while the user's request is still in flight. */
+  /** Prefetches the data while the user's request is still in flight. */
   #prefetch(user: UserId): void {
-    this.carts.open(user).catch((error: unknown) => {
-      this.#context.logger.debug({ reason: String(error) }, 'a cart could not be opened ahead of its user')
+    this.data.activate(user).catch((error: unknown) => {
+      this.#context.logger.debug({ reason: String(error) }, 'failed to prefetch a user’s data')
     })
   }
 }

@@ -31,7 +31,7 @@ export class HomeLookup {
 
   /**
    * Returns whether the failure detector has seen the member and now considers it dead. Always false on a removed node,
-   * which gets no heartbeats but still has carts to hand off.
+   * which gets no heartbeats but still has data to hand off.
    */
   isKnownDead(member: MemberId): boolean {
     const { failureDetector, members, selfId } = this.#context

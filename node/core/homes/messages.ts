@@ -3,7 +3,7 @@ import { memberIdSchema, userIdSchema } from '../../util/id-schemas.ts'
 import { traceSchema } from '../../util/trace.ts'
 import { rpc } from '../network/messages.ts'
 
-/** A user's home server and the epoch of that choice. Every message about a cart carries one. */
+/** A user's home server and the epoch of that choice. Replication messages carry it along with the user's data. */
 export const homeAssignmentSchema = z.object({ epoch: z.int().min(1), home: memberIdSchema })
 /** A user's home server and the epoch of that choice. The higher (epoch, home) wins. */
 export type HomeAssignment = z.infer<typeof homeAssignmentSchema>
@@ -11,11 +11,14 @@ export type HomeAssignment = z.infer<typeof homeAssignmentSchema>
 /** The fields of every request that is forwarded to a home server. */
 export const homeRequestFields = {
   user: userIdSchema,
-  /** The forwarding node's catalog version, which the shopper may already have seen (monotonic reads). */
+  /** The forwarding node's catalog version, which the client may already have seen (monotonic reads). */
   catalogVersion: z.int().min(0),
   /** Trace context for logging. Absent if the client sent none. */
   trace: traceSchema.optional(),
 } as const
+
+/** A request that is forwarded to a home server. */
+export type HomeRequest = z.infer<z.ZodObject<typeof homeRequestFields>>
 
 /** The liveness probe. Its handler does no work. */
 export const pingRpc = rpc('ping', { request: z.object({}), response: z.object({}) })
@@ -34,7 +37,7 @@ export const homeLookupRpc = rpc('home-ask', {
 
 /** Asks a member to become the user's home server under `record`. */
 export const homeAssumeRpc = rpc('home-assume', {
-  /** `isNew`: the user is new, so there is no cart to fetch. Older releases omit it. */
+  /** `isNew`: the user is new, so there is no data to fetch. */
   request: z.object({ user: userIdSchema, record: homeAssignmentSchema, isNew: z.boolean().optional() }),
   response: z.object({ record: homeAssignmentSchema, serving: z.boolean() }),
 })

@@ -39,7 +39,7 @@ export class Rebalancer {
   constructor(context: HomeContext, homes: Homes) {
     this.#context = context
     this.#homes = homes
-    homes.visited.on((user) => this.#onVisit(user))
+    homes.service.visited.on((user) => this.#onVisit(user))
   }
 
   start(): void {
@@ -137,14 +137,14 @@ export class Rebalancer {
     return idlest !== null && isMuchBusier(own, loadOf(idlest)) ? idlest : null
   }
 
-  /** Sends the cart to `target`, then appoints it at the next epoch. Returns false if either step fails. */
+  /** Sends the user's data to `target`, then appoints it at the next epoch. Returns false if either step fails. */
   async #move(row: AssignmentRow, target: MemberId): Promise<boolean> {
     const { counters, selfId } = this.#context
     try {
-      if (!(await this.#homes.carts.deliver(row.user, target))) return false
+      if (!(await this.#homes.data.transfer(row.user, target))) return false
     } catch (error) {
       if (!isSoukError(error)) throw error
-      this.#homes.lookup.recordFailure('cart-push', target, error)
+      this.#homes.lookup.recordFailure('transfer', target, error)
       return false
     }
     const now = this.#homes.record(row.user)

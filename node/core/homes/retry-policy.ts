@@ -25,7 +25,7 @@ export function classifyFailure({ code, data }: SoukError): FailureKind {
     case 'outcome-unknown':
       return 'unknown'
     case 'no-home':
-      // Without an assignment, the member is the home server but lacks part of the cart.
+      // Without an assignment, the member is the home server but lacks part of the user's data.
       return 'record' in data ? 'not-done' : 'refused'
     case 'disk-full':
     case 'behind':

@@ -111,7 +111,7 @@ function readQuorum(setSize: number, acks: number): number {
 
 /**
  * Checks the read quorum: in the current server set and each earlier one (`groups`), S − `acks` + 1 of the S members must have
- * responded (Dynamo, section 4.5). Removed members count toward S, because they may not have handed off their carts yet.
+ * responded (Dynamo, section 4.5). Removed members count toward S, because they may not have handed off their data yet.
  */
 export function hasReadQuorum(
   groups: readonly (readonly MemberId[])[],

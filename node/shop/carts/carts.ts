@@ -23,7 +23,8 @@ import type { CartTransaction, Change } from './store.ts'
 import { CartViewBuilder } from './view.ts'
 import type { Homes } from '../../core/homes/homes.ts'
 import { Takeover, pullWaitMs } from './replication/takeover.ts'
-import { cartsHeartbeat } from './messages.ts'
+import { cartChangeRpc, cartViewRpc, cartsHeartbeat } from './messages.ts'
+import type { ViewPurpose } from './messages.ts'
 
 /** Interval between retries of takeovers that missed their read quorum. */
 const completeIntervalMs = 1_000
@@ -39,7 +40,7 @@ function hasEffect(document: CartDocument, change: CartChange): boolean {
   return getQuantity(document, change.sku) === (change.kind === 'set' ? change.quantity : 0)
 }
 
-/** Serves the shopping carts whose home server is this node, and stores replicas for other home servers. */
+/** Shopping carts. Forwards requests to the home server, serves the carts that are at home here, and stores replicas. */
 export class CartService {
   readonly #context: CartContext
   readonly #homes: Homes
@@ -54,6 +55,10 @@ export class CartService {
   readonly changed = new Emitter<[user: UserId, view: () => CartView]>()
   /** Emitted for an intent that has been pending for a while, or was found during a takeover. */
   readonly intentPending = new Emitter<[intent: OrderIntent]>()
+  /** Emitted when a member subscribes to a cart whose home server is this node. */
+  readonly subscribed = new Emitter<[user: UserId, subscriber: MemberId]>()
+  readonly #callView
+  readonly #callChange
   readonly #merged: MergedNotices
   /** Order → the carts that hold its pending intent. After a login, an account's cart holds its guest's intents too. */
   readonly #intentCarts = new Map<OrderId, Set<UserId>>()
@@ -84,6 +89,22 @@ export class CartService {
       mutate: (user, work) => this.mutate(user, work),
       activate: (user) => this.#activation.activate(user),
     })
+    this.#callView = homes.route(cartViewRpc, {
+      isVisit: ({ purpose }) => purpose === 'visit',
+      handle: async ({ user, purpose }, from) => {
+        if (purpose === 'follow') this.subscribed.emit(user, from)
+        return { cart: await this.viewAtHome(user, purpose === 'visit') }
+      },
+    })
+    this.#callChange = homes.route(cartChangeRpc, {
+      handle: ({ user, change, key }) => this.changeAtHome(user, change, key),
+    })
+    this.#connect()
+  }
+
+  /** Connects the parts to each other and to the core. */
+  #connect(): void {
+    const context = this.#context
     this.#replicator.acknowledged.on((user) => this.#antiEntropy.check(user, 'answer'))
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => {
@@ -105,12 +126,13 @@ export class CartService {
         }
       },
     })
-    homes.attach({
-      open: (user) => this.#activation.activate(user),
-      begin: (user) => this.#activation.activateNew(user),
-      close: (user) => this.#onDeactivated(user),
-      closeAll: () => this.#activation.deactivateAll(),
-      deliver: (user, to) => this.#deliver(user, to),
+    this.#homes.attach({
+      activate: (user) => this.#activation.activate(user),
+      activateNew: (user) => this.#activation.activateNew(user),
+      deactivate: (user) => this.#onDeactivated(user),
+      deactivateAll: () => this.#activation.deactivateAll(),
+      transfer: (user, to) => this.#transfer(user, to),
+      hasWaitedSince: (atMs) => this.#antiEntropy.backlog.hasWaitedSince(atMs),
     })
   }
 
@@ -124,10 +146,21 @@ export class CartService {
 
   /** Returns the number of stored carts (`held`) and this node's replication backlog. */
   counts(): BacklogCounts & { held: number } {
-    const counts = this.#antiEntropy.counts()
+    const counts = this.#antiEntropy.backlog.counts()
     // Pending guest merges count as backlog too.
     const undelivered = counts.undelivered + this.#guests.pendingCount
     return { ...counts, undelivered, held: this.#context.stores.local.carts.count() }
+  }
+
+  /** Reads the cart from its home server. Only the purpose `visit` counts as activity. Throws like `HomeCaller`. */
+  async view(user: UserId, purpose: ViewPurpose = 'visit'): Promise<CartView> {
+    return (await this.#callView({ user, purpose }, { kind: 'read' })).cart
+  }
+
+  /** Changes the cart on its home server. Idempotent per `key`. Throws like `HomeCaller`. */
+  change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
+    if (key === undefined) return this.#callChange({ user, change }, { kind: 'unkeyed' })
+    return this.#callChange({ user, change, key }, { kind: 'keyed' })
   }
 
   /** Merges the guest's cart into the account's at login, even if their home servers differ. */
@@ -136,10 +169,10 @@ export class CartService {
   }
 
   /**
-   * Returns the priced cart. `isShown` means that the shopper sees it, which clears the notice of merged items.
+   * Returns the priced cart on its home server. `isShown` means that the shopper sees it, which clears the notice of merged items.
    * @throws `no-home`
    */
-  async view(user: UserId, isShown = true): Promise<CartView> {
+  async viewAtHome(user: UserId, isShown = true): Promise<CartView> {
     using _lock = await this.lock(user)
     this.#checkIsHome(user)
     return this.#buildHomeView(user, isShown)
@@ -168,7 +201,7 @@ export class CartService {
   }
 
   /** Applies a shopper's change on the home server, replicates it and returns the new cart. Idempotent per `key`. */
-  async change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
+  async changeAtHome(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
     const { counters, nodeConfig, stores } = this.#context
 
     using lock = await this.lock(user)
@@ -343,7 +376,7 @@ export class CartService {
     this.#context.clock.defer(() => this.#antiEntropy.check(user, 'change'))
   }
 
-  async #deliver(user: UserId, to: MemberId): Promise<boolean> {
+  async #transfer(user: UserId, to: MemberId): Promise<boolean> {
     const cart = this.#store.get(user)
     if (cart === null || cart.delivered[to] === cart.hash) return true
     return await this.#replicator.sendTo(user, to, null)

@@ -2,7 +2,6 @@ import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { CartTable } from './carts-table.ts'
 import { CartService } from './carts.ts'
-import { CartProxy } from './proxy.ts'
 import { CartSubscriptions } from './subscriptions.ts'
 import {
   cartChangeRpc,
@@ -24,7 +23,6 @@ export const cartsModule = defineModule({
   rpcs: [cartViewRpc, cartChangeRpc, cartUpdateRpc, cartPushRpc, cartPullRpc, cartSyncRpc, guestMergeRpc],
   create: (core) => {
     const carts = new CartService(core, core.homes)
-    const cartProxy = new CartProxy(core, core.homeClient, core.homeService, carts)
-    return { carts, cartProxy, cartSubscriptions: new CartSubscriptions(core, core.homes, cartProxy, carts) }
+    return { carts, cartSubscriptions: new CartSubscriptions(core, core.homes, carts) }
   },
 })

@@ -6,7 +6,6 @@ import type { CartView } from './cart.ts'
 import type { CartContext } from './context.ts'
 import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
 import type { Homes } from '../../core/homes/homes.ts'
-import type { CartProxy } from './proxy.ts'
 import { cartUpdateRpc } from './messages.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'
 
@@ -40,18 +39,18 @@ function fingerprint({ hash, complete, ordering }: CartView): string {
 export class CartSubscriptions {
   readonly #context: CartContext
   readonly #homes: Homes
-  readonly #carts: CartProxy
+  readonly #carts: CartService
   /** Carts that have a listener on this node. */
   readonly #subscriptions = new Map<UserId, Subscription>()
   /** Cart served here → subscribed member → expiry of its subscription. */
   readonly #subscribers = new Map<UserId, Map<MemberId, number>>()
 
-  constructor(context: CartContext, homes: Homes, carts: CartProxy, own: Pick<CartService, 'changed'>) {
+  constructor(context: CartContext, homes: Homes, carts: CartService) {
     this.#context = context
     this.#homes = homes
     this.#carts = carts
-    own.changed.on((user, view) => this.#onCartChanged(user, view))
-    carts.followed.on((user, follower) => this.#addSubscriber(user, follower))
+    carts.changed.on((user, view) => this.#onCartChanged(user, view))
+    carts.subscribed.on((user, subscriber) => this.#addSubscriber(user, subscriber))
     context.rpc.handle(cartUpdateRpc, async (_from, { user, cart }) => {
       const subscription = this.#subscriptions.get(user)
       if (cart !== null) this.#publish(cart)
@@ -81,15 +80,13 @@ export class CartSubscriptions {
   #poll(): void {
     const { clock, failureDetector } = this.#context
     const nowMs = clock.monotonicMs()
-    const due = [...this.#subscriptions].filter(
-      ([user, { home, isRenewing: isAsking, renewAtMs: askAgainAtMs }]) => {
-        // A request to a failed home server can outlast the poll interval.
-        if (isAsking) return false
-        const isSame = home === this.#homes.record(user)?.home && home !== null && failureDetector.alive(home)
-        return !isSame || askAgainAtMs <= nowMs
-      },
-    )
-    for (const [user, followed] of due.slice(0, renewalsPerPollMax)) this.#subscribe(user, followed)
+    const due = [...this.#subscriptions].filter(([user, { home, isRenewing, renewAtMs }]) => {
+      // A request to a failed home server can outlast the poll interval.
+      if (isRenewing) return false
+      const isSame = home === this.#homes.record(user)?.home && home !== null && failureDetector.alive(home)
+      return !isSame || renewAtMs <= nowMs
+    })
+    for (const [user, subscription] of due.slice(0, renewalsPerPollMax)) this.#subscribe(user, subscription)
     for (const [user, subscribers] of this.#subscribers) {
       for (const [member, untilMs] of subscribers) {
         const isHome = this.#homes.isHome(user)

@@ -5,7 +5,6 @@ import { cartsModule } from '../carts/module.ts'
 import { OrderTable } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
-import { OrderProxy } from './proxy.ts'
 import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
 import { orderCommands } from './commands.ts'
 
@@ -18,8 +17,5 @@ export const ordersModule = defineModule({
   rpcs: [orderPlaceRpc, pendingOrdersRpc],
   changes: [orderOutcomeChanges],
   commands: orderCommands,
-  create: (core, { carts }) => {
-    const orders = new OrderService(core, carts, core.homes)
-    return { orders, orderProxy: new OrderProxy(core, core.homeClient, core.homeService, orders) }
-  },
+  create: (core, { carts }) => ({ orders: new OrderService(core, carts, core.homes) }),
 })

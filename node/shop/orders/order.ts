@@ -195,7 +195,7 @@ export type OrderRequest = {
  * The result of a checkout. The order is `pending` if it did not commit within `--order-wait`. A refusal is a result, not
  * an error; the HTTP layer turns it into a 409. `cart` is set for `cart-changed`.
  */
-export type PlaceOrderResult = { order: OrderRecord; cart?: CartView }
+export type PlaceOrderResult = { order: OrderRecord; cart?: CartView | undefined }
 
 /** The result of reading an order. `stale` means that no quorum confirmed it. */
 export type OrderReadResult = { order: OrderRecord; stale: boolean }

@@ -39,6 +39,7 @@ import { initialCurrency } from '../../util/currencies.ts'
 import { collectEffects } from '../../core/module.ts'
 import { orderChanged } from './apply.ts'
 import { changeOrder } from './commands.ts'
+import { orderPlaceRpc } from './messages.ts'
 
 /** Orders whose last notified revision is remembered, to deduplicate events. */
 const notifiedOrdersMax = 10_000
@@ -57,6 +58,7 @@ export class OrderService {
   readonly #carts: CartService
   readonly #outbox: Outbox
   readonly #reads: OrderReads
+  readonly #callPlace
   readonly #subscriptions: OrderSubscriptions
   readonly #notifiedRevisions = new LruMap<OrderId, number>(notifiedOrdersMax)
 
@@ -71,6 +73,9 @@ export class OrderService {
     followOrderOutcomes(context, carts, homes.commit, (notices) =>
       this.#subscriptions.handleOutcomes(notices),
     )
+    this.#callPlace = homes.route(orderPlaceRpc, {
+      handle: ({ user, request }) => this.#placeAtHome(user, request),
+    })
     context.raftDriver.applied.on((batch) => this.#onApplied(batch))
     carts.intentPending.on((intent) => this.#onPendingIntent(intent))
   }
@@ -134,10 +139,14 @@ export class OrderService {
   }
 
   /**
-   * Places an order for the user's cart, on the home server. Idempotent per key.
+   * Places an order for the user's cart, from any node. Idempotent per key.
    * @throws `key-reused`, `too-large`, `no-home`, `no-primary`, `overloaded`, `outcome-unknown`
    */
-  async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
+  place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
+    return this.#callPlace({ user, request }, { kind: 'keyed', workMs: this.#context.nodeConfig.orderWaitMs })
+  }
+
+  async #placeAtHome(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     const found = await this.#checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
     // Flush, or a crash could bring the sold entries back. A full disk does not fail the order.
@@ -148,7 +157,7 @@ export class OrderService {
     if (order.status === 'pending') this.#context.counters.add('orders_pending_total')
     else this.#notify(order)
     if (order.reason !== 'cart-changed') return { order }
-    return { order, cart: await this.#carts.view(user) }
+    return { order, cart: await this.#carts.viewAtHome(user) }
   }
 
   /** Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`. */

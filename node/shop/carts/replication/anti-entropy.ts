@@ -12,7 +12,6 @@ import type { CartReplicator } from './replicator.ts'
 import type { StoredCart } from '../stored-cart.ts'
 import { SyncBacklog } from '../sync-backlog.ts'
 import type { BacklogCounts } from '../sync-backlog.ts'
-import { HandOffTracker } from '../../../core/homes/hand-off.ts'
 import type { CartStore } from '../store.ts'
 import type { Homes } from '../../../core/homes/homes.ts'
 
@@ -45,10 +44,9 @@ export class CartAntiEntropy {
   readonly #store: CartStore
   readonly #replicator: CartReplicator
   readonly #hooks: AntiEntropyHooks
-  readonly #backlog: SyncBacklog
+  readonly backlog: SyncBacklog
   /** Carts with pending order intents → monotonic time at which that was first seen. */
   readonly #pendingIntents = new Map<UserId, number>()
-  readonly #handOff: HandOffTracker
   readonly #isDead = (member: MemberId): boolean => this.#homes.lookup.isKnownDead(member)
   #scans = 0
   /** When the last full scan ended; null while one is running. */
@@ -69,11 +67,7 @@ export class CartAntiEntropy {
     this.#store = store
     this.#replicator = replicator
     this.#hooks = hooks
-    this.#backlog = new SyncBacklog(context.clock)
-    this.#handOff = new HandOffTracker(context, {
-      hasWaitedSince: (atMs) => this.#backlog.hasWaitedSince(atMs),
-      isUnused: () => homes.assignments.isEmpty(),
-    })
+    this.backlog = new SyncBacklog(context.clock)
     context.rpc.handle(cartSyncRpc, (from, request) => this.#handleSync(from, request))
   }
 
@@ -89,10 +83,6 @@ export class CartAntiEntropy {
     this.#scan('all')
     const errorMessage = 'carts could not be synced; it is tried again'
     repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, () => this.runRound(), errorMessage)
-  }
-
-  counts(): BacklogCounts {
-    return this.#backlog.counts()
   }
 
   /**
@@ -113,13 +103,13 @@ export class CartAntiEntropy {
    */
   check(user: UserId, event: 'change' | 'chance' | 'answer'): void {
     const cart = this.#store.get(user)
-    const known = this.#backlog.get(user)
+    const known = this.backlog.get(user)
     const isNews = event === 'change' ? this.#homes.isHome(user) : known?.needsProbe === true
     const isOurs = cart !== null && this.#homes.isResponsibleFor(user)
     if (cart !== null) this.#store.pruneAcks(user, this.#homes.serverSet(user))
     this.#checkPendingWork(user, cart, isOurs)
     const isDone = cart === null || (this.#plan(cart) === 'nothing' && !isNews)
-    if (isDone) return this.#backlog.delete(user)
+    if (isDone) return this.backlog.delete(user)
     const { clock, nodeConfig } = this.#context
     const nowMs = clock.monotonicMs()
     const copy = this.#toReplicaState(cart)
@@ -129,7 +119,7 @@ export class CartAntiEntropy {
     const mayBeOnlyReplica = !copy.set.includes(copy.self) || lacking.some((member) => member === copy.home)
     const resetsBackoff = known === undefined || event !== 'answer'
     const dueMs = nowMs + computeSyncRank(copy) * nodeConfig.cartSyncIntervalMs
-    this.#backlog.set(user, {
+    this.backlog.set(user, {
       needsProbe: isNews,
       isOwned: isOurs || mayBeOnlyReplica,
       staleSinceMs: lacking.length > 0 ? (known?.staleSinceMs ?? nowMs) : null,
@@ -170,7 +160,7 @@ export class CartAntiEntropy {
       while (this.#retryMembers.size > 0) {
         const members = new Set(this.#retryMembers)
         this.#retryMembers.clear()
-        await this.#inPages(this.#backlog.users(), (users) => {
+        await this.#inPages(this.backlog.users(), (users) => {
           for (const user of users)
             if (members.has(null) || this.#homes.serverSet(user).some((member) => members.has(member)))
               this.#checkOrLog(user, 'chance')
@@ -209,7 +199,7 @@ export class CartAntiEntropy {
       }
       if (which !== 'all') return
       this.#scannedAtMs = clock.monotonicMs()
-      this.#handOff.scanned(version)
+      this.#homes.handOff.scanned(version)
     }
     this.#inBackground(scan())
   }
@@ -239,10 +229,10 @@ export class CartAntiEntropy {
       for (const user of users)
         if ((this.#pendingIntents.get(user) ?? Infinity) <= overdueMs) this.#hooks.reportPendingIntents(user)
     })
-    await this.#inPages(await this.#backlog.takeDue(cartsPerRoundMax), (users) => this.#syncCarts(users))
+    await this.#inPages(await this.backlog.takeDue(cartsPerRoundMax), (users) => this.#syncCarts(users))
     await this.#store.flushAcks()
-    await this.#backlog.updateAges()
-    this.#handOff.tick()
+    await this.backlog.updateAges()
+    this.#homes.handOff.tick()
   }
 
   /** Sends hashes first, since most replicas are current, then full states to the members that differ. */
@@ -253,7 +243,7 @@ export class CartAntiEntropy {
         cart !== null && findStaleMembers(this.#toReplicaState(cart)).some((member) => !this.#isDead(member))
       )
     }
-    const toProbe = users.filter((user) => this.#backlog.get(user)?.needsProbe === true || isLacked(user))
+    const toProbe = users.filter((user) => this.backlog.get(user)?.needsProbe === true || isLacked(user))
     await this.#sendAll(toProbe, (user) => this.#replicator.createProbe(user))
     await this.#sendAll(users.filter(isLacked), (user) => this.#replicator.createFullItem(user))
     // In parallel, so that all deletions share one fsync.
@@ -262,11 +252,11 @@ export class CartAntiEntropy {
 
   /** Drops a replica that has been handed off, or backs off if the cart is still in the backlog. */
   async #finishAttempt(user: UserId): Promise<void> {
-    const before = this.#backlog.get(user)
+    const before = this.backlog.get(user)
     if (before !== undefined) before.needsProbe = false
     this.check(user, 'answer')
     const cart = this.#store.get(user)
-    const waiting = this.#backlog.get(user)
+    const waiting = this.backlog.get(user)
     if (cart === null || waiting === undefined) return
     if (this.#plan(cart) === 'forget') {
       if (await this.#store.discard(user, cart.hash)) await this.#homes.assignments.forget(user)

@@ -29,7 +29,7 @@ describe('a home server whose disk is full', () => {
     const { home: node, acks } = await cluster.add(user, home)
     expect(node).not.toBe(home)
     expect(acks).toBe(2)
-    const view = await cluster.run(node.parts.carts.view(user))
+    const view = await cluster.run(node.parts.carts.viewAtHome(user))
     expect(view).toMatchObject({ complete: true, items: [{ quantity: 2 }] })
     // Every node finds the user at the new home server.
     for (const at of cluster.hosts) expect(await cluster.findHome(user, at)).toBe(node)
@@ -60,7 +60,7 @@ describe('a home server whose disk is full', () => {
     await expect(cluster.add(user, home)).rejects.toMatchObject({ code: 'disk-full' })
     await cluster.runFor(5_000)
     expect(await cluster.findHome(user, home)).toBe(home)
-    expect((await cluster.run(home.parts.carts.view(user))).items).toHaveLength(1)
+    expect((await cluster.run(home.parts.carts.viewAtHome(user))).items).toHaveLength(1)
   })
 })
 

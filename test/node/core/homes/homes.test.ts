@@ -192,7 +192,7 @@ describe('nodes', () => {
     await cluster.run(next.parts.homes.adopt(user, { epoch: 9, home: next.id }))
     await cluster.add(user, next)
     expect(home.parts.homes.isHome(user)).toBe(false)
-    await expect(cluster.run(home.parts.carts.view(user))).rejects.toMatchObject({ code: 'no-home' })
+    await expect(cluster.run(home.parts.carts.viewAtHome(user))).rejects.toMatchObject({ code: 'no-home' })
     expect(await cluster.findHome(user, home)).toBe(next)
   })
 

@@ -160,7 +160,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
     cluster.heal()
     if (cartAcks === 3) third.kill()
     const serving = await cluster.findHome(user, next)
-    const view = await cluster.run(serving.parts.carts.view(user))
+    const view = await cluster.run(serving.parts.carts.viewAtHome(user))
     expect(view.complete).toBe(cartAcks > 1)
     expect(view.total).toBe(cartAcks > 1 ? 2_000 : 1_000)
     for (const one of cluster.hosts) if (!one.isUp) one.start()
@@ -168,7 +168,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
       await cluster.until(() => settled() && cluster.quantities(user).every((quantity) => quantity === 2)),
     ).toBe(true)
     const last = await cluster.findHome(user, next)
-    expect((await cluster.run(last.parts.carts.view(user))).complete).toBe(true)
+    expect((await cluster.run(last.parts.carts.viewAtHome(user))).complete).toBe(true)
   })
 })
 
@@ -197,6 +197,9 @@ test('a takeover does not need a previous home server from before the cluster gr
   first.kill()
   for (const asked of [second, third]) {
     const node = await cluster.findHome(user, asked)
-    expect(await cluster.run(node.parts.carts.view(user))).toMatchObject({ total: 3_000, complete: true })
+    expect(await cluster.run(node.parts.carts.viewAtHome(user))).toMatchObject({
+      total: 3_000,
+      complete: true,
+    })
   }
 })

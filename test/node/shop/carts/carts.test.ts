@@ -32,7 +32,7 @@ describe('changes', () => {
     const { home: node } = await cluster.add(user, cluster.host('n1'))
     const before = node.stores.local.carts.head(user)?.hash
     const add = (sku: string, quantity = 1): Promise<unknown> =>
-      cluster.run(node.parts.carts.change(user, { kind: 'add', sku: sku as Sku, quantity }))
+      cluster.run(node.parts.carts.changeAtHome(user, { kind: 'add', sku: sku as Sku, quantity }))
     await expect(add('NOTHING')).rejects.toMatchObject({ code: 'not-found' })
     await expect(add('LAMP', 1_000)).rejects.toMatchObject({ code: 'invalid-request' })
     node.stores.shop.transaction((tables) => {
@@ -45,7 +45,7 @@ describe('changes', () => {
     })
     expect(node.stores.local.carts.head(user)?.hash).toBe(before)
     const set = (quantity: number): Promise<unknown> =>
-      cluster.run(node.parts.carts.change(user, { kind: 'set', sku: 'LAMP' as Sku, quantity }))
+      cluster.run(node.parts.carts.changeAtHome(user, { kind: 'set', sku: 'LAMP' as Sku, quantity }))
     await expect(set(5)).rejects.toMatchObject({ code: 'not-for-sale' })
     await set(0)
     expect(node.parts.carts.localView(user)?.items).toEqual([])
@@ -75,7 +75,7 @@ describe('changes', () => {
     const { home: node } = await cluster.add(user, cluster.host('n1'))
     const { disk } = node.running
     disk.fill(['local'])
-    const failing = node.parts.carts.change(user, { kind: 'add', sku: 'SHADE' as Sku, quantity: 1 })
+    const failing = node.parts.carts.changeAtHome(user, { kind: 'add', sku: 'SHADE' as Sku, quantity: 1 })
     await expect(cluster.run(failing)).rejects.toMatchObject({ code: 'disk-full' })
     disk.fill([])
     expect(node.parts.carts.localView(user)?.items.map(({ sku }) => sku)).toEqual(['LAMP'])
@@ -91,7 +91,7 @@ describe('changes', () => {
     let home = cluster.host('n1')
     for (let count = 0; count < 200; count += 1) {
       home = (await cluster.add(user, home, 2)).home
-      await cluster.run(home.parts.carts.change(user, { kind: 'clear' }))
+      await cluster.run(home.parts.carts.changeAtHome(user, { kind: 'clear' }))
     }
     await cluster.add(user, home, 3)
     await cluster.until(() => settled() && cluster.quantities(user).every((quantity) => quantity === 3))
@@ -110,7 +110,7 @@ describe('takeover', () => {
     const at = cluster.hosts.find((one) => one !== node) as Host
     const beganAtMs = cluster.nowMs
     const next = await cluster.findHome(user, at)
-    const view = await cluster.run(next.parts.carts.view(user))
+    const view = await cluster.run(next.parts.carts.viewAtHome(user))
     expect(view).toMatchObject({ total: 4_000, complete: true })
     expect(cluster.nowMs - beganAtMs).toBeLessThan(300)
   })
@@ -129,13 +129,16 @@ describe('takeover', () => {
     next.start()
     const beganAtMs = cluster.nowMs
     await cluster.findHome(user, next)
-    expect(await cluster.run(next.parts.carts.view(user))).toMatchObject({ complete: false, total: 1_000 })
+    expect(await cluster.run(next.parts.carts.viewAtHome(user))).toMatchObject({
+      complete: false,
+      total: 1_000,
+    })
     // Half a second of this is the startup delay.
     expect(cluster.nowMs - beganAtMs).toBeLessThan(1_700)
     expect(next.parts.counters.value('takeovers_incomplete_total')).toBe(1)
     third.start()
     expect(await cluster.until(() => next.parts.carts.localView(user)?.complete === true, 20_000)).toBe(true)
-    expect((await cluster.run(next.parts.carts.view(user))).total).toBe(2_000)
+    expect((await cluster.run(next.parts.carts.viewAtHome(user))).total).toBe(2_000)
   })
 
   test('a change to an incomplete cart is reported as incomplete, even if the rest has arrived since', async () => {
@@ -150,15 +153,15 @@ describe('takeover', () => {
     await cluster.bringBack(next)
     cluster.cut(next, third)
     expect(
-      await cluster.run(cluster.findHome(user, next).then(() => next.parts.carts.view(user))),
+      await cluster.run(cluster.findHome(user, next).then(() => next.parts.carts.viewAtHome(user))),
     ).toMatchObject({
       complete: false,
       total: 1_000,
     })
-    const clearing = next.parts.carts.change(user, { kind: 'clear' })
+    const clearing = next.parts.carts.changeAtHome(user, { kind: 'clear' })
     await cluster.waitFor('it is empty', () => next.api.carts.localView(user)?.total === 0)
     cluster.heal()
-    await cluster.run(third.parts.homes.carts.deliver(user, next.id))
+    await cluster.run(third.parts.homes.data.transfer(user, next.id))
     const { cart } = await cluster.run(clearing)
     expect(cart).toMatchObject({ complete: false, total: 1_000 })
     await cluster.waitFor('it is complete', () => next.api.carts.localView(user)?.complete === true)
@@ -177,7 +180,7 @@ describe('takeover', () => {
     for (const node of newcomers) node.start()
     const next = newcomers[0] as Host
     const at = await cluster.findHome(user, next)
-    expect(await cluster.run(at.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+    expect(await cluster.run(at.parts.carts.viewAtHome(user))).toMatchObject({ complete: false, total: 0 })
     home.start()
     expect(await cluster.until(() => at.parts.carts.localView(user)?.complete === true, 20_000)).toBe(true)
     expect(cluster.quantities(user)).toContain(1)
@@ -203,12 +206,14 @@ describe('takeover', () => {
       await cluster.until(() => settled() && cluster.quantities(user).every((quantity) => quantity === 6)),
     ).toBe(true)
     expect(await cluster.findHome(user, node)).toBe(next)
-    const view = await cluster.run(next.parts.carts.view(user))
+    const view = await cluster.run(next.parts.carts.viewAtHome(user))
     expect(view.merged).toEqual([{ sku: 'LAMP', quantity: 3 }])
     // That response was lost, so the client retries.
-    expect((await cluster.run(next.parts.carts.view(user))).merged).toEqual([{ sku: 'LAMP', quantity: 3 }])
+    expect((await cluster.run(next.parts.carts.viewAtHome(user))).merged).toEqual([
+      { sku: 'LAMP', quantity: 3 },
+    ])
     await cluster.runFor(10_000)
-    expect((await cluster.run(next.parts.carts.view(user))).merged).toEqual([])
+    expect((await cluster.run(next.parts.carts.viewAtHome(user))).merged).toEqual([])
     expect(next.parts.counters.value('cart_merges_total')).toBeGreaterThan(0)
   })
 
@@ -222,7 +227,7 @@ describe('takeover', () => {
     const again = await cluster.findHome(user, node)
     expect(again).toBe(node)
     expect(node.parts.homes.record(user)).toEqual(record)
-    expect((await cluster.run(node.parts.carts.view(user))).total).toBe(1_000)
+    expect((await cluster.run(node.parts.carts.viewAtHome(user))).total).toBe(1_000)
   })
 })
 
@@ -250,7 +255,7 @@ describe('a changed price', () => {
         }),
       )
     const remark = async (home: Host): Promise<number | undefined> =>
-      (await cluster.run(home.parts.carts.view(user))).items[0]?.previousPrice
+      (await cluster.run(home.parts.carts.viewAtHome(user))).items[0]?.previousPrice
     await freeze(node, '1', 900, 1)
     await refuse(node, '1', 'price-changed')
     expect(await remark(node)).toBe(900)

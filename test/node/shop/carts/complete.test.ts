@@ -22,7 +22,7 @@ test.each([
   while (!isConcerned(user)) user = cluster.guest()
   await cluster.run(one.parts.homes.assign(user, isNew))
   const home = await cluster.findHome(user, one)
-  expect(await cluster.run(home.parts.carts.view(user))).toMatchObject({ complete: isNew, total: 0 })
+  expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: isNew, total: 0 })
 })
 
 test('if the bootstrap node crashes early, its carts are complete on the next home server', async () => {
@@ -33,7 +33,7 @@ test('if the bootstrap node crashes early, its carts are complete on the next ho
   while ((await cluster.add(user, other)).home !== founder) user = cluster.guest()
   founder.kill()
   const home = await cluster.findHome(user, other)
-  expect(await cluster.run(home.parts.carts.view(user))).toMatchObject({ complete: true, total: 1_000 })
+  expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: true, total: 1_000 })
 })
 
 test('a change is reported as incomplete if the home server learns of its successor before responding', async () => {
@@ -50,7 +50,7 @@ test('a change is reported as incomplete if the home server learns of its succes
   // It has not noticed the partition.
   node.parts.failureDetector.alive = () => true
   const { cart } = await cluster.run(
-    node.parts.carts.change(user, { kind: 'set', sku: 'LAMP' as Sku, quantity: 5 }),
+    node.parts.carts.changeAtHome(user, { kind: 'set', sku: 'LAMP' as Sku, quantity: 5 }),
   )
   expect([node.parts.homes.isHome(user), cart.complete]).toEqual([false, false])
 })
@@ -68,7 +68,7 @@ test('a new home server that missed a membership change does not report its stal
   expect((await cluster.add(user, home)).acks).toBe(2)
   for (const holder of [home, newcomer]) holder.kill()
   await cluster.run(behind.parts.homes.adopt(user, { epoch: 2, home: behind.id }))
-  expect(await cluster.run(behind.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+  expect(await cluster.run(behind.parts.carts.viewAtHome(user))).toMatchObject({ complete: false, total: 0 })
 })
 
 test('a minority that missed a membership change does not report its stale cart as complete', async () => {
@@ -88,7 +88,7 @@ test('a minority that missed a membership change does not report its stale cart 
   for (const host of [stale, other]) host.start()
   await cluster.waitFor('they have exchanged their member lists', () => stale.parts.members.isCurrent())
   const next = await cluster.findHome(user, stale)
-  expect(await cluster.run(next.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+  expect(await cluster.run(next.parts.carts.viewAtHome(user))).toMatchObject({ complete: false, total: 0 })
 })
 
 test('a cart is not complete while only removed members have its last change', async () => {
@@ -105,7 +105,7 @@ test('a cart is not complete while only removed members have its last change', a
   )
   Reflect.deleteProperty(last.parts.homes, 'isInSet')
   const next = await cluster.findHome(user, last)
-  expect(await cluster.run(next.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+  expect(await cluster.run(next.parts.carts.viewAtHome(user))).toMatchObject({ complete: false, total: 0 })
 })
 
 describe('earlier server sets', () => {
@@ -133,7 +133,10 @@ describe('earlier server sets', () => {
     home.kill()
     const next = await cluster.findHome(user, cluster.host('n1'))
     const beganAtMs = cluster.nowMs
-    expect(await cluster.run(next.parts.carts.view(user))).toMatchObject({ complete: true, total: 1_000 })
+    expect(await cluster.run(next.parts.carts.viewAtHome(user))).toMatchObject({
+      complete: true,
+      total: 1_000,
+    })
     expect(cluster.nowMs - beganAtMs).toBeLessThan(1_000)
   })
 
@@ -142,13 +145,16 @@ describe('earlier server sets', () => {
     await cluster.runFor(60_000)
     expect(areForgotten(user)).toBe(false)
     const home = await cluster.findHome(user, cluster.host('n1'))
-    expect(await cluster.run(home.parts.carts.view(user))).toMatchObject({ complete: false, total: 0 })
+    expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: false, total: 0 })
     cluster.host('n4').start()
     expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
     // The home server retries incomplete carts once a second.
     await cluster.runFor(1_500)
     const now = await cluster.findHome(user, cluster.host('n1'))
-    expect(await cluster.run(now.parts.carts.view(user))).toMatchObject({ complete: true, total: 1_000 })
+    expect(await cluster.run(now.parts.carts.viewAtHome(user))).toMatchObject({
+      complete: true,
+      total: 1_000,
+    })
   })
 
   test('stay in the read quorum while a former member of the set still has an unreplicated cart', async () => {

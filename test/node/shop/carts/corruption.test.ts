@@ -63,9 +63,9 @@ test('a home server reports a corrupt cart as incomplete, then restores it', asy
   const { carts } = home.stores.local
   carts.put({ ...(carts.head(user) as CartHead), state: broken })
   // A failed change evicts the cart, which forces a reload.
-  const unknown = home.parts.carts.change(user, { kind: 'add', sku: 'NONE' as Sku, quantity: 1 })
+  const unknown = home.parts.carts.changeAtHome(user, { kind: 'add', sku: 'NONE' as Sku, quantity: 1 })
   await expect(cluster.run(unknown)).rejects.toMatchObject({ code: 'not-found' })
-  expect(await cluster.run(home.parts.carts.view(user))).toMatchObject({ total: 0, complete: false })
+  expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ total: 0, complete: false })
   await cluster.waitFor('it is whole again', () => home.parts.carts.localView(user)?.complete === true)
   expect(home.parts.carts.localView(user)?.total).toBe(1_000)
 })

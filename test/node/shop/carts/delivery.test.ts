@@ -187,7 +187,10 @@ describe('members', () => {
     for (const user of users) {
       const node = await cluster.findHome(user, cluster.host('n4'))
       expect(serverSetNames(user)).toContain(node.name)
-      expect(await cluster.run(node.parts.carts.view(user))).toMatchObject({ total: 1_000, complete: true })
+      expect(await cluster.run(node.parts.carts.viewAtHome(user))).toMatchObject({
+        total: 1_000,
+        complete: true,
+      })
     }
   })
 
@@ -266,7 +269,7 @@ describe('members', () => {
     leaving.kill()
     for (const user of users) {
       const node = await cluster.findHome(user, cluster.host('n1'))
-      expect((await cluster.run(node.parts.carts.view(user))).total).toBe(1_000)
+      expect((await cluster.run(node.parts.carts.viewAtHome(user))).total).toBe(1_000)
     }
   })
 
@@ -296,9 +299,11 @@ describe('guests', () => {
     await cluster.run(cluster.host('n5').parts.carts.mergeGuest(guest, account))
     await cluster.run(cluster.host('n2').parts.carts.mergeGuest(guest, account))
     const home = await cluster.findHome(account, cluster.host('n1'))
-    expect((await cluster.run(home.parts.carts.view(account))).total).toBe(3_000)
+    expect((await cluster.run(home.parts.carts.viewAtHome(account))).total).toBe(3_000)
     expect(guestHome.parts.carts.peek(guest)?.forwardedTo).toBe(account)
-    await cluster.run(guestHome.parts.carts.change(guest, { kind: 'add', sku: 'SHADE' as Sku, quantity: 1 }))
+    await cluster.run(
+      guestHome.parts.carts.changeAtHome(guest, { kind: 'add', sku: 'SHADE' as Sku, quantity: 1 }),
+    )
     expect(await cluster.until(() => home.parts.carts.localView(account)?.total === 3_250, 20_000)).toBe(true)
   })
 
@@ -316,7 +321,7 @@ describe('guests', () => {
     await expect(merging).rejects.toMatchObject({ code: 'no-home' })
     const home = await cluster.findHome(account, cluster.host('n6'))
     // The account's home server knows that a merge is pending.
-    expect((await cluster.run(home.parts.carts.view(account))).complete).toBe(false)
+    expect((await cluster.run(home.parts.carts.viewAtHome(account))).complete).toBe(false)
     for (const node of [cluster.host('n5'), home]) node.kill()
     for (const node of cluster.hosts) if (!node.isUp) node.start()
     const hasArrived = (): boolean =>
@@ -326,7 +331,10 @@ describe('guests', () => {
       })
     expect(await cluster.until(hasArrived, 60_000)).toBe(true)
     const next = await cluster.findHome(account, cluster.host('n6'))
-    expect(await cluster.run(next.parts.carts.view(account))).toMatchObject({ total: 3_000, complete: true })
+    expect(await cluster.run(next.parts.carts.viewAtHome(account))).toMatchObject({
+      total: 3_000,
+      complete: true,
+    })
     expect(await cluster.until(() => settled() && holders(guest).length === 2, 60_000)).toBe(true)
   })
 

@@ -27,7 +27,7 @@ test.each<[string, CartChange]>([
   cluster.cut(next, third)
   await cluster.findHome(user, next)
   const ask = async (key: string): Promise<CartView> =>
-    (await cluster.run(next.parts.carts.change(user, change, key))).cart
+    (await cluster.run(next.parts.carts.changeAtHome(user, change, key))).cart
   expect((await ask('first')).complete).toBe(false)
   cluster.heal()
   expect(await cluster.until(() => next.parts.carts.localView(user)?.complete === true, 20_000)).toBe(true)

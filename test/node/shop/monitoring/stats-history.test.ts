@@ -7,7 +7,7 @@ import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 const minuteMs = 60_000
 
 function getHistory({ api }: Host, node: string) {
-  const member = api.history.read().members.find((one) => one.node === node)
+  const member = api.statsHistory.read().members.find((one) => one.node === node)
   if (member === undefined) throw new Error(`no history of ${node}`)
   return member
 }
@@ -16,7 +16,7 @@ test('the stats of a dead member are kept, and a starting node backfills what it
   const cluster = await startCluster({ nodes: 3 })
   const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
   const answers = { durations: new LatencyHistogram(), failures: 0 }
-  n3.api.history.countsAnswers(answers)
+  n3.api.statsHistory.countsAnswers(answers)
   await cluster.runFor(minuteMs)
   n3.loadPercent = 70
   answers.failures = 12

@@ -83,7 +83,7 @@ export class Customer {
   /** Collects the order events that this customer gets at the node. */
   listen(at = this.home): OrderRecord[] {
     const told: OrderRecord[] = []
-    at.api.onUserEvent(this.user, (event) => orderEvent.is(event) && told.push(event.data))
+    at.api.cartSubscriptions.listen(this.user, (event) => orderEvent.is(event) && told.push(event.data))
     return told
   }
 

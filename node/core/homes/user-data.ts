@@ -1,0 +1,26 @@
+import type { MemberId, UserId } from '../../util/ids.ts'
+
+/** The hooks of the module that replicates each user's data within the user's server set. */
+export type UserData = {
+  /** Reads a quorum of the user's replicas, unless that is already done. Called before the user is served. */
+  activate(user: UserId): Promise<void>
+  /** Activates a new user, without any reads. */
+  activateNew(user: UserId): void
+  /** Called when another member may have served the user. */
+  deactivate(user: UserId): void
+  deactivateAll(): void
+  /** Sends the user's data to the next home server. Resolves false unless that member confirms the same content. */
+  transfer(user: UserId, to: MemberId): Promise<boolean>
+  /** Returns whether some local data has been under-replicated continuously since `atMs`. */
+  hasWaitedSince(atMs: number): boolean
+}
+
+/** The hooks of an application that keeps no data at home servers. */
+export const noUserData: UserData = {
+  activate: async () => undefined,
+  activateNew: () => undefined,
+  deactivate: () => undefined,
+  deactivateAll: () => undefined,
+  transfer: async () => true,
+  hasWaitedSince: () => false,
+}

@@ -22,6 +22,7 @@ import {
   skus,
 } from './harness.ts'
 import { median } from './report.ts'
+import { application } from '../node/shop/modules.ts'
 
 const linesPerCart = 4
 const rowsPerTransaction = 2_000
@@ -45,7 +46,11 @@ function seed(directories: readonly string[], count: number): UserId[] {
     throw new Error('the node has no databases')
   }
   const nodes = directories.map((place) =>
-    openStores(place, { createIdentity, createIncarnationId: () => createIncarnationId(randomBytes(16)) }),
+    openStores(place, {
+      application,
+      createIdentity,
+      createIncarnationId: () => createIncarnationId(randomBytes(16)),
+    }),
   )
   const ids = nodes.map(({ log }) => log.identity().memberId)
   const nowMs = Date.now()

@@ -47,6 +47,8 @@ import {
 } from './process/system.ts'
 import { logLevels } from './util/log-level.ts'
 import type { LogLevel, ProcessLog } from './util/log-level.ts'
+import { application } from './shop/modules.ts'
+import type { ShopStores } from './shop/modules.ts'
 
 const exitFailed = 1
 /** The time limit for a graceful shutdown after `--stop-delay`. Kubernetes kills the process after 30 s. */
@@ -160,7 +162,7 @@ class NodeProcess {
   readonly #passwordLinks: PasswordLinks
   readonly #logger: ProcessLog
   readonly #storage: StorageGuard
-  readonly #stores: OpenedStores
+  readonly #stores: OpenedStores & ShopStores
   readonly #node: SoukNode
   readonly #httpApp: HttpApp
   readonly #skipStopDelay = Promise.withResolvers<void>()
@@ -177,6 +179,7 @@ class NodeProcess {
     const random = systemRandom()
     this.#storage = new StorageGuard(clock, this.#logger, (error, what) => this.fail(error, what))
     this.#stores = openStores(flags.dataDirectory, {
+      application,
       createIdentity,
       createIncarnationId: () => createIncarnationId(random.bytes(16)),
       onFailure: (failure) => this.#storage.onFailure(failure),
@@ -354,7 +357,7 @@ export async function runNode(flags: NodeFlags): Promise<void> {
 
 /** Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the operator. */
 export function recoverNode(dataDirectory: string, confirm: string | null): string {
-  const stores = openForRecovery(dataDirectory)
+  const stores = openForRecovery(application, dataDirectory)
   try {
     const logger = systemLogger({ level: 'warn', base: {} })
     return runRecovery(stores, confirm, { random: systemRandom(), logger, sign: signAs })

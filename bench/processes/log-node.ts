@@ -79,6 +79,7 @@ const { directory, p2p, secret, isBare } = JSON.parse(process.argv[2] ?? '') as 
 const random = systemRandom()
 const base = { clock: systemClock(), random, logger: systemLogger({ level: 'warn', base: {} }) }
 const opened = openStores(directory, {
+  application,
   createIdentity,
   createIncarnationId: () => createIncarnationId(random.bytes(16)),
 })

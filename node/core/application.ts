@@ -11,11 +11,16 @@ import type { Fields } from './cluster/fields.ts'
 import { clusterCommands } from './cluster/commands.ts'
 import { CommandTable } from './state/commands.ts'
 import { checkState } from './state/state-digest.ts'
+import type { Baseline, Layout } from './state/layout.ts'
+import { createLayout } from './state/layout.ts'
 
 /** The modules that a node runs, and everything that the core derives from them. */
 export type Application<Modules extends readonly Module[] = readonly Module[]> = Protocol & {
   /** In dependency order, which is also the order in which they are created and started. */
   readonly modules: Modules
+  readonly layout: Layout
+  /** The parts that begin the state digest, by name. The other modules follow in list order. */
+  readonly digestPrefix: readonly string[]
   /** The fields that the modules add to messages of the core. */
   readonly fields: readonly Fields[]
   readonly commands: CommandTable
@@ -24,12 +29,14 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
 /**
  * Combines modules into an application.
  *
- * @throws InvariantError if a module precedes one that it needs, or a name is used twice.
+ * @throws InvariantError if a module precedes one that it needs, a name is used twice, or `createLayout` throws.
  */
 export function defineApplication<const Modules extends readonly Module[]>(definition: {
   readonly modules: Modules
+  readonly baseline?: Baseline
+  readonly digestPrefix?: readonly string[]
 }): Application<Modules> {
-  const { modules } = definition
+  const { modules, baseline, digestPrefix = [] } = definition
   for (const [index, { name, needs = [] }] of modules.entries())
     for (const needed of needs)
       assert(
@@ -63,7 +70,16 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
     checkState,
     ...modules.flatMap((module) => module.commands ?? []),
   ])
-  return { modules, commands, fields, rpcs: indexBy(rpcs, 'kind'), topics: indexBy(topics, 'name') }
+  const layout = createLayout(modules, baseline)
+  return {
+    modules,
+    layout,
+    digestPrefix,
+    commands,
+    fields,
+    rpcs: indexBy(rpcs, 'kind'),
+    topics: indexBy(topics, 'name'),
+  }
 }
 
 function indexBy<Key extends string, Item extends Record<Key, string>>(items: readonly Item[], key: Key) {

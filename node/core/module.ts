@@ -10,12 +10,18 @@ import type { AnyCommand } from './log/commands.ts'
 export { command } from './log/commands.ts'
 export { collectEffects, effect, failed, succeeded } from './log/outcome.ts'
 export { query } from './log/reads.ts'
+import type { StorageDefinition } from './state/layout.ts'
+import type { CoreRows } from './state/rows.ts'
+import type { LogIndex, UserId } from '../util/ids.ts'
 
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
   all: infer All,
 ) => void
   ? All
   : never
+
+/** A function type with the bivariant parameters of a method, so that every module is assignable to `Module`. */
+type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): Result }['call']
 
 /** The services that `create` returns, by name. The core calls `start` and `stop` on each service that has them. */
 export type Services = { readonly [name: string]: object }
@@ -36,7 +42,13 @@ export type Combined<Modules extends readonly Module[], Key extends keyof Module
   NonNullable<Modules[number]['types']>[Key]
 >
 
-type ModuleDefinition<Needs extends readonly Module[], Rows, LocalRows, OwnServices, Ports> = {
+type ModuleDefinition<
+  Needs extends readonly Module[],
+  Rows,
+  LocalRows,
+  OwnServices,
+  Ports,
+> = StorageDefinition & {
   readonly name: string
   /** The modules whose rows and services this module uses. They must precede it in the application's list. */
   readonly needs?: Needs
@@ -52,9 +64,20 @@ type ModuleDefinition<Needs extends readonly Module[], Rows, LocalRows, OwnServi
   readonly changes?: readonly Changes[]
 
   /** Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in `apply`. */
-  rows?(database: Database, rows: Combined<Needs, 'rows'>): Rows
+  rows?(database: Database, rows: CoreRows & Combined<Needs, 'rows'>): Rows
   /** Creates the table classes of `local.db`. They become properties of `core.stores.local`. */
   localRows?(database: Database): LocalRows
+  /**
+   * Returns the module's part of the state digest that voters compare, as a small JSON value. It must return `undefined` while
+   * the module has no rows, so that voters without the module agree during an upgrade. Null if the scrubber suffices.
+   */
+  readonly digest: Method<[rows: CoreRows & Combined<Needs, 'rows'> & Rows], unknown> | null
+  /** Returns the log index of the latest erasure of personal data. The log is compacted through it promptly. */
+  erasedIndex?(rows: Rows): LogIndex
+  /** Deletes an erased user's data from `local.db`. */
+  eraseUser?(rows: LocalRows, user: UserId): void
+  /** Forgets what `local.db` knows about other members, when `souk recover` gives them up. */
+  forgetMembers?(rows: LocalRows): void
 
   /**
    * Creates the module's services. They become properties of the node's API.

@@ -5,6 +5,8 @@ import type { NodeConfig } from '../util/node-config.ts'
 import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '../util/clock.ts'
 import type { MemberId } from '../util/ids.ts'
 import type { Trace } from '../util/trace.ts'
+import type { ClusterRows } from './cluster/members-table.ts'
+import type { HomeLocal } from './homes/context.ts'
 
 /** The configuration and the ports that the core is built from. The simulator replaces every port. */
 export type CoreOptions = {
@@ -12,7 +14,7 @@ export type CoreOptions = {
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport
-  readonly stores: Stores
+  readonly stores: Stores<ClusterRows, HomeLocal>
   readonly hasher: PasswordHasher
   readonly logger: Logger
   /** Verifies a signature against the public key in a member's id. */

@@ -30,7 +30,6 @@ import { Applier } from './state/applier.ts'
 import type { CommandTable } from './state/commands.ts'
 import { ConsistencyChecker } from './state/consistency-check.ts'
 import type { Stores } from './state/databases.ts'
-import { Purger } from './state/purge.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotStore } from './state/snapshots/store.ts'
 import { SnapshotTransfer } from './state/snapshots/transfer.ts'
@@ -48,7 +47,8 @@ type Options = CoreOptions &
 
 /** The services of the core, as a module gets them. `Rows` and `LocalRows` are the tables that the module can see. */
 export type Core<Rows = unknown, LocalRows = unknown> = ReturnType<typeof wireCore>['core'] & {
-  readonly stores: Stores & { readonly shop: Rows; readonly local: LocalRows }
+  readonly stores: Stores<Rows, LocalRows>
+  readonly shop: Rows
 }
 
 function wireLog(options: Options) {
@@ -117,7 +117,7 @@ export function wireCore(options: Options) {
         homes,
         rebalancer,
         scrubber,
-        new Purger(cluster),
+
         links,
         siblings,
         cluster.changes,

@@ -7,15 +7,26 @@ import type { MemberRecord } from '../core/cluster/member.ts'
 import type { Identity } from '../core/log/store.ts'
 import { formatOrderNumber } from '../shop/orders/orders-table.ts'
 import { Applier } from '../core/state/applier.ts'
-import { forkTimeline } from '../core/state/fork.ts'
+import { forkTimeline } from '../shop/backup/fork.ts'
 import { Counters } from '../util/counters.ts'
-import type { RecoveryMarker } from '../core/state/storage.ts'
-import type { LogStart, RecoveryStores } from '../core/state/recovery.ts'
+import type { LogStart, RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
 import type { Logger, Random } from '../util/clock.ts'
 import { application } from '../shop/modules.ts'
+import type { ShopStores } from '../shop/modules.ts'
 
 /** Hex digits of the cluster id that the operator must type to confirm. */
 const confirmationDigits = 8
+
+/** The databases of a survivor. */
+export type RecoveryStores = CoreRecoveryStores & ShopStores
+
+/** The state needed to resume an interrupted recovery. `shop.db` loses the last two when it joins the new cluster. */
+type RecoveryMarker = {
+  readonly from: ClusterId
+  readonly to: ClusterId
+  readonly hasOrders: boolean
+  readonly addresses: readonly string[]
+}
 
 /** A summary of the surviving node's data. */
 type Survivor = {
@@ -36,6 +47,14 @@ type Survivor = {
   readonly superseded: string | null
   readonly counts: { readonly [what in 'orders' | 'accounts' | 'carts' | 'outbox']: number }
   readonly catalogVersion: number
+}
+
+function readMarker(stores: RecoveryStores): RecoveryMarker | null {
+  return stores.marker() as RecoveryMarker | null
+}
+
+function countRows({ connections }: RecoveryStores, name: 'shop' | 'local', table: string): number {
+  return connections[name].numbers(`SELECT count(*) FROM ${table}`)[0] ?? 0
 }
 
 function refuse(reason: string): never {
@@ -59,10 +78,10 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   return soldIndex <= lastIndex ? Math.max(index, soldIndex) : index
 }
 
-/** Summarizes the survivor's data without changing it. @throws StoreFailure if recovery from this node is impossible. */
+/** Summarizes the survivor's data without changing it. @throws StorageError if recovery from this node is impossible. */
 export function inspectSurvivor(stores: RecoveryStores): Survivor {
   const { log, shop, local } = stores
-  const clusterId = stores.marker()?.from ?? log.identity().clusterId
+  const clusterId = readMarker(stores)?.from ?? log.identity().clusterId
   const selfId = log.identity().memberId
   const members = shop.members.all()
   const member = members.find(({ id }) => id === selfId)
@@ -71,7 +90,7 @@ export function inspectSurvivor(stores: RecoveryStores): Survivor {
   if (member === undefined)
     return refuse('this node is no member of its cluster: it was removed, or never joined')
   const applied = shop.applied()
-  const hasOrders = stores.marker()?.hasOrders ?? shop.replicationMode() === 'log'
+  const hasOrders = readMarker(stores)?.hasOrders ?? shop.replicationMode() === 'log'
   if (hasOrders && applied.index < log.snapshotIndex())
     return refuse(
       `shop.db ends at entry ${applied.index}, and the log begins after ${log.snapshotIndex()}; the entries between were lost ` +
@@ -87,14 +106,14 @@ export function inspectSurvivor(stores: RecoveryStores): Survivor {
     pulledIndex: Math.max(local.carts.soldWatermark(), local.revocations.watermark()),
     others: members.filter(({ id }) => id !== selfId).map(({ node }) => node),
     addresses:
-      stores.marker()?.addresses ??
+      readMarker(stores)?.addresses ??
       truncateAddresses(members.filter(({ id }) => id !== selfId).map(({ p2p }) => p2p)),
     superseded: stores.superseded(),
     counts: {
-      orders: stores.count('orders'),
-      accounts: stores.count('accounts'),
-      carts: stores.count('carts'),
-      outbox: stores.count('outbox'),
+      orders: countRows(stores, 'shop', 'orders'),
+      accounts: countRows(stores, 'shop', 'accounts'),
+      carts: countRows(stores, 'local', 'carts'),
+      outbox: countRows(stores, 'local', 'outbox'),
     },
     catalogVersion: shop.versions.current().version,
   }
@@ -175,7 +194,7 @@ export function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId
   const survivor = inspectSurvivor(stores)
   const newClusterId = Buffer.from(ports.random.bytes(16)).toString('hex') as ClusterId
   const { clusterId: from, hasOrders, addresses } = survivor
-  const marker = stores.marker() ?? { from, to: newClusterId, hasOrders, addresses }
+  const marker = readMarker(stores) ?? { from, to: newClusterId, hasOrders, addresses }
   stores.begin(marker)
   if (stores.readClusterId('shop') !== marker.to) {
     if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)

@@ -60,7 +60,7 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
 /**
  * Verifies a backup and restores it into `directory` as a new cluster. With a null `directory`, only verifies. Returns the
  * report's lines.
- * @throws A `SoukError` if the file is corrupt, `StoreFailure` if the directory is not empty.
+ * @throws A `SoukError` if the file is corrupt, `StorageError` if the directory is not empty.
  */
 export function runRestore(
   path: string,

@@ -144,7 +144,7 @@ export class StorageGuard {
       const beganMs = this.#clock.monotonicMs()
       const jobs = storeNames.map((name) => ({
         file: connections[name].file,
-        checksDigests: name === 'shop' && node.scrubber.lacksWitnesses(),
+        runningDigests: name === 'shop' && node.scrubber.lacksWitnesses() ? shop.layout.runningDigests : {},
       }))
       const found = await shop.whileReading(findDamage(jobs)).catch((error: unknown) => {
         this.#logger.error({ reason: String(error) }, 'the integrity of the databases could not be checked')

@@ -10,6 +10,9 @@ import { ordersModule } from './orders/module.ts'
 import { settingsModule } from './settings/module.ts'
 import { webhooksModule } from './webhooks/module.ts'
 import { monitoringModule } from './monitoring/module.ts'
+import { localMigrations } from './schema/local.ts'
+import { shopMigrations } from './schema/shop.ts'
+import type { StoresOf } from '../core/state/databases.ts'
 
 /** The shop. To add a feature, append its module to this list. */
 export const application = defineApplication({
@@ -26,4 +29,10 @@ export const application = defineApplication({
     backupModule,
     monitoringModule,
   ],
+  baseline: { shop: shopMigrations, local: localMigrations },
+  // Voters of all releases compare the digest, so this sequence never changes.
+  digestPrefix: ['currency', 'catalogVersion', 'orders', 'accounts', 'clusterTime', 'members'],
 })
+
+/** The databases of a node, with the tables of all modules. */
+export type ShopStores = StoresOf<typeof application.modules>

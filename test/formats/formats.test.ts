@@ -14,8 +14,6 @@ import { application } from '../../node/shop/modules.ts'
 import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frames.ts'
 import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
-import { localSchema } from '../../node/shop/schema/local.ts'
-import { shopSchema } from '../../node/shop/schema/shop.ts'
 
 /** Returns the JSON Schema of the accepted input, without the descriptions. */
 function toJsonSchema(schema: z.ZodType): unknown {
@@ -86,16 +84,17 @@ describe('formats', () => {
   })
 
   it('keeps the released migrations, apart from comments and white space', async () => {
-    const entries = [logSchema, shopSchema, localSchema].flatMap(({ title, applicationId, migrations }) =>
-      migrations.map((step, index) => {
-        const sql = typeof step === 'string' ? step : step.additive
-        const digest = hash('sha256', sql.replaceAll(/--.*/g, '').replaceAll(/\s+/g, ' ').trim())
-        const version = String(index + 1).padStart(2, '0')
-        return [
-          `${title} ${version}`,
-          { applicationId, isAdditive: typeof step !== 'string', digest },
-        ] as const
-      }),
+    const entries = [logSchema, application.layout.schemas.shop, application.layout.schemas.local].flatMap(
+      ({ title, applicationId, migrations }) =>
+        migrations.map((step, index) => {
+          const sql = typeof step === 'string' ? step : step.additive
+          const digest = hash('sha256', sql.replaceAll(/--.*/g, '').replaceAll(/\s+/g, ' ').trim())
+          const version = String(index + 1).padStart(2, '0')
+          return [
+            `${title} ${version}`,
+            { applicationId, isAdditive: typeof step !== 'string', digest },
+          ] as const
+        }),
     )
     await expectGolden('migrations', entries)
   })

@@ -6,9 +6,9 @@ import type { ProductChange, ProductFields } from '../../node/shop/catalog/produ
 import { applyEntry } from '../../node/core/state/apply.ts'
 import { createIncarnationId } from '../../node/util/ids.ts'
 import type { CommandId, Handle, Sku } from '../../node/util/ids.ts'
-import type { OpenedStores } from '../../node/core/state/databases.ts'
 import { openStores } from '../../node/core/state/databases.ts'
 import type { CommandBody } from '../fixtures/stores.ts'
+import type { OpenedStores } from '../fixtures/stores.ts'
 import { application } from '../../node/shop/modules.ts'
 
 const productsPerVersion = 200
@@ -57,6 +57,7 @@ function apply(stores: OpenedStores, body: CommandBody): void {
 /** Writes `products` products into the data directory of a stopped single-node cluster. */
 export function seedCatalog(directory: string, products: number): void {
   const stores = openStores(directory, {
+    application,
     createIdentity: () => {
       throw new Error(`${directory} has no databases`)
     },

@@ -7,9 +7,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { logSchema } from '../../node/core/log/store.ts'
 import { openMemory } from '../../node/core/sqlite/open.ts'
-import { localSchema } from '../../node/shop/schema/local.ts'
-import { shopSchema } from '../../node/shop/schema/shop.ts'
 import { findUnboundedSteps } from '../fixtures/query-plans.ts'
+import { application } from '../../node/shop/modules.ts'
 
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
@@ -44,8 +43,8 @@ function findStatements(source: string): string[] {
 }
 
 test('no statement scans or sorts a table that grows', () => {
-  const databases = [shopSchema, localSchema, logSchema].map((schema) =>
-    openMemory(schema.title, schema, undefined),
+  const databases = [application.layout.schemas.shop, application.layout.schemas.local, logSchema].map(
+    (schema) => openMemory(schema.title, schema, undefined),
   )
   onTestFinished(() => databases.forEach((database) => database.close()))
   const statements = globSync(join(import.meta.dirname, '../../node/**/*.ts'))

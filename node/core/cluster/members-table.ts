@@ -3,7 +3,7 @@ import type { MemberRecord } from './member.ts'
 import { effectiveCapacity } from './capacity/overload.ts'
 import type { PlacementMember } from './capacity/overload.ts'
 import type { TimelineTable } from './timelines/timelines-table.ts'
-import type { CatalogVersion, ClusterId, Digest, LogIndex, MemberId } from '../../util/ids.ts'
+import type { ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
 import type { LogRows } from '../log/rows.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
@@ -14,7 +14,6 @@ import type { Currency } from '../../util/currencies.ts'
 export type ClusterRows = LogRows & {
   readonly members: MemberTable
   readonly timelines: TimelineTable
-  readonly versions: { current(): { readonly version: CatalogVersion; readonly digest: Digest } }
   readonly accounts: { newestIndex(): LogIndex; erasedIndex(): LogIndex }
   startFromLog(): void
 }
@@ -104,12 +103,6 @@ export class MemberTable {
 
   setPlacements(placements: readonly Placement[]): void {
     this.#meta.set('placements', placements)
-  }
-
-  /** Resets to the state before the first command. */
-  clear(): void {
-    for (const table of ['members', 'removed_members']) this.#connection.run(`DELETE FROM ${table}`)
-    for (const key of ['members_version', 'currency', 'currency_digits', 'placements']) this.#meta.delete(key)
   }
 
   /** Returns all members in join order. */

@@ -223,7 +223,7 @@ export class Members {
     try {
       this.take(await rpc.request(source, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
     } catch (error) {
-      // A StoreFailure shuts the node down on its own.
+      // A StorageError shuts the node down on its own.
       if (!clock.isStopped && !isSoukError(error) && !(error instanceof StorageError)) throw error
       logger.debug({ source, reason: String(error) }, 'the member list could not be fetched')
     }
@@ -253,7 +253,7 @@ export class Members {
         this.take(list)
       })
       .catch((error: unknown) => {
-        // A StoreFailure shuts the node down on its own.
+        // A StorageError shuts the node down on its own.
         if (!this.#options.clock.isStopped && !isSoukError(error) && !(error instanceof StorageError))
           throw error
         this.#options.logger.debug(

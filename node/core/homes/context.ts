@@ -9,7 +9,7 @@ import type { AssignmentTable } from './assignments-table.ts'
 /** The part of `local.db` that the homes module and higher layers use. */
 export type HomeLocal = ClusterLocal & {
   readonly records: AssignmentTable
-  readonly revocations: { isErased(user: UserId): boolean }
+  isErased(user: UserId): boolean
   transaction<T>(work: () => T, durability?: Durability): T
   flushed(): Promise<void>
 }

@@ -187,7 +187,7 @@ export class Homes {
     if (record === null || !isHigher(record, this.record(user))) return false
     const { selfId, stores } = this.#context
     // Never store anything about an erased user.
-    if (stores.local.revocations.isErased(user)) return false
+    if (stores.local.isErased(user)) return false
     const wasHome = this.record(user)?.home === selfId
     const taken = this.assignments.adopt(user, record, {
       persist: this.isInSet(user),

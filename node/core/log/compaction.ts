@@ -23,7 +23,7 @@ export type LogExtent = {
   readonly sizeBytes: number
   /** The indexes from which members will resume. They still need all later entries. */
   readonly needed: readonly LogIndex[]
-  /** Entries through this index hold personal data of an erased account, and are compacted regardless of the log's size. */
+  /** Entries through this index hold erased personal data, and are compacted regardless of the log's size. */
   readonly erasedIndex: LogIndex
 }
 
@@ -50,7 +50,7 @@ export function compactionIndex(extent: LogExtent, limits = productionLogLimits)
  * downloaded.
  */
 export function planCompaction(
-  { log, shop }: { log: LogStore; shop: { accounts: { erasedIndex(): LogIndex } } },
+  { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex } },
   appliedIndex: LogIndex,
   progress: ReadonlyMap<MemberId, MemberProgress>,
   oldestRead: LogIndex | null,
@@ -66,7 +66,7 @@ export function planCompaction(
     appliedIndex,
     sizeBytes: log.sizeBytes(),
     needed,
-    erasedIndex: shop.accounts.erasedIndex(),
+    erasedIndex: shop.erasedIndex(),
   }
   const index = compactionIndex(extent, limits)
   const term = index === null ? undefined : log.termAt(index)

@@ -26,7 +26,7 @@ type RaftDriverOptions = Environment & {
   transport: Transport
   stores: {
     readonly log: LogStore
-    readonly shop: LogRows & { readonly accounts: { erasedIndex(): LogIndex } }
+    readonly shop: LogRows & { erasedIndex(): LogIndex }
   }
   applier: StateMachine
   /** Returns the lowest index from which a member that is downloading a full snapshot will resume, or null. */

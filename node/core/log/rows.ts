@@ -4,24 +4,27 @@ import type { RaftConfig } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
 import { DeduplicationTable } from './deduplication.ts'
+import { VersionTable } from './catalog-versions.ts'
 
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
 /** The applied state of an empty database. */
 export const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
 
-/** The log's own state in `shop.db`: the applied index, cluster time and stored results. */
+/** The log's own state in `shop.db`: the applied index, cluster time, stored results and catalog versions. */
 export class LogRows {
   protected readonly connection: Connection
   protected readonly meta: Meta
   readonly results: DeduplicationTable
+  readonly versions: VersionTable
   /** Emitted synchronously when a snapshot has replaced the rows. */
   readonly replaced = new Emitter<[by: 'full' | 'catalog']>()
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, metaKeys: readonly string[]) {
     this.connection = connection
-    this.meta = new Meta(connection)
+    this.meta = new Meta(connection, metaKeys)
     this.results = new DeduplicationTable(connection)
+    this.versions = new VersionTable(connection, this.meta)
   }
 
   /** Runs `work` atomically. An exception rolls back only the writes of `work`. */
@@ -48,6 +51,10 @@ export class LogRows {
 
   setApplied({ index, term, config }: AppliedState): void {
     this.meta.set('applied', { index, term, config })
+  }
+
+  clearApplied(): void {
+    this.meta.delete('applied')
   }
 
   /** Returns how this node receives changes: from the log (voters and learners) or by broadcast (all other members). */

@@ -1,14 +1,17 @@
-/** A cached key-value store of JSON values, in a database's `meta` table. */
 import { assert } from '../../util/errors.ts'
 import type { ClusterId } from '../../util/ids.ts'
 import type { Connection } from './connection.ts'
 
+/** A cached key-value store of JSON values, in a database's `meta` table. */
 export class Meta {
+  readonly #keys: ReadonlySet<string>
   readonly #connection: Connection
   /** Parsed values. The keys are a fixed set, so the cache stays small. */
   readonly #cache = new Map<string, unknown>()
 
-  constructor(connection: Connection) {
+  /** `keys` are the only keys that may be written. */
+  constructor(connection: Connection, keys: readonly string[]) {
+    this.#keys = new Set(keys)
     this.#connection = connection
     connection.onReset(() => this.#cache.clear())
   }
@@ -24,6 +27,7 @@ export class Meta {
   }
 
   set(key: string, value: unknown): void {
+    assert(this.#keys.has(key), `no module declares the meta key ${key}`)
     this.#connection.run('INSERT OR REPLACE INTO meta (key, value) VALUES (?, ?)', key, JSON.stringify(value))
     this.#cache.set(key, value)
   }

@@ -2,7 +2,6 @@ import type { Environment } from '../../util/environment.ts'
 import { every } from '../../util/timing.ts'
 import type { LogClient } from '../log/client.ts'
 import type { RpcRouter } from '../network/rpc.ts'
-import type { ShopTables } from './shop-tables.ts'
 import type { StateDigest } from './messages.ts'
 import { agreedByMajority } from '../raft/quorum.ts'
 import type { Digest, MemberId } from '../../util/ids.ts'
@@ -13,6 +12,7 @@ import type { AppliedEntry } from '../log/commands.ts'
 import { stateDigestRpc } from './messages.ts'
 import { collectEffects } from '../log/outcome.ts'
 import { checkState, digestMismatch } from './state-digest.ts'
+import type { ShopDatabase } from './shop.ts'
 
 /** Interval at which the primary proposes a consistency check while the state is changing. */
 export const stateCheckIntervalMs = 10_000
@@ -22,7 +22,7 @@ const repairCooldownMs = 30 * 60_000
 
 type ConsistencyCheckerOptions = Environment & {
   rpc: Pick<RpcRouter, 'handle' | 'request'>
-  shop: ShopTables
+  shop: ShopDatabase
   log: Pick<LogClient, 'freshCommandId' | 'propose'>
   clusterTime: ClusterTime
   raftDriver: RaftDriver

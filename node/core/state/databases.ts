@@ -1,19 +1,19 @@
 /** Opens a node's three databases and verifies that they belong together. */
-import { CorruptDatabaseError, StorageError, StaleDataError, assert } from '../../util/errors.ts'
+import { CorruptDatabaseError, StorageError, StaleDataError } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, MemberId } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { LocalDatabase } from './local.ts'
 import { LogStore, createNode } from '../log/store.ts'
 import { DirectoryStorage, MemoryStorage, storeNames } from './storage.ts'
-import type { StorageBackend, StoreImages, StoreName } from './storage.ts'
+import type { StorageBackend, SerializedStores, StoreName, Connections } from './storage.ts'
 import { ShopDatabase } from './shop.ts'
 import { StorageMonitor } from './storage-monitor.ts'
-
-export { StorageError as StoreFailure } from '../../util/errors.ts'
-export type { StoreImages } from './storage.ts'
+import type { Application } from '../application.ts'
+import type { Combined, Module } from '../module.ts'
 
 /** Options for `openStores`. */
-export type OpenOptions = {
+export type OpenOptions<Modules extends readonly Module[] = readonly Module[]> = {
+  readonly application: Application<Modules>
   /** Called only when the databases are first created. */
   readonly createIdentity: () => { readonly memberId: MemberId; readonly privateKey: Uint8Array }
   /** Called at every start to generate the new incarnation id. */
@@ -24,39 +24,99 @@ export type OpenOptions = {
   readonly onFailure?: (failure: StorageError) => void
 }
 
-/** A node's three databases. */
-export type Stores = {
+/** A node's three databases. `Rows` and `LocalRows` are the table classes that modules add. */
+export type Stores<Rows = unknown, LocalRows = unknown> = {
   readonly log: LogStore
-  readonly shop: ShopDatabase
-  readonly local: LocalDatabase
+  readonly shop: ShopDatabase & Rows
+  readonly local: LocalDatabase & LocalRows
 }
 
-type Connections = { readonly log: Connection; readonly shop: Connection; readonly local: Connection }
+/** The databases with the tables of all `Modules`. */
+export type StoresOf<Modules extends readonly Module[]> = Stores<
+  Combined<Modules, 'rows'>,
+  Combined<Modules, 'localRows'>
+>
 
-/** The open databases, with their lifecycle and what was repaired while opening them. */
-export type OpenedStores = Stores & {
-  /** The underlying connections. Tests inject disk faults here. */
+/** What the owner of the databases can do with them. */
+export type StoreHandles = {
+  /** Tests inject disk faults here. */
   readonly connections: Connections
-  /** Whether `shop.db` was missing or corrupt and starts empty, to be rebuilt from the log or a snapshot. */
-  readonly shopWasRebuilt: boolean
-  /** Databases that were lost during the previous run and restored from that run's rescue copies. */
-  readonly rescued: readonly StoreName[]
-  readonly monitor: StorageMonitor
-  /** Serializes the in-memory databases as a crash image for `{memory: …}`. Call it only between transactions. */
-  image(): { log: Buffer; shop: Buffer; local: Buffer }
+  /** Serializes in-memory databases as a crash would leave them, for `{memory: …}`. Call it only between transactions. */
+  serialize(): { readonly [N in StoreName]: Buffer }
   /** Closes the databases and releases the directory lock. */
   close(): void
 }
 
+/** The open databases of a running node, and what was repaired while opening them. */
+export type OpenedStores = Stores &
+  StoreHandles & {
+    /** Whether `shop.db` was missing or corrupt and starts empty, to be rebuilt from the log or a snapshot. */
+    readonly shopWasRebuilt: boolean
+    /** Databases that were lost during the previous run and restored from that run's rescue copies. */
+    readonly rescued: readonly StoreName[]
+    readonly monitor: StorageMonitor
+  }
+
 const remedy = "wipe this node's directory and let it join the cluster again as a new member"
 
-function createAll(place: StorageBackend, options: OpenOptions): Connections {
-  place.beginCreation()
-  const connections = { local: place.create('local'), shop: place.create('shop'), log: place.create('log') }
-  const { memberId, privateKey } = options.createIdentity()
-  createNode(connections.log, memberId, privateKey)
-  place.endCreation()
-  return connections
+/** Calls `open` for each database. If that or `finish` throws, closes what was opened and releases the storage. */
+export function connect<Result>(
+  storage: StorageBackend,
+  open: (name: StoreName) => Connection,
+  finish: (connections: Connections) => Result,
+): Result {
+  const opened: Connection[] = []
+  const track = (name: StoreName): Connection => {
+    const connection = open(name)
+    opened.push(connection)
+    return connection
+  }
+  try {
+    // `shop.db` comes last, because opening it may set it aside, and a refused start must change nothing.
+    return finish({ log: track('log'), local: track('local'), shop: track('shop') })
+  } catch (error) {
+    for (const connection of opened) connection.close()
+    storage.release?.()
+    throw error
+  }
+}
+
+/** Creates the table classes. `incarnation` is the one that starts now, or null if no node will run. */
+export function createStores<Modules extends readonly Module[]>(
+  application: Application<Modules>,
+  storage: StorageBackend,
+  connections: Connections,
+  incarnation: IncarnationId | null,
+): StoresOf<Modules> & StoreHandles {
+  const { log, shop, local } = connections
+  const stores = {
+    log: new LogStore(log, incarnation),
+    shop: new ShopDatabase(application, shop, storage.directory),
+    local: new LocalDatabase(application, local),
+  } as StoresOf<Modules>
+  return {
+    ...stores,
+    connections,
+    serialize: () => ({ log: log.serialize(), shop: shop.serialize(), local: local.serialize() }),
+    close: () => {
+      for (const name of storeNames) stores[name].close()
+      storage.release?.()
+    },
+  }
+}
+
+/** Returns the cluster id that a database holds, bypassing all caches. */
+export function readClusterId(connections: Connections, name: StoreName): ClusterId | null {
+  const sql =
+    name === 'log'
+      ? 'SELECT cluster_id AS id FROM node'
+      : "SELECT value ->> '$' AS id FROM meta WHERE key = 'cluster_id'"
+  return connections[name].one<{ id: ClusterId | null }>(sql)?.id ?? null
+}
+
+/** Returns why an earlier run marked the directory as stale or fenced, or null. */
+export function readStaleReason({ log }: Connections): string | null {
+  return log.one<{ superseded: string | null }>('SELECT superseded FROM node')?.superseded ?? null
 }
 
 /** Opens a database that no log or snapshot can rebuild. Without it the node must rejoin as a new member. */
@@ -71,125 +131,64 @@ function openRequired(place: StorageBackend, name: 'log' | 'local'): Connection 
   }
 }
 
-/** Opens `shop.db`. A corrupt file is moved aside and recreated, because the log or a snapshot can rebuild it. */
-function openShop(place: StorageBackend): { connection: Connection; wasRebuilt: boolean } {
-  if (place.has('shop')) {
-    try {
-      return { connection: place.open('shop'), wasRebuilt: false }
-    } catch (error) {
-      if (!(error instanceof CorruptDatabaseError)) throw error
-      place.setAside('shop')
-    }
-  }
-  return { connection: place.create('shop'), wasRebuilt: true }
-}
-
-function openExisting(place: StorageBackend): Connections & { wasRebuilt: boolean } {
-  const opened: Connection[] = []
+/** Opens `shop.db`. Returns null if it is missing, or corrupt and now set aside: the log or a snapshot can rebuild it. */
+function openShop(place: StorageBackend): Connection | null {
   try {
-    opened.push(openRequired(place, 'log'), openRequired(place, 'local'))
-    const shop = openShop(place)
-    const [log, local] = opened
-    assert(log !== undefined && local !== undefined, 'both were opened')
-    return { log, local, shop: shop.connection, wasRebuilt: shop.wasRebuilt }
+    return place.has('shop') ? place.open('shop') : null
   } catch (error) {
-    for (const connection of opened) connection.close()
-    throw error
+    if (!(error instanceof CorruptDatabaseError)) throw error
+    place.setAside?.('shop')
+    return null
   }
-}
-
-/** Throws if an earlier run found the directory stale or its cluster replaced by a recovery. */
-function checkSuperseded(place: StorageBackend, log: Connection): void {
-  const reason = log.one<{ superseded: string | null }>('SELECT superseded FROM node')?.superseded ?? null
-  if (reason !== null) throw new StaleDataError(place.title, reason)
 }
 
 /** Throws if the files belong to different clusters. A missing id is fine: a crash while joining can cause that. */
-function checkClusterIds(
-  place: StorageBackend,
-  connections: Connections,
-  expected: ClusterId | undefined,
-): void {
-  const ofNode =
-    connections.log.one<{ id: ClusterId | null }>('SELECT cluster_id AS id FROM node')?.id ?? null
-  const ofMeta = (connection: Connection): ClusterId | null => {
-    const row = connection.one<{ value: string }>("SELECT value FROM meta WHERE key = 'cluster_id'")
-    return row === undefined ? null : (JSON.parse(row.value) as ClusterId)
-  }
-  const ids = { log: ofNode, shop: ofMeta(connections.shop), local: ofMeta(connections.local) }
-  const known = new Set(Object.values(ids).filter((id) => id !== null))
+function checkClusterIds(title: string, connections: Connections, expected: ClusterId | undefined): void {
+  const ids = storeNames.map((name) => readClusterId(connections, name))
+  const known = new Set(ids.filter((id) => id !== null))
+  const list = storeNames.map((name, index) => `${name}.db: ${ids[index] ?? 'none'}`).join(', ')
   if (known.size > 1)
-    throw new StorageError(
-      place.title,
-      `its databases are of different clusters (${storeNames.map((name) => `${name}.db: ${ids[name] ?? 'none'}`).join(', ')}); ${remedy}`,
-    )
+    throw new StorageError(title, `its databases are of different clusters (${list}); ${remedy}`)
   if (expected !== undefined && known.size === 1 && !known.has(expected))
-    throw new StorageError(place.title, `holds data of cluster ${[...known].join()}, not of ${expected}`)
-}
-
-/** Copies the log's cluster id to databases that were created or rebuilt later. */
-function completeClusterIds({ log, shop, local }: Stores): void {
-  const clusterId = log.identity().clusterId
-  if (clusterId === null) return
-  shop.setClusterId(clusterId)
-  local.setClusterId(clusterId)
-}
-
-function openAt(place: StorageBackend, options: OpenOptions): OpenedStores {
-  const isNew = !storeNames.some((name) => place.has(name))
-  const opened = isNew ? { ...createAll(place, options), wasRebuilt: false } : openExisting(place)
-  const connections: Connections = opened
-  const closeAll = (): void => {
-    for (const name of storeNames) connections[name].close()
-  }
-  const monitor = new StorageMonitor(place, connections, options.onFailure)
-  try {
-    checkClusterIds(place, connections, options.clusterIdExpected)
-    checkSuperseded(place, connections.log)
-    const stores: Stores = {
-      log: new LogStore(connections.log, options.createIncarnationId()),
-      shop: new ShopDatabase(connections.shop, place.directory),
-      local: new LocalDatabase(connections.local),
-    }
-    completeClusterIds(stores)
-    return {
-      ...stores,
-      connections,
-      shopWasRebuilt: opened.wasRebuilt,
-      rescued: place.rescued,
-      monitor,
-      image: () => ({
-        log: connections.log.serialize(),
-        shop: connections.shop.serialize(),
-        local: connections.local.serialize(),
-      }),
-      close: () => {
-        for (const name of storeNames) stores[name].close()
-        place.release()
-      },
-    }
-  } catch (error) {
-    closeAll()
-    throw error
-  }
+    throw new StorageError(title, `holds data of cluster ${[...known].join()}, not of ${expected}`)
 }
 
 /**
  * Opens a node's three databases, creating them if none exists, and durably records a new incarnation.
- * @throws StoreFailure, naming the file and the remedy, if the node must not start.
+ * @throws StorageError, naming the file and the remedy, if the node must not start.
  */
-export function openStores(
-  location: string | { readonly memory: Partial<StoreImages> },
-  options: OpenOptions,
-): OpenedStores {
+export function openStores<Modules extends readonly Module[]>(
+  location: string | { readonly memory: Partial<SerializedStores> },
+  options: OpenOptions<Modules>,
+): OpenedStores & StoresOf<Modules> {
+  const { application } = options
   const place: StorageBackend =
     typeof location === 'string'
-      ? new DirectoryStorage(location)
-      : new MemoryStorage({ log: undefined, shop: undefined, local: undefined, ...location.memory })
-  try {
-    return openAt(place, options)
-  } catch (error) {
-    place.release()
-    throw error
+      ? new DirectoryStorage(application.layout, location)
+      : new MemoryStorage(application.layout, location.memory)
+  const isNew = !storeNames.some((name) => place.has(name))
+  if (isNew) place.beginCreation?.()
+  let shopWasRebuilt = false
+  const openExisting = (name: StoreName): Connection => {
+    if (name !== 'shop') return openRequired(place, name)
+    const shop = openShop(place)
+    shopWasRebuilt = shop === null
+    return shop ?? place.create('shop')
   }
+  return connect(place, isNew ? (name) => place.create(name) : openExisting, (connections) => {
+    if (isNew) {
+      const { memberId, privateKey } = options.createIdentity()
+      createNode(connections.log, memberId, privateKey)
+      place.endCreation?.()
+    }
+    const monitor = new StorageMonitor(place, connections, options.onFailure)
+    checkClusterIds(place.title, connections, options.clusterIdExpected)
+    const staleReason = readStaleReason(connections)
+    if (staleReason !== null) throw new StaleDataError(place.title, staleReason)
+    const stores = createStores(application, place, connections, options.createIncarnationId())
+    // A database that was rebuilt, or created before the node joined, has no cluster id yet.
+    const { clusterId } = stores.log.identity()
+    if (clusterId !== null) for (const store of [stores.shop, stores.local]) store.setClusterId(clusterId)
+    return { ...stores, shopWasRebuilt, rescued: place.rescued, monitor }
+  })
 }

@@ -1,30 +1,26 @@
-import { RevocationTable } from '../../shop/accounts/revocations-table.ts'
-import { CartTable } from '../../shop/carts/carts-table.ts'
 import { AssignmentTable } from '../homes/assignments-table.ts'
-import type { ClusterId, LogIndex, UserId } from '../../util/ids.ts'
-import { OutboxTable } from '../../shop/orders/outbox-table.ts'
+import type { ClusterId, UserId } from '../../util/ids.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
+import type { Application } from '../application.ts'
+import { addRows } from './rows.ts'
 
 /** `local.db`: the node's data that is not derived from the log. */
 export class LocalDatabase {
   readonly #connection: Connection
   readonly #meta: Meta
   readonly records: AssignmentTable
-  readonly carts: CartTable
-  readonly revocations: RevocationTable
-  readonly outbox: OutboxTable
+  readonly #modules: Application['modules']
 
-  constructor(connection: Connection) {
+  constructor({ modules, layout }: Application, connection: Connection) {
     this.#connection = connection
-    this.#meta = new Meta(connection)
+    this.#meta = new Meta(connection, layout.localMeta)
+    this.#modules = modules
     this.records = new AssignmentTable(connection)
-    this.carts = new CartTable(connection, this.#meta)
-    this.revocations = new RevocationTable(connection, this.#meta)
-    this.outbox = new OutboxTable(connection)
+    for (const module of modules) addRows(this, module.localRows?.({ connection, meta: this.#meta }))
   }
 
-  /** Runs `work` in one transaction. Used to group-commit the writes of many shoppers. */
+  /** Runs `work` in one transaction. Used to group-commit the writes of many users. */
   transaction<T>(work: () => T, durability?: Durability): T {
     return this.#connection.transaction(work, durability)
   }
@@ -42,13 +38,17 @@ export class LocalDatabase {
     this.#meta.setClusterId(clusterId)
   }
 
-  /** Deletes an erased user's cart and home assignment and writes a tombstone. Pending orders stay in the outbox. */
+  /** Deletes a user's home assignment and the user's data in all modules, and writes a permanent tombstone. */
   eraseUser(user: UserId): void {
     this.transaction(() => {
-      this.carts.delete(user)
       this.records.delete(user)
-      this.revocations.erase(user)
+      this.#connection.run('INSERT OR IGNORE INTO erased_users (user) VALUES (?)', user)
+      for (const module of this.#modules) module.eraseUser?.(this, user)
     })
+  }
+
+  isErased(user: UserId): boolean {
+    return this.#connection.one('SELECT 1 FROM erased_users WHERE user = ?', user) !== undefined
   }
 
   /** Checks that `sizeBytes` can be written. @throws `disk-full` */
@@ -69,15 +69,6 @@ export class LocalDatabase {
   /** Overwrites the bytes of deleted rows in the files. See `Connection.wipe`. */
   async wipe(pause: () => Promise<void>): Promise<void> {
     await this.#connection.wipe(pause)
-  }
-
-  /** Returns the log index through which erased data has been purged from all of this node's files. */
-  purgedIndex(): LogIndex {
-    return this.#meta.get('purged_index', 0)
-  }
-
-  setPurgedIndex(index: LogIndex): void {
-    this.#meta.set('purged_index', index)
   }
 
   close(): void {

@@ -1,92 +1,57 @@
 /** The storage side of `souk restore`: creates a new cluster's first databases from a backup. */
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, LogIndex } from '../../util/ids.ts'
-import { LogStore, createNode } from '../log/store.ts'
+import { createNode } from '../log/store.ts'
 import type { Identity } from '../log/store.ts'
 import type { Connection } from '../sqlite/connection.ts'
-import type { Stores } from './databases.ts'
-import { LocalDatabase } from './local.ts'
+import type { Stores, StoreHandles, StoresOf } from './databases.ts'
 import { DirectoryStorage, MemoryStorage, storeNames } from './storage.ts'
-import type { StorageBackend, StoreImages } from './storage.ts'
-import { ShopDatabase } from './shop.ts'
+import type { StoreName } from './storage.ts'
+import { connect, createStores } from './databases.ts'
+import type { Application } from '../application.ts'
+import type { Module } from '../module.ts'
 
 /** The databases of a restore in progress. */
-export type RestoringStores = Stores & {
-  /** Initializes the new cluster, with a log that starts after `index`. */
-  begin(clusterId: ClusterId, index: LogIndex): void
-  /** Serializes the databases, to start an in-memory node from them. */
-  images(): StoreImages
-  /** Closes the databases. A node can start in the directory only if `isDone` is true. */
-  close(isDone: boolean): void
-}
-
-/** Checks that the storage is empty and marks it as being restored, which blocks startup. */
-function beginRestore(directory: string | null): { place: StorageBackend; leave: (isDone: boolean) => void } {
-  if (directory === null)
-    return {
-      place: new MemoryStorage({ log: undefined, shop: undefined, local: undefined }),
-      leave: () => undefined,
-    }
-  const place = new DirectoryStorage(directory, 'restore')
-  if (storeNames.some((name) => place.has(name))) {
-    place.release()
-    throw new StorageError(directory, 'there is a node already; restore into an empty directory')
+export type RestoringStores = Stores &
+  Omit<StoreHandles, 'close'> & {
+    /** Initializes the new cluster, with a log that starts after `index`. */
+    begin(clusterId: ClusterId, index: LogIndex): void
+    /** Closes the databases. A node can start in the directory only if `isDone` is true. */
+    close(isDone: boolean): void
   }
-  place.beginRestore()
-  return {
-    place,
-    leave: (isDone) => {
-      if (isDone) place.endRestore()
-      place.release()
-    },
-  }
-}
 
 /**
  * Creates the databases for a restore, with `shopBytes` as `shop.db`. A null `directory` means memory.
- * @throws StoreFailure if the directory already holds a node.
+ * @throws StorageError if the directory already holds a node.
  */
-export function openForRestore(
+export function openForRestore<Modules extends readonly Module[]>(
+  application: Application<Modules>,
   directory: string | null,
   { memberId, privateKey }: Pick<Identity, 'memberId' | 'privateKey'>,
   shopBytes: Iterable<Uint8Array>,
-): RestoringStores {
-  const { place, leave } = beginRestore(directory)
-  const opened: Connection[] = []
-  const open = (connection: Connection): Connection => {
-    opened.push(connection)
-    return connection
+): RestoringStores & StoresOf<Modules> {
+  const files = directory === null ? null : new DirectoryStorage(application.layout, directory, 'restore')
+  if (files !== null && storeNames.some((name) => files.has(name))) {
+    files.release()
+    throw new StorageError(files.title, 'there is a node already; restore into an empty directory')
   }
-  const close = (isDone: boolean): void => {
-    for (const connection of opened) connection.close()
-    leave(isDone)
-  }
-  try {
-    const connections = {
-      shop: open(place.createFromBytes('shop', shopBytes)),
-      local: open(place.create('local')),
-      log: open(place.create('log')),
-    }
+  files?.beginRestore()
+  const storage = files ?? new MemoryStorage(application.layout)
+  const create = (name: StoreName): Connection =>
+    name === 'shop' ? storage.createFromBytes(name, shopBytes) : storage.create(name)
+  return connect(storage, create, (connections) => {
     createNode(connections.log, memberId, privateKey)
-    const stores = {
-      shop: new ShopDatabase(connections.shop, place.directory),
-      local: new LocalDatabase(connections.local),
-      log: new LogStore(connections.log, null),
-    }
+    const stores = createStores(application, storage, connections, null)
     return {
       ...stores,
       begin: (clusterId, index) => begin(stores, clusterId, index),
-      images: () => ({
-        log: connections.log.serialize(),
-        shop: connections.shop.serialize(),
-        local: connections.local.serialize(),
-      }),
-      close,
+      close: (isDone) => {
+        for (const name of storeNames) connections[name].close()
+        if (isDone) files?.endRestore()
+        files?.release()
+      },
     }
-  } catch (error) {
-    close(false)
-    throw error
-  }
+  })
 }
 
 /** Bootstraps a cluster on the restored rows. The node adds itself as a member at startup (`cluster.create`). */

@@ -1,12 +1,8 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ProductColumns } from '../../shop/catalog/search/columns.ts'
-import { ProductFacetCounts } from '../../shop/catalog/search/facets.ts'
-import { ProductLists } from '../../shop/catalog/search/lists.ts'
-import { ProductRanking } from '../../shop/catalog/search/ranking.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { RowRanges } from './scrubber/ranges.ts'
-import { ShopTables } from './shop-tables.ts'
+import { addRows, CoreRows } from './rows.ts'
 import { readShopState } from './snapshots/copy.ts'
 import type { CopyKind, ShopState, SnapshotKind } from './snapshots/copy.ts'
 import { FileSink, MemorySink } from './snapshots/sink.ts'
@@ -14,46 +10,58 @@ import type { SinkOptions, SnapshotSink } from './snapshots/sink.ts'
 import { fileSnapshot, memorySnapshot } from './snapshots/source.ts'
 import type { SnapshotSource } from './snapshots/source.ts'
 import { SnapshotThreads } from './snapshots/thread.ts'
+import type { Application } from '../application.ts'
+import type { LogIndex } from '../../util/ids.ts'
 
 /** Prefixes of temporary snapshot files next to `shop.db`. Leftovers are deleted at startup. */
 export const snapshotFilePrefix = 'shop.db.snapshot-'
 export const incomingFilePrefix = 'shop.db.incoming-'
 const setAsidePattern = /\.db\.(damaged-\d+|replaced-\d+|rescued-new)/
 
-/** `shop.db` with its in-memory catalog indexes, and the creation and installation of snapshots. */
-export class ShopDatabase extends ShopTables {
-  readonly lists: ProductLists
-  readonly facets: ProductFacetCounts
-  readonly ranking: ProductRanking
+/** `shop.db` with the tables of all modules, and the creation and installation of snapshots. */
+export class ShopDatabase extends CoreRows {
+  readonly application: Application
   readonly ranges: RowRanges
   readonly #directory: string | null
   readonly #threads = new SnapshotThreads()
   #temporaryFiles = 0
 
   /** `directory` contains `shop.db`, or is null for an in-memory database. */
-  constructor(connection: Connection, directory: string | null) {
-    super(connection)
+  constructor(application: Application, connection: Connection, directory: string | null) {
+    super(connection, application.layout)
+    this.application = application
     this.#directory = directory
-    this.ranges = new RowRanges(connection)
-    const columns = new ProductColumns(connection, this.products)
-    this.ranking = new ProductRanking(connection, columns)
-    this.lists = new ProductLists(columns, this.ranking)
-    this.facets = new ProductFacetCounts(columns, this.ranking)
+    this.ranges = new RowRanges(connection, this.layout)
+    const database = { connection, meta: this.meta }
+    for (const module of application.modules) addRows(this, module.rows?.(database, this))
+  }
+
+  /** Returns the log index of the latest erasure of personal data, or 0. */
+  erasedIndex(): LogIndex {
+    return Math.max(0, ...this.application.modules.map((module) => module.erasedIndex?.(this) ?? 0))
   }
 
   /**
    * Creates a consistent snapshot without blocking the node. `full` has everything, for voters and learners. `catalog` has
-   * only the public tables, never accounts or orders. `backup` omits the cluster-specific rows.
+   * only the rows with scope `every-node`. `backup` omits the cluster-specific rows.
    */
   async snapshot(kind: CopyKind): Promise<SnapshotSource> {
-    if (this.#directory === null) return memorySnapshot(this.connection, kind)
+    if (this.#directory === null) return memorySnapshot(this.connection, this.layout, kind)
     const path = this.#temporaryFile(snapshotFilePrefix)
-    return fileSnapshot(this.connection.file, kind, path, this.#threads)
+    return fileSnapshot(
+      { kind: 'make', snapshot: kind, shopFile: this.connection.file, path, layout: this.layout },
+      this.#threads,
+    )
   }
 
   /** Returns a sink that receives a snapshot and installs it in place of this database. */
   receive(kind: SnapshotKind): SnapshotSink {
-    const options: SinkOptions = { kind, connection: this.connection, own: () => this.#minimumState() }
+    const options: SinkOptions = {
+      kind,
+      connection: this.connection,
+      rows: this,
+      own: () => this.#minimumState(),
+    }
     return this.#directory === null
       ? new MemorySink(options)
       : new FileSink(options, this.#temporaryFile(incomingFilePrefix), this.#threads)

@@ -8,11 +8,11 @@ import type { MemberRecord } from '../cluster/member.ts'
 import type { Digest } from '../../util/ids.ts'
 import { succeeded, effect } from '../log/outcome.ts'
 import { stateDigestSchema } from './messages.ts'
-import type { ShopTables } from './shop-tables.ts'
 import type { StateDigest } from './messages.ts'
 import { legacyCurrency } from '../../util/currencies.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { command } from '../log/commands.ts'
+import type { ShopDatabase } from './shop.ts'
 
 /** Reports this voter's digest, if it differs from the one that a `state.check` claimed. */
 export const digestMismatch = effect<StateDigest>()
@@ -36,22 +36,19 @@ function currencyText(currency: Currency | null): string | null {
 }
 
 /** Computes a SHA-256 of the state that commands depend on. Cheap, because large tables keep running digests. */
-export function computeStateDigest(tables: ShopTables): Digest {
-  const { version, digest } = tables.versions.current()
-  const orders = tables.orders.state()
-  const state: unknown[] = [
-    currencyText(tables.members.currencyWithDigits()),
-    [version, digest],
-    [orders.count, orders.digest],
-    tables.accounts.digest(),
-    tables.logTimeMs(),
-    [tables.members.version(), tables.members.all().map(toMemberTuple), tables.members.removed()],
-  ]
-  // Omit empty settings, so that releases without them compute the same digest.
-  const settings = tables.settings.since(0, Number.MAX_SAFE_INTEGER)
-  if (settings.length > 0) state.push(settings)
-  if (tables.events.isStarted()) state.push(tables.events.newest())
-  return hash('sha256', JSON.stringify(state), 'hex') as Digest
+export function computeStateDigest(rows: ShopDatabase): Digest {
+  const { modules, digestPrefix } = rows.application
+  const { version, digest } = rows.versions.current()
+  const { members } = rows
+  const parts = new Map<string, unknown>([
+    ['currency', currencyText(members.currencyWithDigits())],
+    ['catalogVersion', [version, digest]],
+    ['clusterTime', rows.logTimeMs()],
+    ['members', [members.version(), members.all().map(toMemberTuple), members.removed()]],
+    ...modules.map((module) => [module.name, module.digest?.(rows)] as const),
+  ])
+  const state = [...new Set([...digestPrefix, ...parts.keys()])].map((name) => parts.get(name))
+  return hash('sha256', JSON.stringify(state.filter((part) => part !== undefined)), 'hex') as Digest
 }
 
 /** Records the state digest. The result is always null: results must be deterministic, so a mismatch is an effect. */
@@ -59,7 +56,7 @@ export const checkState = command('state.check', {
   level: 2,
   /** `claim` is the proposer's digest from an earlier check. */
   body: z.object({ claim: stateDigestSchema.nullable() }),
-  apply(tables: ShopTables, { claim }, { index }) {
+  apply(tables: ShopDatabase, { claim }, { index }) {
     const recent = tables.stateDigests()
     const own = recent.find((earlier) => earlier.index === claim?.index)
     tables.setStateDigests([...recent, { index, digest: computeStateDigest(tables) }].slice(-digestsRetained))

@@ -1,12 +1,9 @@
 import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
-import type { Connection } from '../sqlite/connection.ts'
 import { storeNames } from './storage.ts'
-import type { StorageBackend, StoreName } from './storage.ts'
+import type { StorageBackend, StoreName, Connections } from './storage.ts'
 
 /** Only `shop.db` is corrupt. It has been marked, and the next start rebuilds it. */
 export class DamagedShop extends CorruptDatabaseError {}
-
-type Connections = { readonly [N in StoreName]: Connection }
 
 /**
  * Watches a node's three databases. After the first failure all of them reject writes, and corruption is recorded on disk
@@ -27,7 +24,7 @@ export class StorageMonitor {
 
   /** Checks that all files are still in place. Call it periodically: otherwise only writes notice a loss. */
   verify(): void {
-    const [failure = this.#place.findLockLoss()] = this.#findFailures().values()
+    const [failure = this.#place.findLockLoss?.() ?? null] = this.#findFailures().values()
     if (failure !== null) this.fail(failure)
   }
 
@@ -52,7 +49,7 @@ export class StorageMonitor {
   async rescue(): Promise<StoreName[]> {
     const copied: StoreName[] = []
     for (const name of storeNames)
-      if (await this.#place.rescue(name, this.#connections[name])) copied.push(name)
+      if (await this.#place.rescue?.(name, this.#connections[name])) copied.push(name)
     return copied
   }
 
@@ -70,7 +67,7 @@ export class StorageMonitor {
   #mark(name: StoreName, failure: StorageError): StorageError {
     if (!(failure instanceof CorruptDatabaseError)) return failure
     try {
-      this.#place.markUnusable(name, failure)
+      this.#place.markUnusable?.(name, failure)
     } catch (error) {
       return new StorageError(failure.file, `${failure.reason}, and that can't be recorded`, error)
     }

@@ -15,29 +15,26 @@ import {
 import { basename, dirname, join } from 'node:path'
 import Database from 'better-sqlite3'
 import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../util/errors.ts'
-import type { ClusterId } from '../../util/ids.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
 import { logSchema } from '../log/store.ts'
-import { localSchema } from '../../shop/schema/local.ts'
 import { openFile, openMemory, syncDirectory } from '../sqlite/open.ts'
 import type { Schema } from '../sqlite/open.ts'
-import { shopSchema } from '../../shop/schema/shop.ts'
 import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
+import type { Layout } from './layout.ts'
 
 /** The name of one of a node's three databases. */
 export type StoreName = 'log' | 'shop' | 'local'
+/** All three database names. */
 export const storeNames: readonly StoreName[] = ['log', 'shop', 'local']
+/** The connections to all three databases. */
+export type Connections = { readonly [N in StoreName]: Connection }
 /** Serialized databases, for in-memory nodes. `undefined` stands for a missing file. */
-export type StoreImages = { readonly [N in StoreName]: Buffer | undefined }
+export type SerializedStores = { readonly [N in StoreName]: Buffer | undefined }
 
-const schemas: { readonly [N in StoreName]: Schema } = {
-  log: logSchema,
-  shop: shopSchema,
-  local: localSchema,
-}
+type Schemas = { readonly [N in StoreName]: Schema }
 
-/** Where a node's three databases are stored: a directory, or memory in tests. */
+/** Where a node's three databases are stored: a directory, or memory in tests. The optional methods concern files. */
 export interface StorageBackend {
   /** The name to use in error messages. */
   readonly title: string
@@ -49,19 +46,19 @@ export interface StorageBackend {
   open(name: StoreName): Connection
   create(name: StoreName): Connection
   /** Renames a corrupt database, so that an operator can still inspect it. */
-  setAside(name: StoreName): void
-  /** Makes `open` throw `DamagedDatabase`, even after a restart, until the database is set aside. */
-  markUnusable(name: StoreName, failure: StorageError): void
+  setAside?(name: StoreName): void
+  /** Makes `open` throw `CorruptDatabaseError`, even after a restart, until the database is set aside. */
+  markUnusable?(name: StoreName, failure: StorageError): void
   /** If an open database's files were lost, writes a rescue copy for the next start. Returns whether it wrote one. */
-  rescue(name: StoreName, connection: Connection): Promise<boolean>
+  rescue?(name: StoreName, connection: Connection): Promise<boolean>
   /** Returns an error if the directory's lock file was deleted or replaced, otherwise null. */
-  findLockLoss(): StorageError | null
+  findLockLoss?(): StorageError | null
   /** Creates a database from its serialized bytes. */
   createFromBytes(name: StoreName, bytes: Iterable<Uint8Array>): Connection
   /** Starts creating the three databases. After a crash before `endCreation`, they are all created again. */
-  beginCreation(): void
-  endCreation(): void
-  release(): void
+  beginCreation?(): void
+  endCreation?(): void
+  release?(): void
 }
 
 /** In-memory databases, for tests and the simulator. */
@@ -69,55 +66,32 @@ export class MemoryStorage implements StorageBackend {
   readonly title = 'memory'
   readonly directory = null
   readonly rescued = []
-  readonly #images: StoreImages
+  readonly #schemas: Schemas
+  readonly #files: Partial<SerializedStores>
 
-  constructor(images: StoreImages) {
-    this.#images = images
+  constructor({ schemas }: Layout, files: Partial<SerializedStores> = {}) {
+    this.#schemas = { ...schemas, log: logSchema }
+    this.#files = files
   }
 
   has(name: StoreName): boolean {
-    return this.#images[name] !== undefined
+    return this.#files[name] !== undefined
   }
 
   open(name: StoreName): Connection {
-    return new Connection(`${name}.db`, openMemory(`${name}.db`, schemas[name], this.#images[name]))
+    return this.#open(name, this.#files[name])
   }
 
   create(name: StoreName): Connection {
-    return new Connection(`${name}.db`, openMemory(`${name}.db`, schemas[name], undefined))
+    return this.#open(name, undefined)
   }
 
   createFromBytes(name: StoreName, bytes: Iterable<Uint8Array>): Connection {
-    const image = Buffer.concat([...bytes])
-    return new Connection(`${name}.db`, openMemory(`${name}.db`, schemas[name], image))
+    return this.#open(name, Buffer.concat([...bytes]))
   }
 
-  setAside(): void {
-    // No files to rename.
-  }
-
-  markUnusable(): void {
-    // No files to mark.
-  }
-
-  async rescue(): Promise<boolean> {
-    return false
-  }
-
-  findLockLoss(): null {
-    return null
-  }
-
-  beginCreation(): void {
-    // Creation in memory needs no crash recovery.
-  }
-
-  endCreation(): void {
-    // Creation in memory needs no crash recovery.
-  }
-
-  release(): void {
-    // No lock to release.
+  #open(name: StoreName, bytes: Buffer | undefined): Connection {
+    return new Connection(`${name}.db`, openMemory(`${name}.db`, this.#schemas[name], bytes))
   }
 }
 
@@ -128,16 +102,6 @@ const creationMarker = 'creating'
 const recoveryMarker = 'recovering'
 /** Marker file that exists while `souk restore` writes the databases. */
 const restoreMarker = 'restoring'
-/** The state needed to resume an interrupted recovery. */
-export type RecoveryMarker = {
-  readonly from: ClusterId
-  readonly to: ClusterId
-  /** Whether the survivor had the orders. `shop.db` no longer shows this once it belongs to the new cluster. */
-  readonly hasOrders: boolean
-  /** The addresses of the other members of `from`, which the recovery deletes from `shop.db`. */
-  readonly addresses: readonly string[]
-}
-
 /** Suffix of the marker file that records why a database must not be opened. */
 const unusableSuffix = '.unusable'
 /** Suffix of the rescue copy of a database whose files were lost while the node was running. */
@@ -190,13 +154,15 @@ export class DirectoryStorage implements StorageBackend {
   readonly title: string
   readonly directory: string
   readonly rescued: readonly StoreName[]
+  readonly #schemas: Schemas
   #lock: Lock
 
   /**
    * Creates the directory (except for `recover`), locks it, and cleans up after a crash.
-   * @throws StoreFailure if it is locked, or if a recovery or restore is unfinished and `purpose` is not to resume it.
+   * @throws StorageError if it is locked, or if a recovery or restore is unfinished and `purpose` is not to resume it.
    */
-  constructor(directory: string, purpose: 'run' | 'recover' | 'restore' = 'run') {
+  constructor({ schemas }: Layout, directory: string, purpose: 'run' | 'recover' | 'restore' = 'run') {
+    this.#schemas = { ...schemas, log: logSchema }
     this.title = directory
     this.directory = directory
     if (purpose === 'recover' && !existsSync(directory)) throw new StorageError(directory, 'there is no node')
@@ -242,11 +208,11 @@ export class DirectoryStorage implements StorageBackend {
     const path = this.#path(name)
     if (existsSync(path + unusableSuffix))
       throw new CorruptDatabaseError(path, `unusable (${readFileSync(path + unusableSuffix, 'utf8')})`)
-    return new Connection(path, openFile(path, schemas[name], false)).watchFiles()
+    return new Connection(path, openFile(path, this.#schemas[name], false)).watchFiles()
   }
 
   create(name: StoreName): Connection {
-    const connection = new Connection(this.#path(name), openFile(this.#path(name), schemas[name], true))
+    const connection = new Connection(this.#path(name), openFile(this.#path(name), this.#schemas[name], true))
     syncDirectory(this.directory)
     return connection.watchFiles()
   }
@@ -335,13 +301,14 @@ export class DirectoryStorage implements StorageBackend {
     syncDirectory(this.directory)
   }
 
-  recoveryMarker(): RecoveryMarker | null {
+  /** Returns the argument of an unfinished `beginRecovery`, or null. */
+  recoveryMarker(): unknown {
     const path = join(this.directory, recoveryMarker)
-    return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as RecoveryMarker) : null
+    return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : null
   }
 
   /** Writes the recovery marker atomically. */
-  beginRecovery(marker: RecoveryMarker): void {
+  beginRecovery(marker: object): void {
     const path = join(this.directory, recoveryMarker)
     try {
       const descriptor = openSync(`${path}-new`, 'w', 0o600)

@@ -13,7 +13,6 @@ export type AccountRows = CatalogRows & {
   readonly accounts: AccountTable
   readonly addresses: AddressTable
   readonly erasures: ErasureTable
-  readonly orders: { eraseContacts(user: UserId): void }
 }
 
 /** An account that was erased, or whose sessions were all revoked, at log index `index`. */

@@ -121,21 +121,6 @@ export const recordPasswordReset = command('account.password-forgotten', {
   },
 })
 
-/**
- * Applies log entries of release 0.5: erases the account and the contact data of all its orders, even open ones.
- */
-const legacyDeleteAccount = command('account.delete', {
-  level: 1,
-  body: z.object({ user: userIdSchema, previousHash: text().max(300) }),
-  apply(tables: AccountRows, change, { index }) {
-    const account = checkAccount(tables, change)
-    if ('result' in account) return account
-    deleteAccount(tables, account, index)
-    tables.orders.eraseContacts(account.id)
-    return succeeded({ user: account.id, sessionsSince: index })
-  },
-})
-
 function removeAddress(tables: AccountRows, user: UserId, address: SavedAddress): void {
   tables.addresses.deleteAddress(user, address.id)
   updateDigest(tables, [addressText(user, address)], [])
@@ -210,7 +195,6 @@ export const accountCommands = [
   setPassword,
   revokeSessions,
   recordPasswordReset,
-  legacyDeleteAccount,
   revokeTokens,
   saveAddress,
   deleteAddress,

@@ -1,6 +1,7 @@
 /** The inputs of the accounts digest. Voters of different releases compare it, so these formats must never change. */
 import type { UserId } from '../../util/ids.ts'
-import type { AccountRecord, SavedAddress } from './account.ts'
+import type { AccountRecord, SavedAddress, Address } from './account.ts'
+import type { RunningDigestSpec } from '../../core/state/layout.ts'
 
 /** Returns the digest input for a guest's link to an account. */
 export function guestLinkText(guest: UserId, account: UserId): string {
@@ -23,4 +24,17 @@ export function accountText(account: AccountRecord): string {
     account.createdAt,
     account.sessionsSince ?? null,
   ])
+}
+
+/** The union of the columns that the digest reads. */
+type Row = { json: string; id: string; account: UserId; guest: UserId }
+
+/** How the integrity check recomputes the accounts digest. */
+export const runningDigest: RunningDigestSpec = {
+  stored: "SELECT value ->> '$' FROM meta WHERE key = 'accounts_digest'",
+  tables: {
+    accounts: ({ json }: Row) => accountText(JSON.parse(json) as AccountRecord),
+    addresses: ({ account, id, json }: Row) => addressText(account, { ...(JSON.parse(json) as Address), id }),
+    adopted_guests: ({ guest, account }: Row) => guestLinkText(guest, account),
+  },
 }

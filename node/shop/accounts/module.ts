@@ -14,6 +14,22 @@ export const accountsModule = defineModule({
   name: 'accounts',
   needs: [cartsModule],
   fields: [accountsMemberList],
+  tables: {
+    accounts: 'voters',
+    addresses: 'voters',
+    adopted_guests: 'voters',
+    revoked_tokens: 'voters',
+    erased_accounts: 'voters',
+    erasures: 'voters',
+    erasure_jobs: 'voters',
+  },
+  meta: { accounts_digest: { scope: 'voters', scrub: false } },
+  local: {
+    tables: ['revoked_tokens', 'sessions_since'],
+    meta: ['accounts_watermark', 'erased_index', 'purged_index'],
+  },
+  runningDigest: new URL('./digest.ts', import.meta.url),
+  snapshotStats: { accounts: 'SELECT count(*) FROM accounts' },
   rows: ({ connection, meta }) => ({
     accounts: new AccountTable(connection, meta),
     addresses: new AddressTable(connection),
@@ -23,6 +39,9 @@ export const accountsModule = defineModule({
   changes: [revocationChanges],
   topics: [revocationsTopic],
   commands: accountCommands,
+  digest: ({ accounts }) => accounts.digest(),
+  erasedIndex: ({ accounts }) => accounts.erasedIndex(),
+  eraseUser: ({ revocations }, user) => revocations.erase(user),
   create: (core, { carts }) => ({
     users: new UserService(core, core.homes, carts),
     addresses: new AddressBook(core),

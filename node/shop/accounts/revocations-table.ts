@@ -7,7 +7,7 @@ import type { RevokedToken } from './account.ts'
 /** About one megabyte. */
 const cacheEntriesMax = 10_000
 
-/** This node's list of revoked sessions: tables `revoked_tokens`, `sessions_since` and `erased_users`. */
+/** This node's list of revoked sessions: tables `revoked_tokens` and `sessions_since`. */
 export class RevocationTable {
   readonly #connection: Connection
   readonly #meta: Meta
@@ -45,14 +45,9 @@ export class RevocationTable {
     this.#write(sql, user, index)
   }
 
-  isErased(user: UserId): boolean {
-    return this.#connection.one('SELECT 1 FROM erased_users WHERE user = ?', user) !== undefined
-  }
-
-  /** Stores a permanent tombstone for an erased user. */
+  /** Deletes the revocations of an erased user. The user's tombstone revokes all sessions from now on. */
   erase(user: UserId): void {
     this.#write('DELETE FROM sessions_since WHERE user = ?', user)
-    this.#write('INSERT OR IGNORE INTO erased_users (user) VALUES (?)', user)
   }
 
   /** Stores revoked tokens, keeping the later expiry of a duplicate. `isInLog` is false until they are committed. */
@@ -88,6 +83,15 @@ export class RevocationTable {
 
   setErasedIndex(index: LogIndex): void {
     this.#meta.set('erased_index', index)
+  }
+
+  /** Returns the log index through which erased data has been purged from all of this node's files. */
+  purgedIndex(): LogIndex {
+    return this.#meta.get('purged_index', 0)
+  }
+
+  setPurgedIndex(index: LogIndex): void {
+    this.#meta.set('purged_index', index)
   }
 
   /** Returns the log index through which this node has pulled revocations and erasures. */

@@ -18,6 +18,7 @@ import type { Part } from './file.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
 import { backupCartsRpc, backupOpenRpc } from './messages.ts'
 import { query } from '../../core/module.ts'
+import { formatOrderNumber } from '../orders/orders-table.ts'
 
 /** Copying a 20 GB database takes minutes. A voter that dies meanwhile is still detected at once. */
 const openTimeoutMs = 15 * 60_000
@@ -175,7 +176,13 @@ export class BackupService {
       throw noPrimary('this node is not a voter, or its state machine has halted')
     await log.reads.waitApplied(index, applyWaitMs)
     const { id, source } = await snapshots.snapshotStore.open('backup', from, index)
-    const { applied, catalog, contents, sizeBytes } = source
+    const { applied, catalog, stats, sizeBytes } = source
+    const { orders = 0, orderNumber = 0, accounts = 0 } = stats
+    const contents = {
+      orders,
+      newestOrder: orderNumber === 0 ? null : formatOrderNumber(orderNumber),
+      accounts,
+    }
     return { snapshot: id, sizeBytes, index: applied.index, catalogVersion: catalog.version, contents }
   }
 }

@@ -14,6 +14,9 @@ export const backupModule = defineModule({
   needs: [catalogModule, imagesModule, accountsModule],
   fields: [backupHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
+  tables: {},
+  meta: {},
+  digest: null,
   create: (core, services, { schedule = null }: { readonly schedule?: ScheduleSettings | null }) => {
     const backups = new BackupService({ ...core, ...services })
     return {

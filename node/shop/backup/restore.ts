@@ -7,13 +7,17 @@ import type { ClusterId, OrderId, UserId } from '../../util/ids.ts'
 import type { Identity } from '../../core/log/store.ts'
 import { computeImageName } from '../images/file.ts'
 import type { ImageName } from '../images/image.ts'
-import { forkCatalog, forkTimeline } from '../../core/state/fork.ts'
+import { forkTimeline } from './fork.ts'
 import { createChunkReader, decompressBlocks } from '../../core/state/snapshots/format.ts'
 import { openForRestore } from '../../core/state/restore.ts'
-import type { RestoringStores } from '../../core/state/restore.ts'
+import type { RestoringStores as CoreRestoringStores } from '../../core/state/restore.ts'
 import { decodeCartsPart } from './file.ts'
 import type { Backup, Summary } from './file.ts'
 import type { CartCopy } from './messages.ts'
+import { application } from '../modules.ts'
+import type { ShopStores } from '../modules.ts'
+
+type RestoringStores = CoreRestoringStores & ShopStores
 
 /** The dependencies and inputs of `restore`. */
 export type RestorePorts = {
@@ -30,10 +34,11 @@ export type RestorePorts = {
 /**
  * Creates the databases of a new cluster's first node from a backup. The caller closes them. A null `directory` means in
  * memory.
- * @throws StoreFailure, before writing anything, if the directory is not empty.
+ * @throws StorageError, before writing anything, if the directory is not empty.
  */
 export function restore(backup: Backup, directory: string | null, ports: RestorePorts): RestoringStores {
   const stores = openForRestore(
+    application,
     directory,
     ports.identity,
     decompressBlocks(createChunkReader(snapshotChunks(backup))),
@@ -109,7 +114,7 @@ function startNewTimeline(
     // Jump to the present: cluster time would need ten days to catch up on one day.
     tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
-    forkCatalog(tables, id)
+    tables.versions.skipTo(skipAhead('catalogVersion', tables.versions.current().version, id))
     eraseRestored(tables, { users, orders }, beginning)
   })
   local.transaction(() => {

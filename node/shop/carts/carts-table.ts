@@ -136,6 +136,11 @@ export class CartTable {
     this.#connection.run(sql, withLengthPrefix(edit), hash, isUnfinished ? 1 : 0, user)
   }
 
+  /** Forgets which members have which version of each cart. */
+  clearDelivered(): void {
+    this.#connection.run("UPDATE carts SET delivered = '{}'")
+  }
+
   setDelivered(user: UserId, delivered: CartHead['delivered']): void {
     this.#connection.run('UPDATE carts SET delivered = ? WHERE user = ?', JSON.stringify(delivered), user)
   }

@@ -221,7 +221,7 @@ export class GuestMerger {
       const account = cart?.document.forwardedTo ?? null
       this.#late.delete(guest)
       if (cart === null || account === null || !this.#homes.isResponsibleFor(guest)) continue
-      if (this.#context.stores.local.revocations.isErased(account)) continue
+      if (this.#context.stores.local.isErased(account)) continue
       const { hash } = cart
       const copy = cart.document.encode()
       if (!(await this.#attempt(() => this.#pushReplica(guest, account, copy)))) {

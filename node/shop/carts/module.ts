@@ -19,8 +19,14 @@ export const cartsModule = defineModule({
   name: 'carts',
   needs: [catalogModule],
   fields: [cartsHeartbeat],
+  tables: {},
+  meta: {},
+  local: { tables: ['carts'], meta: ['sold_watermark'] },
   localRows: ({ connection, meta }) => ({ carts: new CartTable(connection, meta) }),
   rpcs: [cartViewRpc, cartChangeRpc, cartUpdateRpc, cartPushRpc, cartPullRpc, cartSyncRpc, guestMergeRpc],
+  digest: null,
+  eraseUser: ({ carts }, user) => carts.delete(user),
+  forgetMembers: ({ carts }) => carts.clearDelivered(),
   create: (core) => {
     const carts = new CartService(core, core.homes)
     return { carts, cartSubscriptions: new CartSubscriptions(core, core.homes, carts) }

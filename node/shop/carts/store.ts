@@ -128,7 +128,7 @@ export class CartStore {
 
   /** @throws `unauthorized` if the user was erased */
   checkNotErased(user: UserId): void {
-    if (this.#context.stores.local.revocations.isErased(user))
+    if (this.#context.stores.local.isErased(user))
       throw new SoukError('unauthorized', 'this account no longer exists')
   }
 

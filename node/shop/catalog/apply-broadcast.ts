@@ -1,5 +1,5 @@
 import type { CatalogVersionRecord } from './product.ts'
-import type { CatalogState } from './versions-table.ts'
+import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import type { CatalogRows } from './rows.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import { canonicalProduct } from './canonical.ts'

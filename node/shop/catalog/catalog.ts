@@ -5,7 +5,12 @@ import type { ProductRanking } from './search/ranking.ts'
 import type { CatalogRows } from './rows.ts'
 import { synonyms } from './synonyms.ts'
 import type { SettingsService } from '../settings/settings.ts'
-import type { CatalogHistoryEntry, CatalogChangeResult, ProductChange } from './product.ts'
+import type {
+  CatalogHistoryEntry,
+  CatalogChangeResult,
+  ProductChange,
+  CatalogVersionRecord,
+} from './product.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import { z } from 'zod'
 import { catalogHistoryEntrySchema } from './product.ts'
@@ -143,7 +148,7 @@ export class CatalogService {
    * it, or is not retained on this node.
    */
   productAt(handle: Handle, version: number): string | null {
-    const record = this.#options.shop.versions.after(version - 1, 1)?.[0]
+    const record = this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1)?.[0]
     const product = record?.changes.find((change) => change.handle === handle)?.product ?? null
     return product === null ? null : JSON.stringify(product)
   }

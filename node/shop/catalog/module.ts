@@ -6,7 +6,6 @@ import { HistoryTable } from './history-table.ts'
 import { ImportFinder } from './import-finder.ts'
 import { ProductTable } from './products-table.ts'
 import { CatalogReplicator } from './replicator.ts'
-import { VersionTable } from './versions-table.ts'
 import {
   catalogDigestRpc,
   catalogPullRpc,
@@ -15,19 +14,38 @@ import {
   importPreviewedRpc,
 } from './messages.ts'
 import { changeCatalog } from './commands.ts'
+import { ProductColumns } from './search/columns.ts'
+import { ProductFacetCounts } from './search/facets.ts'
+import { ProductLists } from './search/lists.ts'
+import { ProductRanking } from './search/ranking.ts'
 
 /** Products and search. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
   name: 'catalog',
   needs: [settingsModule],
-  rows: ({ connection, meta }) => ({
-    products: new ProductTable(connection),
-    versions: new VersionTable(connection, meta),
-    history: new HistoryTable(connection),
-  }),
   rpcs: [catalogDigestRpc, catalogPullRpc, importJobsRpc, importPreviewedRpc],
   topics: [catalogTopic],
   commands: [changeCatalog],
+  tables: {
+    // `CatalogScrubber` checks the products against the catalog digest, which is also part of the state digest.
+    products: { scope: 'every-node', catalog: 'source', scrub: false },
+    variants: { scope: 'every-node', catalog: 'derived' },
+    product_search: { scope: 'every-node', catalog: 'derived' },
+    catalog_history: 'voters',
+  },
+  meta: {},
+  rows: ({ connection }) => {
+    const products = new ProductTable(connection)
+    const columns = new ProductColumns(connection, products)
+    const ranking = new ProductRanking(connection, columns)
+    const search = {
+      ranking,
+      lists: new ProductLists(columns, ranking),
+      facets: new ProductFacetCounts(columns, ranking),
+    }
+    return { products, history: new HistoryTable(connection), ...search }
+  },
+  digest: null,
   create: (core, { settings }) => {
     const catalogReplicator = new CatalogReplicator(core)
     const catalog = new CatalogService({

@@ -18,7 +18,7 @@ import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { GossipVerdict } from '../../core/network/messages.ts'
 import { catalogPullRpc, catalogTopic, versionsPerPullMax } from './messages.ts'
-import type { CatalogState } from './versions-table.ts'
+import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import { CatalogScrubber } from './scrubber.ts'
 import type { RaftDriver } from '../../core/log/driver.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
@@ -106,7 +106,7 @@ export class CatalogReplicator {
     })
     options.rpc.subscribe(catalogTopic, (record, from) => this.#onBroadcast(record, from))
     options.rpc.handle(catalogPullRpc, async (_from, { afterVersion, sizeBytesMax }) => {
-      const versions = options.shop.versions.after(afterVersion, sizeBytesMax)
+      const versions = options.shop.versions.after<CatalogVersionRecord>(afterVersion, sizeBytesMax)
       const page = (versions ?? []).slice(0, versionsPerPullMax)
       return { versions: page, ...this.#state, tooOld: versions === null }
     })

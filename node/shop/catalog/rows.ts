@@ -1,11 +1,9 @@
 import type { SettingRows } from '../settings/settings-table.ts'
 import type { HistoryTable } from './history-table.ts'
 import type { ProductTable } from './products-table.ts'
-import type { VersionTable } from './versions-table.ts'
 
 /** The `shop.db` tables available to the catalog and the modules that depend on it. */
 export type CatalogRows = SettingRows & {
   readonly products: ProductTable
-  readonly versions: VersionTable
   readonly history: HistoryTable
 }

@@ -7,9 +7,10 @@ import type { CatalogRows } from './rows.ts'
 import { RunningDigest, emptyDigest } from '../../util/digest.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
-import type { CatalogState } from './versions-table.ts'
+import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { catalogDigestRpc } from './messages.ts'
+import type { CatalogVersionRecord } from './product.ts'
 
 /** Delays the first scrub so that it does not compete with startup. */
 const firstDelayMs = 1_000
@@ -268,7 +269,7 @@ export class CatalogScrubber {
     if (version === own.version) return own.digest
     if (version > own.version) return null
     if (version === 0) return emptyDigest
-    const [record] = this.#options.shop.versions.after(version - 1, 1) ?? []
+    const [record] = this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1) ?? []
     return record?.version === version ? record.digest : null
   }
 }

@@ -107,3 +107,18 @@ export function eraseRestored(
   for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
   if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
 }
+
+/**
+ * Applies log entries of release 0.5: erases the account and the contact data of all its orders, even open ones.
+ */
+export const legacyDeleteAccount = command('account.delete', {
+  level: 1,
+  body: z.object({ user: userIdSchema, previousHash: text().max(300) }),
+  apply(tables: OrderRows, change, { index }) {
+    const account = checkAccount(tables, change)
+    if ('result' in account) return account
+    deleteAccount(tables, account, index)
+    tables.orders.eraseContacts(account.id)
+    return succeeded({ user: account.id, sessionsSince: index })
+  },
+})

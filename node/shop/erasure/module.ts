@@ -1,13 +1,17 @@
 import { defineModule } from '../../core/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { ErasureService } from './erasures.ts'
-import { eraseAccount, continueErasure, eraseOrders } from './commands.ts'
+import { eraseAccount, continueErasure, eraseOrders, legacyDeleteAccount } from './commands.ts'
 import { accountsModule } from '../accounts/module.ts'
+import { Purger } from './purger.ts'
 
 /** Erasure of personal data (GDPR, article 17). */
 export const erasureModule = defineModule({
   name: 'erasure',
   needs: [accountsModule, ordersModule],
-  commands: [eraseAccount, continueErasure, eraseOrders],
-  create: (core, { users }) => ({ erasures: new ErasureService(core, users) }),
+  commands: [eraseAccount, continueErasure, eraseOrders, legacyDeleteAccount],
+  tables: {},
+  meta: {},
+  digest: null,
+  create: (core, { users }) => ({ erasures: new ErasureService(core, users), purger: new Purger(core) }),
 })

@@ -8,7 +8,10 @@ import { startFeed } from './commands.ts'
 export const eventsModule = defineModule({
   name: 'events',
   needs: [ordersModule],
+  tables: { shop_events: 'voters' },
+  meta: { feed_begun: 'voters' },
   rows: ({ connection, meta }) => ({ events: new EventTable(connection, meta) }),
   commands: [startFeed],
+  digest: ({ events }) => (events.isStarted() ? events.newest() : undefined),
   create: (core) => ({ feed: new EventFeed(core) }),
 })

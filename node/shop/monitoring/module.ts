@@ -32,6 +32,9 @@ export const monitoringModule = defineModule({
   needs: [ordersModule],
   fields: [reportHeartbeat, statsHeartbeat],
   rpcs: [clusterEventsRpc],
+  tables: {},
+  meta: {},
+  digest: null,
   create: (core) => {
     provideSelfReport(core)
     const status = new StatusReporter(core)

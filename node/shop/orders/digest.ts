@@ -1,4 +1,5 @@
 import type { OrderRecord } from './order.ts'
+import type { RunningDigestSpec } from '../../core/state/layout.ts'
 
 /** Returns the digest input for an order. It omits contact and note, which can be erased. */
 export function orderText(order: OrderRecord): string {
@@ -14,4 +15,10 @@ export function orderText(order: OrderRecord): string {
     // Omitted when absent, so that the digest matches that of release 0.3, which has no payments.
     ...(order.payment === undefined ? [] : [order.payment]),
   ])
+}
+
+/** How the integrity check recomputes the orders digest. */
+export const runningDigest: RunningDigestSpec = {
+  stored: "SELECT value ->> 'digest' FROM meta WHERE key = 'orders_digest'",
+  tables: { orders: ({ json }: { json: string }) => orderText(JSON.parse(json) as OrderRecord) },
 }

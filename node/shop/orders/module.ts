@@ -1,5 +1,4 @@
 import { defineModule } from '../../core/module.ts'
-import { TimelineTable } from '../../core/cluster/timelines/timelines-table.ts'
 import { accountsModule } from '../accounts/module.ts'
 import { cartsModule } from '../carts/module.ts'
 import { OrderTable } from './orders-table.ts'
@@ -12,10 +11,19 @@ import { orderCommands } from './commands.ts'
 export const ordersModule = defineModule({
   name: 'orders',
   needs: [cartsModule, accountsModule],
-  rows: ({ connection, meta }) => ({ orders: new OrderTable(connection, meta, new TimelineTable(meta)) }),
+  tables: { orders: 'voters', order_contacts: 'voters', order_hours: 'voters', sold: 'voters' },
+  meta: { order_number: 'voters', orders_digest: { scope: 'voters', scrub: false } },
+  local: { tables: ['outbox'] },
+  runningDigest: new URL('./digest.ts', import.meta.url),
+  snapshotStats: {
+    orders: "SELECT value ->> 'count' FROM meta WHERE key = 'orders_digest'",
+    orderNumber: "SELECT value FROM meta WHERE key = 'order_number'",
+  },
+  rows: ({ connection, meta }, { timelines }) => ({ orders: new OrderTable(connection, meta, timelines) }),
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc],
   changes: [orderOutcomeChanges],
   commands: orderCommands,
+  digest: ({ orders }) => [orders.state().count, orders.state().digest],
   create: (core, { carts }) => ({ orders: new OrderService(core, carts, core.homes) }),
 })

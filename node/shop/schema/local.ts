@@ -1,12 +1,9 @@
 import { zeroFreePages } from '../../core/sqlite/free-pages.ts'
-import type { Schema } from '../../core/sqlite/open.ts'
+import type { Migration } from '../../core/sqlite/open.ts'
 
-/** The schema of `local.db`: carts, home assignments, the order outbox and revoked sessions. */
-export const localSchema: Schema = {
-  title: 'local.db',
-  applicationId: 0x536f756c, // "Soul"
-  migrations: [
-    `
+/** The released migrations of `local.db`. Never edit them: a module declares new ones in `migrations`. */
+export const localMigrations: readonly Migration[] = [
+  `
     CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
     CREATE TABLE carts (
       user TEXT PRIMARY KEY,
@@ -34,11 +31,11 @@ export const localSchema: Schema = {
     CREATE TABLE revoked_tokens (id TEXT PRIMARY KEY, expires_at_ms REAL NOT NULL) WITHOUT ROWID;
     CREATE INDEX revoked_tokens_by_expiry ON revoked_tokens (expires_at_ms);
     `,
-    `
+  `
     -- Ids alone: a copy of an erased account's cart that somebody still has must not come back.
     CREATE TABLE erased_users (user TEXT PRIMARY KEY) WITHOUT ROWID;
     `,
-    `
+  `
     -- How many carts there are, and sessions with each home. Every question who should be somebody's home asks for it,
     -- and counting 100,000 rows takes SQLite some 10 ms. Triggers keep it exact whatever a transaction does.
     CREATE TABLE counts (name TEXT PRIMARY KEY, count INTEGER NOT NULL) WITHOUT ROWID;
@@ -62,16 +59,16 @@ export const localSchema: Schema = {
     END;
     DROP INDEX sessions_by_home;
     `,
-    `
+  `
     -- The account's sessions that began before this log index are over. One row for each account that ended them.
     CREATE TABLE sessions_since (user TEXT PRIMARY KEY, "index" INTEGER NOT NULL) WITHOUT ROWID;
     `,
-    `
+  `
     -- Those that were logged off here are told to the log, which brings them to every node.
     ALTER TABLE revoked_tokens ADD COLUMN is_in_log INTEGER NOT NULL DEFAULT 1;
     CREATE INDEX revoked_tokens_to_tell ON revoked_tokens (id) WHERE is_in_log = 0;
     `,
-    `
+  `
     -- A change of a cart is added to its edits, so it does not write the whole document. The small columns come first,
     -- because SQLite reads a row from its beginning.
     ALTER TABLE carts RENAME TO earlier_carts;
@@ -96,6 +93,5 @@ export const localSchema: Schema = {
     ALTER TABLE sessions DROP COLUMN previous_members;
     DELETE FROM meta WHERE key = 'placements';
     `,
-    zeroFreePages,
-  ],
-}
+  zeroFreePages,
+]

@@ -1,16 +1,13 @@
 import { zeroFreePages } from '../../core/sqlite/free-pages.ts'
-import type { Schema } from '../../core/sqlite/open.ts'
+import type { Migration } from '../../core/sqlite/open.ts'
 
 /** Retained events: one month at 60,000 a day, about 80 bytes each. */
 const eventsMax = 2_000_000
 const logTimeSql = `(SELECT CAST(ifnull(max(value), 0) AS INTEGER) FROM meta WHERE key = 'log_time_ms')`
 
-/** The schema of `shop.db`, the state machine's rows. Orders' personal data is confined to `order_contacts` for erasure. */
-export const shopSchema: Schema = {
-  title: 'shop.db',
-  applicationId: 0x536f7570, // "Soup"
-  migrations: [
-    `
+/** The released migrations of `shop.db`. Never edit them: a module declares new ones in `migrations`. */
+export const shopMigrations: readonly Migration[] = [
+  `
     CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
 
     CREATE TABLE products (
@@ -107,39 +104,39 @@ export const shopSchema: Schema = {
     CREATE TABLE members (id TEXT PRIMARY KEY, joined_index INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
     CREATE TABLE removed_members (id TEXT PRIMARY KEY, position INTEGER NOT NULL) WITHOUT ROWID;
     `,
-    `
+  `
     -- Ids alone, which are random: so that every node lets go of what it holds of an erased account, however late it hears.
     CREATE TABLE erased_accounts (user TEXT PRIMARY KEY, erased_index INTEGER NOT NULL) WITHOUT ROWID;
     CREATE INDEX erased_accounts_by_index ON erased_accounts (erased_index);
     `,
-    `
+  `
     -- For the searches of administrators. The texts are in the order itself, so nothing has to be written twice.
     CREATE INDEX orders_by_number ON orders (json_extract(json, '$.number'));
     CREATE INDEX orders_by_created ON orders (json_extract(json, '$.createdAt'), id);
     `,
-    `
+  `
     -- The history of product changes. Only voters have it: the log carries it, and the broadcast carries only products.
     CREATE TABLE catalog_history (id INTEGER PRIMARY KEY, handle TEXT NOT NULL, json TEXT NOT NULL);
     CREATE INDEX catalog_history_by_handle ON catalog_history (handle, id);
     `,
-    `
+  `
     -- Accounts whose sessions were ended, for every node that checks sessions. Others are not in it.
     CREATE INDEX accounts_by_sessions ON accounts (json_extract(json, '$.sessionsSince'))
       WHERE json_extract(json, '$.sessionsSince') IS NOT NULL;
     `,
-    `
+  `
     -- Sessions that were logged off one by one, up to a hundred in one entry of the log, until the last of them would have ended.
     CREATE TABLE revoked_tokens ("index" INTEGER PRIMARY KEY, ends_at_ms REAL NOT NULL, tokens TEXT NOT NULL);
     CREATE INDEX revoked_tokens_by_end ON revoked_tokens (ends_at_ms);
     `,
-    `
+  `
     -- Results that clients may ask for again for a day, by their keys. Those in command_results are smaller from now on.
     DELETE FROM command_results;
     CREATE TABLE day_results (
       number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, log_time_ms INTEGER NOT NULL, json TEXT NOT NULL
     );
     `,
-    `
+  `
     -- Lists, searches and facets are answered from memory. Each product wrote some twenty rows of indexes for them.
     DROP TABLE product_tags;
     DROP TABLE facet_counts;
@@ -159,7 +156,7 @@ export const shopSchema: Schema = {
     CREATE INDEX products_by_id
       ON products (id, status, category, vendor, price, created_version, title_key, handle, tags);
     `,
-    `
+  `
     -- Orders are in the order of the log, so that new ones fill the last page. Contacts and sold entries name them by their place.
     CREATE TABLE placed_orders (
       decided_index INTEGER PRIMARY KEY,
@@ -189,14 +186,14 @@ export const shopSchema: Schema = {
     CREATE INDEX orders_by_number ON orders (json_extract(json, '$.number'));
     CREATE INDEX orders_by_created ON orders (json_extract(json, '$.createdAt'), id);
     `,
-    {
-      additive: `
+  {
+    additive: `
     -- The merchant's shop-wide settings. A revision is the log index of the change.
     CREATE TABLE preferences (name TEXT PRIMARY KEY, revision INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
     `,
-    },
-    {
-      additive: `
+  },
+  {
+    additive: `
       CREATE TABLE addresses (
         number INTEGER PRIMARY KEY, account TEXT NOT NULL, id TEXT NOT NULL, json TEXT NOT NULL, UNIQUE (account, id)
       );
@@ -204,10 +201,10 @@ export const shopSchema: Schema = {
       CREATE TABLE adopted_guests (guest TEXT PRIMARY KEY, account TEXT NOT NULL) WITHOUT ROWID;
       CREATE INDEX adopted_guests_by_account ON adopted_guests (account);
       `,
-    },
-    {
-      // Triggers keep the counts correct even while an older release writes the orders.
-      additive: `
+  },
+  {
+    // Triggers keep the counts correct even while an older release writes the orders.
+    additive: `
       ALTER TABLE order_contacts ADD COLUMN shipment TEXT;
       CREATE TABLE order_hours (
         hour TEXT PRIMARY KEY, placed INTEGER NOT NULL, refused INTEGER NOT NULL, total INTEGER NOT NULL
@@ -230,10 +227,10 @@ export const shopSchema: Schema = {
           WHERE hour = substr(json_extract(new.json, '$.createdAt'), 1, 13);
       END;
       `,
-    },
-    {
-      // The event feed for integrations. Triggers also capture the writes of an older release.
-      additive: `
+  },
+  {
+    // The event feed for integrations. Triggers also capture the writes of an older release.
+    additive: `
       CREATE TABLE shop_events (
         number INTEGER PRIMARY KEY,
         at_ms INTEGER NOT NULL,
@@ -272,9 +269,9 @@ export const shopSchema: Schema = {
           VALUES (${logTimeSql}, 'product.' || json_extract(new.json, '$.change'), new.handle);
       END;
       `,
-    },
-    {
-      additive: `
+  },
+  {
+    additive: `
       -- Only orders with payments are in it.
       CREATE INDEX orders_by_payment ON orders (json_extract(json, '$.payment'))
         WHERE json_extract(json, '$.payment') IS NOT NULL;
@@ -285,28 +282,28 @@ export const shopSchema: Schema = {
           WHERE hour = substr(json_extract(new.json, '$.createdAt'), 1, 13);
       END;
       `,
-    },
-    {
-      // `forgotten` holds the cluster times of the last hour's password reset requests. The event's `statuses` column holds
-      // the account's `sessionsSince`.
-      additive: `
+  },
+  {
+    // `forgotten` holds the cluster times of the last hour's password reset requests. The event's `statuses` column holds
+    // the account's `sessionsSince`.
+    additive: `
       ALTER TABLE accounts ADD COLUMN forgotten TEXT;
       CREATE TRIGGER forgotten_passwords_told AFTER UPDATE OF forgotten ON accounts BEGIN
         INSERT INTO shop_events (at_ms, type, subject, statuses)
           VALUES (${logTimeSql}, 'account.password-forgotten', new.id, ifnull(json_extract(new.json, '$.sessionsSince'), 0));
       END;
       `,
-    },
-    {
-      // Indexes the orders that need action, by whether they await payment.
-      additive: `
+  },
+  {
+    // Indexes the orders that need action, by whether they await payment.
+    additive: `
       CREATE INDEX open_orders ON orders ((status = 'placed' AND json_extract(json, '$.total') > 0))
         WHERE status IN ('placed', 'paid');
       `,
-    },
-    {
-      // Event numbers skipped by a timeline fork do not count toward the retention limit.
-      additive: `
+  },
+  {
+    // Event numbers skipped by a timeline fork do not count toward the retention limit.
+    additive: `
       DROP TRIGGER events_bounded;
       CREATE TRIGGER events_bounded AFTER INSERT ON shop_events BEGIN
         DELETE FROM shop_events WHERE number = (SELECT min(number) FROM shop_events) AND new.number - number >= ${eventsMax} + (
@@ -315,51 +312,15 @@ export const shopSchema: Schema = {
         );
       END;
       `,
-    },
-    {
-      additive: `
+  },
+  {
+    additive: `
       ALTER TABLE order_contacts ADD COLUMN is_erasure_pending INTEGER;
       -- Ids alone: the guests and orders that a log entry erased.
       CREATE TABLE erasures ("index" INTEGER PRIMARY KEY, guests TEXT NOT NULL, orders TEXT NOT NULL);
       -- Erased accounts with more orders than one entry erases.
       CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL, after_index INTEGER NOT NULL) WITHOUT ROWID;
       `,
-    },
-    zeroFreePages,
-  ],
-}
-
-/** Cluster-specific tables. Backups omit them, because a restore starts a new cluster. */
-export const clusterTables = ['members', 'removed_members', 'catalog_versions', 'command_results'] as const
-/** Cluster-specific keys of `meta`, which backups omit. */
-export const clusterMeta = [
-  'cluster_id',
-  'applied',
-  'feed',
-  'members_version',
-  'placements',
-  'state_marks',
-] as const
-
-/** The tables whose rows non-voters get in a catalog snapshot. Every other table arrives empty. */
-export const publicTables = [
-  'products',
-  'variants',
-  'product_search',
-  'catalog_versions',
-  'members',
-  'removed_members',
-  'preferences',
-] as const
-/** The keys of `meta` that non-voters get in a catalog snapshot. */
-export const publicMeta = [
-  'catalog',
-  'cluster_id',
-  'currency',
-  'currency_digits',
-  'former_members',
-  'log_time_ms',
-  'members_version',
-  'placements',
-  'timelines',
-] as const
+  },
+  zeroFreePages,
+]

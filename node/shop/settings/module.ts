@@ -7,8 +7,14 @@ import { setSetting } from './commands.ts'
 /** The merchant's settings, replicated to every node. */
 export const settingsModule = defineModule({
   name: 'settings',
+  tables: { preferences: 'every-node' },
+  meta: {},
   rows: ({ connection }) => ({ settings: new SettingsTable(connection) }),
   changes: [settingChanges],
   commands: [setSetting],
+  digest: ({ settings }) => {
+    const all = settings.since(0, Number.MAX_SAFE_INTEGER)
+    return all.length === 0 ? undefined : all
+  },
   create: (core) => ({ settings: new SettingsService(core) }),
 })

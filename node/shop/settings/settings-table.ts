@@ -34,8 +34,4 @@ export class SettingsTable {
     const sql = 'SELECT * FROM preferences WHERE revision > ? ORDER BY revision LIMIT ?'
     return this.#connection.all<SettingRow>(sql, afterIndex, limit)
   }
-
-  clear(): void {
-    this.#connection.run('DELETE FROM preferences')
-  }
 }

@@ -18,9 +18,12 @@ type WebhookPorts = {
 export const webhooksModule = defineModule({
   name: 'webhooks',
   needs: [settingsModule, eventsModule],
+  tables: {},
+  meta: { webhooks: 'voters' },
   rows: ({ meta }) => ({ webhooks: new ProgressTable(meta) }),
   rpcs: [webhookReportRpc],
   commands: [saveProgress],
+  digest: null,
   create: (core, { settings, feed }, { post, checkUrl, eventDocument }: WebhookPorts) => ({
     webhooks: new WebhookService({ ...core, settings, feed, post, checkUrl, eventDocument }),
   }),

@@ -10,9 +10,7 @@ import { Applier } from '../../../node/core/state/applier.ts'
 import { Counters } from '../../../node/util/counters.ts'
 import { prepareStores } from '../../../node/core/cluster/joining/crash-recovery.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
-import type { OpenedStores } from '../../../node/core/state/databases.ts'
 import { openForRecovery } from '../../../node/core/state/recovery.ts'
-import type { RecoveryStores } from '../../../node/core/state/recovery.ts'
 import {
   clusterId,
   intent,
@@ -31,6 +29,8 @@ import { skipAhead } from '../../../node/core/cluster/timelines/timeline-rules.t
 import type { Logger, Random } from '../../../node/util/clock.ts'
 import type { CommandBody } from '../../fixtures/stores.ts'
 import { application } from '../../../node/shop/modules.ts'
+import type { RecoveryStores } from '../../../node/process/recover.ts'
+import type { OpenedStores } from '../../fixtures/stores.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random
@@ -110,7 +110,7 @@ function attempt(
   confirm: string | null,
   wrap = (stores: RecoveryStores) => stores,
 ): string {
-  const stores = openForRecovery(directory)
+  const stores = openForRecovery(application, directory)
   try {
     return runRecovery(wrap(stores), confirm, ports)
   } catch (error) {
@@ -268,7 +268,7 @@ describe('an interrupted recovery', () => {
     expect(refusal).toContain('a recovery was begun here and not finished')
     // The resumed recovery must keep the cluster id of the first attempt.
     const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
-    const stores = openForRecovery(directory)
+    const stores = openForRecovery(application, directory)
     const said = runRecovery(stores, confirmation, { ...ports, random: { bytes } as unknown as Random })
     stores.close()
     expect(said).toContain(recovered)
@@ -307,14 +307,14 @@ describe('a non-voter that survived', () => {
 describe('recovery is rejected for', () => {
   test('a missing directory, which is not created', () => {
     const directory = join(temporaryDirectory(), 'nothing')
-    expect(catchMessage(() => openForRecovery(directory))).toContain('there is no node')
+    expect(catchMessage(() => openForRecovery(application, directory))).toContain('there is no node')
     expect(existsSync(directory)).toBe(false)
   })
 
   test('a directory in which a node is running', () => {
     const directory = survivorDirectory()
     const stores = openStores(directory, options())
-    expect(catchMessage(() => openForRecovery(directory))).toContain('another node is running')
+    expect(catchMessage(() => openForRecovery(application, directory))).toContain('another node is running')
     stores.close()
   })
 

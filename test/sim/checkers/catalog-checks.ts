@@ -5,6 +5,7 @@ import type { SimIncarnation } from '../machines/host.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import { allOrders, voters } from './convergence.ts'
 import { computeCatalogDigest } from '../../../node/shop/catalog/canonical.ts'
+import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
 
 /** Larger than the whole version history of any simulated catalog. */
 const historySizeBytesMax = 64 * 1024 * 1024
@@ -24,7 +25,7 @@ class PriceHistory {
 
   constructor(life: SimIncarnation) {
     const owned = new Map<string, Sku[]>()
-    const versions = life.stores.shop.versions.after(0, historySizeBytesMax)
+    const versions = life.stores.shop.versions.after<CatalogVersionRecord>(0, historySizeBytesMax)
     if (versions === null) throw new Error('the run has more catalog versions than a store retains')
     for (const { version, changes } of versions) {
       for (const { handle, product } of changes) {

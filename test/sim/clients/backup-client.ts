@@ -3,7 +3,6 @@ import { restore } from '../../../node/shop/backup/restore.ts'
 import { CartDocument } from '../../../crdt/cart.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { createChunkReader } from '../../../node/core/state/snapshots/format.ts'
-import type { RestoringStores } from '../../../node/core/state/restore.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SimIncarnation } from '../machines/host.ts'
@@ -12,6 +11,7 @@ import { wallStartMs } from '../machines/scheduler.ts'
 import type { PlacedOrder } from './order-book.ts'
 import { wasPlaced } from './order-book.ts'
 import type { SimShopper } from './shopper.ts'
+import type { ShopStores } from '../../../node/shop/modules.ts'
 
 /** The pause between backups. A restore costs as much real time as one or two virtual seconds. */
 const [pauseMinMs, pauseMaxMs] = [8_000, 20_000]
@@ -80,7 +80,7 @@ export class BackupClient {
   }
 
   /** Checks that no cart is newer than the orders. Otherwise a sold cart entry would be in neither. */
-  #checkCarts({ local, shop }: RestoringStores): void {
+  #checkCarts({ local, shop }: ShopStores): void {
     for (const user of local.carts.users(null, 1_000)) {
       const content = local.carts.content(user)
       if (content === null) continue

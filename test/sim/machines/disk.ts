@@ -5,7 +5,7 @@
 import type { LogEntry, HardState } from '../../../node/core/raft/types.ts'
 import { SoukError, UnlinkedFileError, StorageError } from '../../../node/util/errors.ts'
 import type { CatalogVersion, LogIndex } from '../../../node/util/ids.ts'
-import { VersionTable } from '../../../node/shop/catalog/versions-table.ts'
+import { VersionTable } from '../../../node/core/log/catalog-versions.ts'
 import { AssignmentTable } from '../../../node/core/homes/assignments-table.ts'
 import type { AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
 import type { SnapshotSink } from '../../../node/core/state/snapshots/sink.ts'
@@ -16,11 +16,12 @@ import { Connection } from '../../../node/core/sqlite/connection.ts'
 import type { Durability } from '../../../node/core/sqlite/connection.ts'
 import { Meta } from '../../../node/core/sqlite/meta.ts'
 import { openMemory } from '../../../node/core/sqlite/open.ts'
-import type { OpenedStores, Stores } from '../../../node/core/state/databases.ts'
+import type { Stores } from '../../../node/core/state/databases.ts'
 import { LogStore, logSchema } from '../../../node/core/log/store.ts'
-import { localSchema } from '../../../node/shop/schema/local.ts'
-import { shopSchema } from '../../../node/shop/schema/shop.ts'
 import type { FlushTimes } from './flush-times.ts'
+import { application } from '../../../node/shop/modules.ts'
+import type { OpenedStores } from '../../fixtures/stores.ts'
+import type { ShopStores } from '../../../node/shop/modules.ts'
 
 /** Thrown to unwind the code of a killed process. */
 export class Killed extends Error {
@@ -73,7 +74,11 @@ type DurableImage = { readonly image: Buffer; readonly appliedIndex: LogIndex }
 /** The durable state of each store that has unsynced writes. */
 export type FlushedStores = ReadonlyMap<StoreName, DurableImage>
 
-const schemas = { log: logSchema, shop: shopSchema, local: localSchema }
+const schemas = {
+  log: logSchema,
+  shop: application.layout.schemas.shop,
+  local: application.layout.schemas.local,
+}
 
 type Method = (...values: unknown[]) => unknown
 type Statement = (sql: string, ...values: unknown[]) => never
@@ -82,7 +87,7 @@ const reads = /^\s*(SELECT|PRAGMA)\b/i
 
 /** The stores of one process, with fault injection on every write. */
 export class FaultyDisk {
-  readonly stores: Stores
+  readonly stores: ShopStores
   readonly #hooks: DiskHooks
   #frozen = false
   /** The nesting depth of writes. Only the outermost one commits. */
@@ -351,7 +356,7 @@ export class FaultyDisk {
 /** Distinguishes a store's tables from its other fields. */
 function isTable(value: unknown): value is object {
   const isOther = value instanceof Connection || value instanceof Meta || value instanceof Emitter
-  return typeof value === 'object' && value !== null && !isOther
+  return typeof value === 'object' && value !== null && value.constructor !== Object && !isOther
 }
 
 /** Yields the methods and accessors of an object's class and its superclasses. */

@@ -8,7 +8,6 @@ import type { IncarnationId, MemberId, NodeName } from '../../../node/util/ids.t
 import { SoukNode } from '../../../node/node.ts'
 import type { NodeConfig } from '../../../node/util/node-config.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
-import type { OpenedStores, StoreImages } from '../../../node/core/state/databases.ts'
 import { FaultyDisk } from './disk.ts'
 import type { DiskHooks, FlushedStores } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
@@ -20,6 +19,9 @@ import { SimClock } from './scheduler.ts'
 import type { SimClockOptions } from './scheduler.ts'
 import type { Logger, PasswordHasher } from '../../../node/util/clock.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
+import type { SerializedStores } from '../../../node/core/state/storage.ts'
+import type { OpenedStores } from '../../fixtures/stores.ts'
+import { application } from '../../../node/shop/modules.ts'
 
 /** The events that a host reports to its cluster. */
 export type HostEvents = Omit<DiskHooks, 'killed' | 'failed'> & {
@@ -124,7 +126,7 @@ export class Host {
   readonly name: NodeName
   nodeConfig: NodeConfig
   readonly #options: HostOptions
-  #images: Partial<StoreImages> = {}
+  #images: Partial<SerializedStores> = {}
   /** The stores of the last process, which hold the disk's contents while the host is down. */
   #lastStores: OpenedStores | null = null
   #flushed: FlushedStores = new Map()
@@ -299,12 +301,12 @@ export class Host {
   }
 
   /** Returns a copy of the disk, whether or not the process is running. */
-  image(): StoreImages {
-    return this.stores.image()
+  image(): SerializedStores {
+    return this.stores.serialize()
   }
 
   /** Rolls the disk back to an earlier copy, an operator error that nodes must detect. */
-  restore(images: StoreImages): void {
+  restore(images: SerializedStores): void {
     this.#lastStores?.close()
     this.#lastStores = null
     this.#images = images
@@ -365,13 +367,14 @@ export class Host {
 
   #open(life: IncarnationId): OpenedStores {
     if (this.#lastStores !== null) {
-      this.#images = this.#lastStores.image()
+      this.#images = this.#lastStores.serialize()
       this.#lastStores.close()
       this.#lastStores = null
     }
     return openStores(
       { memory: this.#images },
       {
+        application,
         createIdentity: () => ({ memberId: this.id, privateKey: new Uint8Array([1]) }),
         createIncarnationId: () => life,
       },

@@ -56,7 +56,7 @@ const forgedBroadcast: Scenario = {
     const { cluster, primary } = simulation
     const nonVoter = await missVersion(simulation)
     const { version } = nonVoter.stores.shop.versions.current()
-    const [missed] = primary.stores.shop.versions.after(version, Infinity) ?? []
+    const [missed] = primary.stores.shop.versions.after<CatalogVersionRecord>(version, Infinity) ?? []
     assert(missed !== undefined, 'the non-voter missed no version')
     cluster.expectedError = /^the catalog digest does not agree/
     cluster.network.node(primary.id)?.publish('catalog', forge(missed))

@@ -1,9 +1,10 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { CorruptDatabaseError } from '../../../util/errors.ts'
+import type { Layout } from '../layout.ts'
 
-/** A database file to check. `checksDigests` (`shop.db` only) also verifies orders and accounts against their digests. */
-export type IntegrityJob = { readonly file: string; readonly checksDigests?: boolean }
+/** A database file to check. The `runningDigests` of the layout, if given, are recomputed from its rows. */
+export type IntegrityJob = { readonly file: string; readonly runningDigests?: Layout['runningDigests'] }
 /** The worker thread's result: one entry per corrupt file. */
 export type IntegrityReport = readonly { readonly file: string; readonly reason: string }[]
 

@@ -7,6 +7,8 @@ import { SoukError } from '../../../util/errors.ts'
 import type { Digest } from '../../../util/ids.ts'
 import type { Connection } from '../../sqlite/connection.ts'
 import { readFormat } from '../../sqlite/open.ts'
+import { select } from '../layout.ts'
+import type { Declaration, Layout } from '../layout.ts'
 
 /** The values of a primary key. */
 export type RowKey = (string | number)[]
@@ -17,30 +19,20 @@ export type RowRange = { readonly digest: Digest; readonly next: RowKey | null }
 const rowsMax = 256
 const sizeBytesMax = 256 * 1024
 
-const skippedTables = [
-  // Retention differs between nodes.
-  'catalog_versions',
-  // Different releases may word the same result differently.
-  'command_results',
-  'day_results',
-  // Covered by the consistency check and the catalog scrubber.
-  'members',
-  'products',
-]
-/** Excludes keys that are node-local, change with every log entry, or are covered by the consistency check. */
-const rowFilters: { readonly [table: string]: string } = {
-  meta: `key NOT IN ('feed', 'diverged', 'applied', 'log_time_ms', 'state_marks', 'orders_digest', 'accounts_digest')`,
-}
-
 type Column = { name: string; pk: number }
 type Table = { readonly columns: readonly string[]; readonly keys: readonly string[] }
 
 /** Computes digests of ranges of rows, which are equal at all nodes that have applied the same log entries. */
 export class RowRanges {
   readonly #connection: Connection
+  readonly #skippedTables: readonly string[]
+  readonly #metaFilter: string
   #tables: ReadonlyMap<string, Table> | null = null
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, { tables, meta }: Layout) {
+    const isSkipped = ({ scrub }: Declaration): boolean => scrub === false
+    this.#skippedTables = select(tables, isSkipped)
+    this.#metaFilter = `key NOT IN ('${select(meta, isSkipped).join("', '")}')`
     this.#connection = connection
     connection.onReset(() => (this.#tables = null))
   }
@@ -63,7 +55,7 @@ export class RowRanges {
   /**
    * Reads the range that begins after the key `after`, or at the first row if that is null.
    *
-   * @throws Fault `invalid-request` for an unknown table, or a key of another length.
+   * @throws `invalid-request` for an unknown table, or a key of another length.
    */
   read(name: string, after: RowKey | null): RowRange {
     const table = this.#readSchema().get(name)
@@ -71,7 +63,7 @@ export class RowRanges {
       throw new SoukError('invalid-request', 'there is no such range of rows')
     const keys = table.keys.map(quote).join(', ')
     const start = after === null ? 'true' : `(${keys}) > (${after.map(() => '?').join(', ')})`
-    const from = `FROM ${quote(name)} WHERE ${start} AND ${rowFilters[name] ?? 'true'} ORDER BY ${keys} LIMIT ?`
+    const from = `FROM ${quote(name)} WHERE ${start} AND ${name === 'meta' ? this.#metaFilter : 'true'} ORDER BY ${keys} LIMIT ?`
     // octet_length does not load the value.
     const size = table.columns.map((column) => `ifnull(octet_length(${quote(column)}), 0)`).join(' + ')
     const sizes = this.#connection.numbers(`SELECT ${size} ${from}`, ...(after ?? []), rowsMax)
@@ -96,7 +88,7 @@ export class RowRanges {
         .all<{ name: string; type: string }>('PRAGMA main.table_list')
         .filter(
           ({ name, type }) =>
-            type === 'table' && !name.startsWith('sqlite_') && !skippedTables.includes(name),
+            type === 'table' && !name.startsWith('sqlite_') && !this.#skippedTables.includes(name),
         )
         .map(({ name }) => name)
         .sort()

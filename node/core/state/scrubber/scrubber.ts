@@ -33,8 +33,6 @@ const rangeDelayMs = 50
 const roundsMax = 10
 const roundDelayMs = 100
 const requestTimeoutMs = 2_000
-/** Non-voters replicate only the catalog. Carts take their prices from this table. */
-const nonVoterTables = ['variants']
 
 type RangeRequest = RequestOf<typeof scrubRangeRpc>
 
@@ -121,7 +119,7 @@ export class Scrubber {
 
   /**
    * Transfers the primary role if this node has it, and resolves to whether another member is primary. Only then may this
-   * node halt; otherwise all voters could halt at once, leaving none to take orders or send a snapshot.
+   * node halt; otherwise all voters could halt at once, leaving none to accept writes or send a snapshot.
    */
   async #yieldLease(): Promise<boolean> {
     const { clock, raftDriver, draining, failureDetector, selfId, primaryTracker } = this.#options
@@ -166,7 +164,10 @@ export class Scrubber {
     const scope = primaryTracker.followsLog() ? 'log' : 'catalog'
     let isDisputed = false
     shop.ranges.dropCache()
-    for (const table of scope === 'log' ? shop.ranges.tables() : nonVoterTables) {
+    const tables = shop.ranges
+      .tables()
+      .filter((name) => scope === 'log' || shop.layout.tables[name]?.catalog !== undefined)
+    for (const table of tables) {
       for (let after: RowKey | null = null, isFirst = true; isFirst || after !== null; isFirst = false) {
         await pause(clock, this.#wantedAfterMs > this.#verifiedAtMs ? 0 : rangeDelayMs)
         const format = shop.ranges.format()

@@ -2,13 +2,13 @@
 import type Database from 'better-sqlite3'
 import type { ClusterId, LogIndex } from '../../../util/ids.ts'
 import type { AppliedState } from '../../log/rows.ts'
-import type { CatalogState } from '../../../shop/catalog/versions-table.ts'
+import type { CatalogState } from '../../log/catalog-versions.ts'
 import { Connection } from '../../sqlite/connection.ts'
-import { Meta } from '../../sqlite/meta.ts'
 import { snapshotRejected } from './format.ts'
-import { clusterMeta, clusterTables } from '../../../shop/schema/shop.ts'
-import { ShopTables } from '../shop-tables.ts'
-import { computeCatalogDigest } from '../../../shop/catalog/canonical.ts'
+import { CoreRows } from '../rows.ts'
+import { select } from '../layout.ts'
+import type { Declaration, Layout } from '../layout.ts'
+import { RunningDigest } from '../../../util/digest.ts'
 
 /** The kinds of snapshot that members exchange. */
 export type SnapshotKind = 'full' | 'catalog'
@@ -20,15 +20,8 @@ type SnapshotState = {
   readonly catalog: CatalogState
   readonly membersVersion: LogIndex
 }
-/** Statistics of a snapshot, shown to operators. */
-export type ShopContents = {
-  readonly orders: number
-  /** The newest order's number, or null if there are no orders. */
-  readonly newestOrder: string | null
-  readonly accounts: number
-}
-/** The metadata of a snapshot. */
-export type SnapshotMetadata = SnapshotState & { readonly contents: ShopContents }
+/** The metadata of a snapshot. `stats` has the results of the modules' `snapshotStats`. */
+export type SnapshotMetadata = SnapshotState & { readonly stats: { readonly [name: string]: number } }
 /** The state of a node's database, or of a snapshot that could replace it. */
 export type ShopState = SnapshotState & {
   readonly clusterId: ClusterId | null
@@ -41,7 +34,7 @@ const versionsSizeBytesMax = 8 * 1024 * 1024
 const freePageRatioMax = 0.5
 
 /** Reads a database's replication state. */
-export function readShopState(tables: ShopTables): ShopState {
+export function readShopState(tables: CoreRows): ShopState {
   return {
     applied: tables.applied(),
     catalog: tables.versions.current(),
@@ -65,30 +58,30 @@ function dropOldVersions(database: Database.Database): void {
  * Deletes the rows that this kind of snapshot omits, zeroing their bytes, and returns its metadata. Journaling is off,
  * because a crash discards the snapshot anyway.
  */
-export function stripSnapshot(database: Database.Database, kind: CopyKind): SnapshotMetadata {
+export function stripSnapshot(database: Database.Database, layout: Layout, kind: CopyKind): SnapshotMetadata {
   database.pragma('journal_mode = OFF')
   database.pragma('synchronous = OFF')
   database.pragma('secure_delete = ON')
   database.pragma('foreign_keys = OFF')
-  const connection = new Connection('snapshot', database)
-  const tables = new ShopTables(connection)
-  const { applied, catalog, membersVersion } = readShopState(tables)
-  const contents = {
-    orders: tables.orders.state().count,
-    newestOrder: tables.orders.newestNumber(),
-    accounts: tables.accounts.count(),
-  }
+  const { applied, catalog, membersVersion } = readShopState(
+    new CoreRows(new Connection('snapshot', database), layout),
+  )
+  const stats: Record<string, number> = {}
+  for (const [name, sql] of Object.entries(layout.snapshotStats))
+    stats[name] = Number(database.prepare(sql).pluck().get() ?? 0)
   database.exec('BEGIN')
   dropOldVersions(database)
   if (kind === 'backup') {
-    for (const table of clusterTables) database.exec(`DELETE FROM ${table}`)
-    for (const key of clusterMeta) database.prepare('DELETE FROM meta WHERE key = ?').run(key)
+    const isOmitted = ({ backup }: Declaration): boolean => backup === false
+    for (const table of select(layout.tables, isOmitted)) database.exec(`DELETE FROM ${table}`)
+    for (const key of select(layout.meta, isOmitted))
+      database.prepare('DELETE FROM meta WHERE key = ?').run(key)
   }
   database.exec('COMMIT')
   const pages = Number(database.pragma('page_count', { simple: true }))
   const free = Number(database.pragma('freelist_count', { simple: true }))
   if (free > pages * freePageRatioMax) database.exec('VACUUM')
-  return { applied, catalog, membersVersion, contents }
+  return { applied, catalog, membersVersion, stats }
 }
 
 /** Checks that a snapshot is of this cluster and not older than the node's state. @throws `conflict` */
@@ -107,28 +100,34 @@ export function checkNotOlder(copy: ShopState, own: ShopState, kind: SnapshotKin
  * Validates a received snapshot, including its catalog digest, and sets the replication mode in it.
  * @throws `conflict` if the snapshot is rejected.
  */
-export function validateSnapshot(database: Database.Database, own: ShopState, kind: SnapshotKind): ShopState {
-  const connection = new Connection('snapshot', database)
-  const meta = new Meta(connection)
-  const copy = readShopState(new ShopTables(connection))
-  checkNotOlder(copy, own, kind)
-  const texts = database.prepare<[], string>('SELECT json FROM products').pluck().iterate()
-  if (computeCatalogDigest(texts) !== copy.catalog.digest)
-    throw snapshotRejected('its digest is not that of its products')
-  connection.transaction(() => {
-    meta.set('feed', kind === 'full' ? 'log' : 'broadcast')
-    if (kind === 'catalog') meta.delete('applied')
+export function validateSnapshot(
+  database: Database.Database,
+  layout: Layout,
+  own: ShopState,
+  kind: SnapshotKind,
+): ShopState {
+  const rows = new CoreRows(new Connection('snapshot', database), layout)
+  checkNotOlder(readShopState(rows), own, kind)
+  const digest = new RunningDigest()
+  for (const table of select(layout.tables, ({ catalog }) => catalog === 'source'))
+    for (const json of database.prepare<[], string>(`SELECT json FROM "${table}"`).pluck().iterate())
+      digest.add(json)
+  if (digest.toDigest() !== rows.versions.current().digest)
+    throw snapshotRejected('its catalog does not match its digest')
+  rows.transaction(() => {
+    rows.setFeed(kind === 'full' ? 'log' : 'broadcast')
+    if (kind === 'catalog') rows.clearApplied()
   })
-  return readShopState(new ShopTables(connection))
+  return readShopState(rows)
 }
 
 /**
  * Copies the node's member list into a catalog snapshot if it is newer. Never use this on a full snapshot: log replay must
  * start from exactly the snapshot's rows, or the state machine diverges.
  */
-export function keepNewerMembers(database: Database.Database, own: ShopTables): void {
+export function keepNewerMembers(database: Database.Database, own: CoreRows): void {
   const connection = new Connection('snapshot', database)
-  const copy = new ShopTables(connection)
+  const copy = new CoreRows(connection, own.layout)
   if (own.members.version() <= copy.members.version()) return
   connection.transaction(() => {
     connection.run('DELETE FROM members')

@@ -12,23 +12,18 @@ import { validateSnapshot, stripSnapshot } from './copy.ts'
 import type { CopyKind, SnapshotMetadata, ShopState, SnapshotKind } from './copy.ts'
 import { blockSizeBytes, snapshotRejected, compressBlocks, decompressBlocks } from './format.ts'
 import { copyPublicRows } from './public-rows.ts'
-import { shopSchema } from '../../../shop/schema/shop.ts'
+import type { Layout } from '../layout.ts'
 
-/** Creates a compressed snapshot of `shopFile` at `path`. */
-export type MakeJob = {
-  readonly kind: 'make'
-  readonly snapshot: CopyKind
-  readonly shopFile: string
-  readonly path: string
-}
+/** `path` is the compressed snapshot. */
+type JobFiles = { readonly shopFile: string; readonly path: string; readonly layout: Layout }
+/** Creates a snapshot of `shopFile`. */
+export type MakeJob = JobFiles & { readonly kind: 'make'; readonly snapshot: CopyKind }
 /** The result of a `MakeJob`. */
 export type CreatedSnapshot = { readonly state: SnapshotMetadata; readonly sizeBytes: number }
-/** Decompresses and validates the received snapshot at `path`. */
-export type PrepareJob = {
+/** Decompresses and validates a received snapshot. */
+export type PrepareJob = JobFiles & {
   readonly kind: 'prepare'
   readonly snapshot: SnapshotKind
-  readonly shopFile: string
-  readonly path: string
   readonly own: ShopState
 }
 
@@ -110,7 +105,7 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
       shop.pragma('synchronous = OFF')
       // Inherited by the snapshot. Otherwise its free pages could retain rows that a later erasure misses.
       shop.pragma('secure_delete = ON')
-      if (job.snapshot === 'catalog') copyPublicRows(shop, file).close()
+      if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
       else shop.prepare('VACUUM INTO ?').run(file)
     } finally {
       shop.close()
@@ -118,7 +113,7 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
     const copy = new Database(file)
     let state: SnapshotMetadata
     try {
-      state = stripSnapshot(copy, job.snapshot)
+      state = stripSnapshot(copy, job.layout, job.snapshot)
     } finally {
       copy.close()
     }
@@ -156,14 +151,14 @@ function validateFile(file: string, job: PrepareJob): ShopState {
   if (statSync(file).size === 0) throw snapshotRejected('it is empty')
   let copy: Database.Database
   try {
-    copy = prepareDatabase(new Database(file), file, shopSchema, 'whole')
+    copy = prepareDatabase(new Database(file), file, job.layout.schemas.shop, 'whole')
   } catch (error) {
     const translated = translateError(file, error)
     // A corrupt snapshot is not a failure of this node's storage.
     throw translated instanceof StorageError ? snapshotRejected(translated.message) : translated
   }
   try {
-    return validateSnapshot(copy, job.own, job.snapshot)
+    return validateSnapshot(copy, job.layout, job.own, job.snapshot)
   } finally {
     // Closing the last connection checkpoints the WAL, so that a single rename moves all data.
     copy.close()

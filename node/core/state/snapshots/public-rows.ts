@@ -1,21 +1,22 @@
 /** Builds the database of a catalog snapshot from an allow-list, so that no other row of `shop.db` is ever read or written. */
 import Database from 'better-sqlite3'
-import { publicMeta, publicTables } from '../../../shop/schema/shop.ts'
+import { select } from '../layout.ts'
+import type { Declaration, Layout } from '../layout.ts'
 
 type SchemaObject = { readonly type: string; readonly name: string; readonly sql: string }
 
 /**
- * Creates a database with the schema of `shop` and the rows of `publicTables` and `publicMeta`, read in one transaction.
+ * Creates a database with the schema of `shop` and the rows of scope `every-node`, read in one transaction.
  * @param file An empty file, or `:memory:`. It is not fsynced.
  * @returns The new database, which the caller must close.
  */
-export function copyPublicRows(shop: Database.Database, file: string): Database.Database {
+export function copyPublicRows(shop: Database.Database, layout: Layout, file: string): Database.Database {
   const copy = new Database(file)
   try {
     // The contentless FTS index can't be rebuilt, and only unsafe mode can write its shadow tables.
     copy.unsafeMode()
     copy.exec('PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF')
-    shop.transaction(() => fill(copy, shop))()
+    shop.transaction(() => fill(copy, shop, layout))()
     return copy.unsafeMode(false)
   } catch (error) {
     copy.close()
@@ -23,7 +24,8 @@ export function copyPublicRows(shop: Database.Database, file: string): Database.
   }
 }
 
-function fill(copy: Database.Database, shop: Database.Database): void {
+function fill(copy: Database.Database, shop: Database.Database, layout: Layout): void {
+  const isPublic = ({ scope }: Declaration): boolean => scope === 'every-node'
   for (const name of ['application_id', 'user_version'])
     copy.pragma(`${name} = ${Number(shop.pragma(name, { simple: true }))}`)
   const shadowTables = shop
@@ -36,21 +38,28 @@ function fill(copy: Database.Database, shop: Database.Database): void {
     .filter(({ name }) => !shadowTables.includes(name))
   for (const { type, sql } of objects) if (type === 'table') copy.exec(sql)
   copy.transaction(() => {
-    for (const table of publicTables) {
+    for (const table of select(layout.tables, isPublic)) {
       const shadows = shadowTables.filter((name) => name.slice(0, name.lastIndexOf('_')) === table)
       for (const name of shadows.length > 0 ? shadows : [table]) copyRows(copy, shop, name)
     }
-    copyRows(copy, shop, 'meta', `key IN (${publicMeta.map((key) => `'${key}'`).join(', ')})`)
+    copyRows(
+      copy,
+      shop,
+      'meta',
+      `key IN (${select(layout.meta, isPublic)
+        .map((key) => `'${key}'`)
+        .join(', ')})`,
+    )
     // Triggers come last, so that they don't fire.
     for (const { type, sql } of objects) if (type !== 'table') copy.exec(sql)
   })()
 }
 
 function copyRows(copy: Database.Database, shop: Database.Database, table: string, where = 'true'): void {
-  const select = shop.prepare<[], unknown[]>(`SELECT * FROM "${table}" WHERE ${where}`).raw().safeIntegers()
-  const parameters = select.columns().map(() => '?')
+  const query = shop.prepare<[], unknown[]>(`SELECT * FROM "${table}" WHERE ${where}`).raw().safeIntegers()
+  const parameters = query.columns().map(() => '?')
   // A new virtual table has rows in its shadow tables.
   copy.exec(`DELETE FROM "${table}"`)
   const insert = copy.prepare(`INSERT INTO "${table}" VALUES (${parameters.join(', ')})`)
-  for (const row of select.iterate()) insert.run(row)
+  for (const row of query.iterate()) insert.run(row)
 }

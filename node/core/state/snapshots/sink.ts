@@ -13,8 +13,7 @@ import type { ShopState, SnapshotKind } from './copy.ts'
 import { snapshotRejected, createChunkReader, decompressBlocks } from './format.ts'
 import { toDatabasePath, listSnapshotFiles } from './jobs.ts'
 import type { SnapshotThreads } from './thread.ts'
-import { shopSchema } from '../../../shop/schema/shop.ts'
-import { ShopTables } from '../shop-tables.ts'
+import type { CoreRows } from '../rows.ts'
 
 /** Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the new. */
 export interface SnapshotSink {
@@ -22,7 +21,7 @@ export interface SnapshotSink {
   /**
    * Validates the snapshot in the background. Then, synchronously, rechecks that it is not older than the node's state,
    * swaps it in and calls `swapped`.
-   * @throws A `SoukError` if it is rejected (nothing changes), `StoreFailure` if the node can't continue.
+   * @throws A `SoukError` if it is rejected (nothing changes), `StorageError` if the node can't continue.
    */
   install(swapped?: () => void): Promise<void>
   abandon(): Promise<void>
@@ -32,6 +31,7 @@ export interface SnapshotSink {
 export type SinkOptions = {
   readonly kind: SnapshotKind
   readonly connection: Connection
+  readonly rows: CoreRows
   /** Returns the node's current state, which the snapshot is compared with before and after validation. */
   readonly own: () => ShopState
 }
@@ -39,10 +39,6 @@ export type SinkOptions = {
 const ownerOnly = 0o600
 const writeAsync = promisify(write)
 const closeAsync = promisify(close)
-
-function ownTables({ connection }: SinkOptions): ShopTables {
-  return new ShopTables(connection)
-}
 
 /** Converts an error before the swap into a rejection. The node is unchanged, so the error is not fatal. */
 function toRejection(error: unknown): SoukError {
@@ -71,13 +67,13 @@ export class MemorySink implements SnapshotSink {
     const bytes = Buffer.concat([...decompressBlocks(createChunkReader(chunks))])
     let database: Database.Database
     try {
-      database = openMemory('snapshot', shopSchema, bytes)
+      database = openMemory('snapshot', this.#options.rows.layout.schemas.shop, bytes)
     } catch (error) {
       throw toRejection(error)
     }
     try {
-      validateSnapshot(database, this.#options.own(), this.#options.kind)
-      if (this.#options.kind === 'catalog') keepNewerMembers(database, ownTables(this.#options))
+      validateSnapshot(database, this.#options.rows.layout, this.#options.own(), this.#options.kind)
+      if (this.#options.kind === 'catalog') keepNewerMembers(database, this.#options.rows)
     } catch (error) {
       database.close()
       throw error
@@ -128,7 +124,7 @@ export class FileSink implements SnapshotSink {
 
   async install(swapped?: () => void): Promise<void> {
     assert(this.#descriptor !== null && !this.#ended, 'a snapshot is installed once')
-    const { kind, connection, own } = this.#options
+    const { kind, connection, rows, own } = this.#options
     try {
       await this.#closeDescriptor()
       const job = {
@@ -136,6 +132,7 @@ export class FileSink implements SnapshotSink {
         snapshot: kind,
         shopFile: connection.file,
         path: this.#path,
+        layout: rows.layout,
         own: own(),
       } as const
       const copy = await this.#threads.prepare(job)
@@ -165,9 +162,9 @@ export class FileSink implements SnapshotSink {
 
   #addNewerMembers(copy: ShopState): void {
     if (this.#options.kind === 'full' || this.#options.own().membersVersion <= copy.membersVersion) return
-    const database = reopenFile(toDatabasePath(this.#path), shopSchema)
+    const database = reopenFile(toDatabasePath(this.#path), this.#options.rows.layout.schemas.shop)
     try {
-      keepNewerMembers(database, ownTables(this.#options))
+      keepNewerMembers(database, this.#options.rows)
     } finally {
       database.close()
     }
@@ -184,7 +181,7 @@ export class FileSink implements SnapshotSink {
   /**
    * Replaces the database file. The old WAL must be durably deleted before the rename, or SQLite would replay it over the
    * new rows.
-   * @throws StoreFailure, because a failure leaves the node without a database.
+   * @throws StorageError, because a failure leaves the node without a database.
    */
   #swap(old: string): void {
     const { connection } = this.#options
@@ -199,7 +196,7 @@ export class FileSink implements SnapshotSink {
       renameSync(toDatabasePath(this.#path), file)
       syncDirectory(dirname(file))
       assert(!existsSync(`${file}-wal`), 'the new file must not meet the old write-ahead log')
-      connection.replace(reopenFile(file, shopSchema))
+      connection.replace(reopenFile(file, this.#options.rows.layout.schemas.shop))
       connection.watchFiles()
     } catch (error) {
       const translated = translateError(file, error)

@@ -204,7 +204,7 @@ export class CartReplicator {
       throw new SoukError('forbidden', 'this guest’s cart has expired')
     // A stored cart can't belong to an erased user, which saves the lookup.
     if (this.#store.get(user) !== null) return
-    if (stores.local.revocations.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
+    if (stores.local.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
   }
 
   /** Returns true if the item was not enough and the sender must send the full state. */

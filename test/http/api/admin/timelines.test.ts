@@ -1,7 +1,7 @@
 /** Cursors, revisions and ETags from another timeline (before a restore) are detected over HTTP. */
 import { expect, test } from 'vitest'
 import type { ClusterId } from '../../../../node/util/ids.ts'
-import { forkTimeline } from '../../../../node/core/state/fork.ts'
+import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
 import { asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
 import type { TestNode, Json } from '../../../fixtures/shop.ts'
 

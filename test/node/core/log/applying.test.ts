@@ -2,18 +2,16 @@
 import { describe, expect, test } from 'vitest'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
 import type { Command } from '../../../../node/core/log/commands.ts'
-import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
 import { Counters } from '../../../../node/util/counters.ts'
-import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { fields, memberJoin, memoryStores, replace, user, withStubs } from '../../../fixtures/stores.ts'
 import type { AppliedEntry } from '../../../../node/core/log/commands.ts'
-import type { CommandBody } from '../../../fixtures/stores.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import type { OpenedStores, ShopDatabase, CommandBody } from '../../../fixtures/stores.ts'
 
 const begin: CommandBody = { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1') }
 const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }

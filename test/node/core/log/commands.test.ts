@@ -12,7 +12,15 @@ const read = command('tally.read', {
 })
 
 function defineTally(name: string) {
-  return defineModule({ name, rows: () => ({ tally: 0 }), commands: [read], create: () => ({}) })
+  return defineModule({
+    name,
+    rows: () => ({ tally: 0 }),
+    commands: [read],
+    tables: {},
+    meta: {},
+    digest: null,
+    create: () => ({}),
+  })
 }
 
 test('the feature level is the highest level of any command', () => {
@@ -25,7 +33,14 @@ test('two commands of one kind are rejected', () => {
 })
 
 test('a module whose command needs rows that it lacks does not type-check', () => {
-  const withoutRows = defineModule({ name: 'other', commands: [read], create: () => ({}) })
+  const withoutRows = defineModule({
+    name: 'other',
+    commands: [read],
+    tables: {},
+    meta: {},
+    digest: null,
+    create: () => ({}),
+  })
   expectTypeOf(defineTally('one')).toExtend<Module>()
   expectTypeOf(withoutRows).not.toExtend<Module>()
 })

@@ -7,7 +7,6 @@ import type { CommandId } from '../../../../node/util/ids.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
 import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
-import { shopSchema } from '../../../../node/shop/schema/shop.ts'
 import type { TestStateMachine, CommandBody } from '../../../fixtures/stores.ts'
 import {
   createStateMachine,
@@ -73,7 +72,7 @@ describe('a change with an idempotency key', () => {
 
   test('is rejected without effect while the deduplication table is full', () => {
     const path = join(temporaryDirectory(), 'shop.db')
-    const connection = new Connection(path, openFile(path, shopSchema, true))
+    const connection = new Connection(path, openFile(path, application.layout.schemas.shop, true))
     const results = new DeduplicationTable(connection, 3)
     const kept = { ok: true, value: null } as const
     const dayMs = 24 * hourMs

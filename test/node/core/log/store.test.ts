@@ -2,13 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import type { RevokedToken } from '../../../../node/shop/accounts/account.ts'
 import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
-import type { LocalDatabase } from '../../../../node/core/state/local.ts'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import type { OutboxRow } from '../../../../node/shop/orders/outbox-table.ts'
 import { SoukError, InvariantError } from '../../../../node/util/errors.ts'
 import { createAccountId, createGuestId } from '../../../../node/util/ids.ts'
 import type { IncarnationId, MemberId, UserId } from '../../../../node/util/ids.ts'
-import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import {
   clusterId,
@@ -19,6 +17,7 @@ import {
   user,
   storageBackends,
 } from '../../../fixtures/stores.ts'
+import type { OpenedStores, LocalDatabase } from '../../../fixtures/stores.ts'
 
 function entry(index: number, term: number, data = `{"n":${index}}`): LogEntry {
   return { index, term, kind: 'command', data }

@@ -9,7 +9,14 @@ import type { MemberId } from '../../../../node/util/ids.ts'
 const schemas = { request: z.object({}), response: z.object({}) }
 
 test('an application rejects an RPC kind that is defined twice', () => {
-  const module = defineModule({ name: 'echo', rpcs: [rpc('ping', schemas)], create: () => ({}) })
+  const module = defineModule({
+    name: 'echo',
+    rpcs: [rpc('ping', schemas)],
+    tables: {},
+    meta: {},
+    digest: null,
+    create: () => ({}),
+  })
   expect(() => defineApplication({ modules: [module] })).toThrow('ping is defined twice')
 })
 

@@ -5,8 +5,8 @@ import { expect, test, vi } from 'vitest'
 import { StorageError } from '../../../../node/util/errors.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { localSchema } from '../../../../node/shop/schema/local.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 vi.mock('node:fs', async (load) => ({
   ...(await load<typeof FileSystem>()),
@@ -16,7 +16,7 @@ vi.mock('node:fs', async (load) => ({
 
 test('an fsync that fails with ENOSPC is fatal, because the state on disk is unknown', async () => {
   const path = join(temporaryDirectory(), 'local.db')
-  const connection = new Connection(path, openFile(path, localSchema, true))
+  const connection = new Connection(path, openFile(path, application.layout.schemas.local, true))
   const failures: StorageError[] = []
   connection.onFailure((failure) => failures.push(failure))
   await expect(connection.flushed()).rejects.toThrow(StorageError)

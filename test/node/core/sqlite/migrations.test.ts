@@ -2,14 +2,14 @@
 import { join } from 'node:path'
 import type Database from 'better-sqlite3'
 import { describe, expect, test } from 'vitest'
-import { localSchema } from '../../../../node/shop/schema/local.ts'
 import { logSchema } from '../../../../node/core/log/store.ts'
 import { readFormat, openFile } from '../../../../node/core/sqlite/open.ts'
 import type { Schema, Migration } from '../../../../node/core/sqlite/open.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { shopSchema } from '../../../../node/shop/schema/shop.ts'
-import { ShopTables } from '../../../../node/core/state/shop-tables.ts'
 import { orderId, tag, temporaryDirectory, user } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
+import type { ShopStores } from '../../../../node/shop/modules.ts'
+import { ShopDatabase } from '../../../../node/core/state/shop.ts'
 
 describe('format versions', () => {
   const step1 = 'CREATE TABLE a (b INTEGER); INSERT INTO a VALUES (1);'
@@ -81,8 +81,8 @@ describe('format versions', () => {
 
   test.each([
     ['log.db', logSchema],
-    ['shop.db', shopSchema],
-    ['local.db', localSchema],
+    ['shop.db', application.layout.schemas.shop],
+    ['local.db', application.layout.schemas.local],
   ] as const)('a %s of every earlier version becomes what a new one is', (name, current) => {
     const directory = temporaryDirectory()
     const tables = (database: Database.Database): unknown =>
@@ -101,13 +101,20 @@ describe('format versions', () => {
 
   test('adding the counters to local.db counts its existing rows', () => {
     const path = join(temporaryDirectory(), 'local.db')
-    const before = openFile(path, { ...localSchema, migrations: localSchema.migrations.slice(0, 2) }, true)
+    const before = openFile(
+      path,
+      {
+        ...application.layout.schemas.local,
+        migrations: application.layout.schemas.local.migrations.slice(0, 2),
+      },
+      true,
+    )
     before.exec(`
       INSERT INTO carts VALUES ('a', x'00', 'h', '{}', NULL, 'set', 0), ('b', x'00', 'h', '{}', NULL, 'set', 0);
       INSERT INTO sessions VALUES ('a', 1, 'm1', '[]', 0), ('b', 1, 'm2', '[]', 0), ('c', 1, 'm2', '[]', 0);
     `)
     before.close()
-    const database = openFile(path, localSchema, false)
+    const database = openFile(path, application.layout.schemas.local, false)
     expect(database.prepare('SELECT name, count FROM counts').raw().all()).toEqual([
       ['carts', 2],
       ['home m1', 1],
@@ -117,7 +124,14 @@ describe('format versions', () => {
   })
   test('orders, their contacts and sold cart entries survive the migration of shop.db', () => {
     const path = join(temporaryDirectory(), 'shop.db')
-    const before = openFile(path, { ...shopSchema, migrations: shopSchema.migrations.slice(0, 7) }, true)
+    const before = openFile(
+      path,
+      {
+        ...application.layout.schemas.shop,
+        migrations: application.layout.schemas.shop.migrations.slice(0, 7),
+      },
+      true,
+    )
     const more = { createdAt: '2026-01-01T07:59:00.000Z', total: 5, lines: [], status: 'placed' }
     const row = (number: number, index: number): string => {
       const id = orderId(number)
@@ -129,8 +143,8 @@ describe('format versions', () => {
       INSERT INTO sold VALUES ('t1', '${user}', '${orderId(1)}'), ('t2', '${user}', '${orderId(2)}');
     `)
     before.close()
-    const connection = new Connection(path, openFile(path, shopSchema, false))
-    const { orders } = new ShopTables(connection)
+    const connection = new Connection(path, openFile(path, application.layout.schemas.shop, false))
+    const { orders } = new ShopDatabase(application, connection, null) as ShopStores['shop']
     const [second, first] = [
       { id: orderId(2), ...more },
       { id: orderId(1), ...more, note: 'ring twice' },

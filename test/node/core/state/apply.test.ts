@@ -3,7 +3,6 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
-import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
 import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import {
@@ -24,6 +23,7 @@ import { computeOrdersDigest } from '../../shop/orders/digest.ts'
 import { orderStepSchema } from '../../../../node/shop/orders/order.ts'
 import { cases } from '../../../harness/settings.ts'
 import type { CommandBody } from '../../../fixtures/stores.ts'
+import type { ShopDatabase } from '../../../fixtures/stores.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'd')
 const price = fc.record({

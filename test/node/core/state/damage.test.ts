@@ -17,6 +17,7 @@ import {
   temporaryDirectory,
   user,
 } from '../../../fixtures/stores.ts'
+import { application } from '../../../../node/shop/modules.ts'
 
 const pageSizeBytes = 4_096
 
@@ -98,7 +99,9 @@ test('the background check finds a changed order or account by its digest, witho
   onTestFinished(() => stores.close())
   const { shop } = stores.connections
   const check = async (): Promise<string[]> =>
-    (await findDamage([{ file: shop.file, checksDigests: true }])).map(({ reason }) => reason)
+    (await findDamage([{ file: shop.file, runningDigests: application.layout.runningDigests }])).map(
+      ({ reason }) => reason,
+    )
   const log = new TestStateMachine(stores.shop).begin()
   log.change(replace('lamp'))
   log.place()
@@ -118,6 +121,7 @@ test('the background check finds a changed order or account by its digest, witho
   expect(await check()).toEqual([])
   shop.run(`UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`)
   expect(await check()).toEqual(["damaged: its accounts don't match their digest"])
+  shop.run(`UPDATE accounts SET json = replace(json, '"h3"', '"h1"')`)
   shop.run(`UPDATE orders SET json = replace(json, '"total":2000', '"total":6000')`)
   expect(await check()).toEqual(["damaged: its orders don't match their digest"])
 })

@@ -7,12 +7,12 @@ import type { Logger } from '../../../../node/util/clock.ts'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
-import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { memberJoin, options, replace, setCluster, temporaryDirectory } from '../../../fixtures/stores.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import type { OpenedStores } from '../../../fixtures/stores.ts'
 
 const silent = (): void => undefined
 const logger: Logger = { debug: silent, info: silent, warn: silent, error: silent }

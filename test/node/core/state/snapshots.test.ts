@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
-import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import {
   splitIntoBlocks,
   compressBlocks,
@@ -26,7 +25,7 @@ import {
   user,
   variant,
 } from '../../../fixtures/stores.ts'
-import type { StorageBackend } from '../../../fixtures/stores.ts'
+import type { StorageBackend, OpenedStores } from '../../../fixtures/stores.ts'
 import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 
 const pairs: [string, () => StorageBackend, () => StorageBackend][] = [

@@ -357,17 +357,14 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     local.eraseUser(user)
     local.eraseUser(user)
     const again = world.reopen(stores).local
-    expect([again.carts.head(user), again.records.get(user), again.revocations.isErased(user)]).toEqual([
+    expect([again.carts.head(user), again.records.get(user), again.isErased(user)]).toEqual([
       null,
       null,
       true,
     ])
     expect(again.outbox.get(orderId(1))?.intent.contact).toEqual({ name: 'Ada' })
     expect(again.carts.head(otherUser)?.hash).toBe('h')
-    expect([again.records.get(otherUser)?.user, again.revocations.isErased(otherUser)]).toEqual([
-      otherUser,
-      false,
-    ])
+    expect([again.records.get(otherUser)?.user, again.isErased(otherUser)]).toEqual([otherUser, false])
     expect(again.outbox.get(orderId(2))?.intent.note).toBe('n')
     const isOver = (id: string, one: UserId, since: number): boolean =>
       again.revocations.has({ id, user: one, since })

@@ -12,9 +12,9 @@ import {
 import type { VersionAction } from '../../../../node/shop/catalog/apply-broadcast.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
 import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
-import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
 import { createStateMachine, memoryStores, remove, replace, variant } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
+import type { ShopDatabase } from '../../../fixtures/stores.ts'
 
 /** The primary's versions, and its state after each, starting with the empty catalog. */
 type History = { records: CatalogVersionRecord[]; states: { digest: Digest; rows: string[] }[] }

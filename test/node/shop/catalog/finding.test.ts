@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import type { SearchFallback, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
 import { memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
+import type { ShopDatabase } from '../../../fixtures/stores.ts'
 
 function openCatalog(...products: readonly Product[]): ShopDatabase {
   const { shop } = memoryStores()

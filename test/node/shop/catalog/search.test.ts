@@ -8,11 +8,10 @@ import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { ProductPage, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
 import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import type { OpenedStores } from '../../../../node/core/state/databases.ts'
-import type { ShopDatabase } from '../../../../node/core/state/shop.ts'
-import { shopSchema } from '../../../../node/shop/schema/shop.ts'
 import { handle, memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
+import { application } from '../../../../node/shop/modules.ts'
+import type { OpenedStores, ShopDatabase } from '../../../fixtures/stores.ts'
 
 const runs = { numRuns: cases(60) }
 const names = fc.integer({ min: 1, max: 12 }).map((number) => `p${number}`)
@@ -132,7 +131,7 @@ function applyStep(stores: OpenedStores, { kind, puts, deleted, looks, query }: 
     const other = memoryStores()
     put(other.shop, ...puts)
     const image = other.connections.shop.serialize()
-    stores.connections.shop.replace(openMemory('shop.db', shopSchema, image))
+    stores.connections.shop.replace(openMemory('shop.db', application.layout.schemas.shop, image))
     return
   }
   try {
@@ -186,8 +185,8 @@ test('a large catalog is loaded in steps, including changes made between steps',
 })
 
 test('products stored by an older release are found by all their fields', () => {
-  const migrations = shopSchema.migrations.slice(0, 7)
-  const earlier = openMemory('shop.db', { ...shopSchema, migrations }, undefined)
+  const migrations = application.layout.schemas.shop.migrations.slice(0, 7)
+  const earlier = openMemory('shop.db', { ...application.layout.schemas.shop, migrations }, undefined)
   const lamp = product('lamp', 1, { tags: ['new', 'a "b"'], category: 'lights' })
   earlier
     .prepare(
@@ -196,7 +195,7 @@ test('products stored by an older release are found by all their fields', () => 
     )
     .run(JSON.stringify(lamp))
   const stores = memoryStores()
-  stores.connections.shop.replace(openMemory('shop.db', shopSchema, earlier.serialize()))
+  stores.connections.shop.replace(openMemory('shop.db', application.layout.schemas.shop, earlier.serialize()))
   const query = { sort: 'title', limit: 2, category: 'lights' } as const
   for (const tag of lamp.tags) expect(stores.shop.lists.page({ ...query, tag }).total).toBe(1)
   expect(stores.shop.lists.page({ ...query, tag: 'old' }).total).toBe(0)

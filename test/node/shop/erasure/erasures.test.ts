@@ -19,7 +19,7 @@ const password = 'correct horse'
 /** Returns the databases that contain the e-mail address, labeled like `n1 log`. */
 function findAddress(cluster: SimulatedCluster): string[] {
   return cluster.hosts.flatMap(({ name, stores }) =>
-    Object.entries(stores.image())
+    Object.entries(stores.serialize())
       .filter(([, bytes]) => bytes.toString('latin1').toLowerCase().includes(email))
       .map(([store]) => `${name} ${store}`),
   )
@@ -30,7 +30,7 @@ async function expectPurged(cluster: SimulatedCluster): Promise<void> {
   const index = Math.max(...cluster.up.map(({ stores }) => stores.shop.accounts.erasedIndex()))
   expect(index).toBeGreaterThan(0)
   await cluster.waitFor('all have purged', () =>
-    cluster.up.every(({ stores }) => stores.local.purgedIndex() >= index),
+    cluster.up.every(({ stores }) => stores.local.revocations.purgedIndex() >= index),
   )
   expect(findAddress(cluster)).toEqual([])
 }

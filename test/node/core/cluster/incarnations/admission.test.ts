@@ -11,7 +11,7 @@ test('a disk copy that lacks acknowledged entries is rejected, whatever its star
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const primary = cluster.primary as Host
   const victim = cluster.hosts.find((host) => host !== primary) as Host
-  const copy = victim.stores.image()
+  const copy = victim.stores.serialize()
   await cluster.run(changeCatalog(primary))
   await cluster.runFor(1_000)
   victim.kill()

@@ -1,12 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { confirmationFor, runRecovery, inspectSurvivor } from '../../../../../node/process/recover.ts'
-import type { StoreImages } from '../../../../../node/core/state/databases.ts'
 import { openForRecovery } from '../../../../../node/core/state/recovery.ts'
 import type { Cluster } from '../../../../sim/machines/cluster.ts'
 import { signAs } from '../../../../sim/machines/host.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
 import { temporaryDirectory } from '../../../../fixtures/stores.ts'
+import { application } from '../../../../../node/shop/modules.ts'
+import type { SerializedStores } from '../../../../../node/core/state/storage.ts'
 
 const names = ['log', 'shop', 'local'] as const
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
@@ -23,7 +24,7 @@ function readClosed(path: string): Buffer {
 export function recoverHost(cluster: Cluster, host: Host, images = host.image()): void {
   const directory = temporaryDirectory()
   for (const name of names) writeFileSync(join(directory, `${name}.db`), images[name] as Buffer)
-  const stores = openForRecovery(directory)
+  const stores = openForRecovery(application, directory)
   runRecovery(stores, confirmationFor(inspectSurvivor(stores)), {
     random: cluster.random,
     logger,
@@ -31,6 +32,6 @@ export function recoverHost(cluster: Cluster, host: Host, images = host.image())
   })
   stores.close()
   const recovered = names.map((name) => [name, readClosed(join(directory, `${name}.db`))] as const)
-  host.restore(Object.fromEntries(recovered) as StoreImages)
+  host.restore(Object.fromEntries(recovered) as SerializedStores)
   host.isRolledBack = false
 }

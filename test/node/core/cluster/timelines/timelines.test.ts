@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { skipAhead } from '../../../../../node/core/cluster/timelines/timeline-rules.ts'
 import type { ClusterId } from '../../../../../node/util/ids.ts'
-import type { StoreImages } from '../../../../../node/core/state/databases.ts'
 import { checkTimelines, recordTimelines } from '../../../../sim/checkers/timelines.ts'
 import { probeCluster, sellLamp } from '../../../../sim/faults/second-restore.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
@@ -11,6 +10,7 @@ import { restoredCluster, takeBackup } from '../../../../fixtures/backups.ts'
 import { stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import { recoverHost } from '../incarnations/recovered-host.ts'
+import type { SerializedStores } from '../../../../../node/core/state/storage.ts'
 
 const first = (cluster: SimulatedCluster): Host => cluster.up[0] as Host
 const backUp = (cluster: SimulatedCluster): Promise<Buffer> => cluster.run(takeBackup(first(cluster)))
@@ -18,7 +18,7 @@ const newestEvent = (cluster: SimulatedCluster): number => first(cluster).stores
 const read = (cluster: SimulatedCluster, after: number) =>
   cluster.run(first(cluster).api.feed.read({ after, types: [], limit: 100 }))
 
-async function recover(cluster: SimulatedCluster, survivor: Host, images?: StoreImages): Promise<void> {
+async function recover(cluster: SimulatedCluster, survivor: Host, images?: SerializedStores): Promise<void> {
   for (const host of cluster.up) host.kill()
   recoverHost(cluster, survivor, images)
   survivor.start()

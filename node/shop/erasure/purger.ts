@@ -1,12 +1,9 @@
-import type { Announcer } from '../cluster/announcements.ts'
-import type { PrimaryTracker } from '../cluster/primary-tracker.ts'
-import type { Environment } from '../../util/environment.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
-import type { RaftDriver } from '../log/driver.ts'
-import type { Stores } from './databases.ts'
-import type { SnapshotTransfer } from './snapshots/transfer.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { AccountRows } from '../accounts/accounts-table.ts'
+import type { AccountLocal } from '../accounts/context.ts'
 
 const pollIntervalMs = 2_000
 /** Delay before a purge. Lets the outbox and carts drop their copies, and batches erasures. */
@@ -16,13 +13,7 @@ const stepPauseMs = 100
 /** An unfinished purge logs a warning at this interval. */
 const overdueMs = 600_000
 
-type PurgerOptions = Environment & {
-  readonly stores: Stores
-  readonly raftDriver: Pick<RaftDriver, 'input'>
-  readonly announcer: Pick<Announcer, 'hint'>
-  readonly primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
-  readonly snapshots: Pick<SnapshotTransfer, 'holdsCatalog' | 'pullCatalog'>
-}
+type PurgerOptions = Core<Pick<AccountRows, 'accounts'>, Pick<AccountLocal, 'revocations'>>
 
 /** Removes the bytes of erased personal data from all of this node's files. An interrupted purge restarts. */
 export class Purger {
@@ -46,7 +37,7 @@ export class Purger {
     const { stores, clock, logger } = this.#options
     const { revocations } = stores.local
     const index = Math.max(revocations.erasedIndex(), stores.shop.accounts.erasedIndex())
-    if (index <= stores.local.purgedIndex()) return
+    if (index <= stores.local.revocations.purgedIndex()) return
     this.#warnAtMs = clock.monotonicMs() + overdueMs
     await pause(clock, delayMs)
     try {
@@ -66,7 +57,7 @@ export class Purger {
       await store.wipe(() => this.#wait(stepPauseMs))
     // A snapshot installed meanwhile may predate the erasure.
     if (replacements !== this.#replacements) return
-    stores.local.setPurgedIndex(index)
+    stores.local.revocations.setPurgedIndex(index)
     logger.info({ index }, 'purged erased data from all files')
   }
 

@@ -1,8 +1,8 @@
 /** Starts a new timeline in `shop.db`, for `souk restore` and `souk recover`. */
-import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
-import type { FormerMember } from '../cluster/timelines/timelines-table.ts'
+import { skipAhead } from '../../core/cluster/timelines/timeline-rules.ts'
+import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'
 import type { ClusterId } from '../../util/ids.ts'
-import type { ShopTables } from './shop-tables.ts'
+import type { FeedRows } from '../events/commands.ts'
 
 /** A timeline fork: the new cluster `id` continues the data of `parent`, whose members were `members`. */
 export type Fork = {
@@ -13,9 +13,9 @@ export type Fork = {
 
 /**
  * Moves order numbers and event ids into the ranges of the new timeline, and records the fork. Call it in a transaction. The caller
- * also calls `forkCatalog`, and begins the new log at `skipAhead('logIndex', …)`, because revisions and sessions are log indexes.
+ * also moves the catalog version, and begins the new log at `skipAhead('logIndex', …)`, because revisions and sessions are log indexes.
  */
-export function forkTimeline(tables: ShopTables, { id, parent, members }: Fork): void {
+export function forkTimeline(tables: FeedRows, { id, parent, members }: Fork): void {
   const { orders, events, timelines } = tables
   const forkOrder = orders.numberCount()
   orders.skipTo(skipAhead('order', forkOrder, id))
@@ -25,12 +25,4 @@ export function forkTimeline(tables: ShopTables, { id, parent, members }: Fork):
   // Append first, because the trigger that trims the event feed reads the timelines.
   timelines.append({ id, parent, forkOrder, forkEvent, firstEvent }, members)
   events.skipTo(firstEvent)
-}
-
-/**
- * Moves the catalog version into the range of the timeline `id`. Call it in a transaction, after the last entry of the parent's log:
- * an entry may require the version that an earlier entry gave to a product.
- */
-export function forkCatalog({ versions }: ShopTables, id: ClusterId): void {
-  versions.skipTo(skipAhead('catalogVersion', versions.current().version, id))
 }

@@ -1,8 +1,7 @@
 import type { CatalogVersion, Digest } from '../../util/ids.ts'
 import { emptyDigest } from '../../util/digest.ts'
-import type { CatalogVersionRecord } from './product.ts'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { Meta } from '../../core/sqlite/meta.ts'
+import type { Connection } from '../sqlite/connection.ts'
+import type { Meta } from '../sqlite/meta.ts'
 
 /** Versions retained for lagging members. A member that is further behind catches up faster from a snapshot. */
 const versionsMax = 2_000
@@ -11,6 +10,8 @@ const versionsSizeBytesMax = 64 * 1024 * 1024
 /** The higher limit while a member downloads a snapshot and needs later versions. Beyond it, the member must start over. */
 const versionsHeldSizeBytesMax = 256 * 1024 * 1024
 
+/** One version's changes, in a form that only the catalog module knows. */
+type Versioned = { readonly version: CatalogVersion }
 type Row = { version: number; size_bytes: number }
 
 /** Identifies the contents of a catalog replica. */
@@ -40,14 +41,14 @@ export class VersionTable {
     this.#meta.set('catalog', { version, digest })
   }
 
-  /** Advances the version number without changing products. Drops retained versions, because no pull can cross the gap. */
+  /** Advances the version number without changing the catalog. Drops retained versions, because no pull can cross the gap. */
   skipTo(version: CatalogVersion): void {
     this.setCurrent({ ...this.current(), version })
     this.#connection.run('DELETE FROM catalog_versions')
     this.#sizeBytes = null
   }
 
-  append(record: CatalogVersionRecord): void {
+  append<Stored extends Versioned>(record: Stored): void {
     const json = JSON.stringify(record)
     const sizeBytes = Buffer.byteLength(json)
     const before = this.#size()
@@ -83,10 +84,10 @@ export class VersionTable {
    * Returns the versions after `afterVersion`, oldest first, up to `sizeBytesMax` but at least one if any exist. Returns
    * null if the next version is no longer retained.
    */
-  after(afterVersion: CatalogVersion, sizeBytesMax: number): CatalogVersionRecord[] | null {
+  after<Stored extends Versioned>(afterVersion: CatalogVersion, sizeBytesMax: number): Stored[] | null {
     const current = this.current().version
     if (afterVersion >= current) return []
-    const records: CatalogVersionRecord[] = []
+    const records: Stored[] = []
     let sizeBytes = 0
     for (let version = afterVersion + 1; version <= current; version += 1) {
       const row = this.#connection.one<Row & { json: string }>(
@@ -96,7 +97,7 @@ export class VersionTable {
       if (row === undefined) return records.length === 0 ? null : records
       sizeBytes += row.size_bytes
       if (records.length > 0 && sizeBytes > sizeBytesMax) break
-      records.push(JSON.parse(row.json) as CatalogVersionRecord)
+      records.push(JSON.parse(row.json) as Stored)
     }
     return records
   }

@@ -1,0 +1,149 @@
+/** What the modules declare about their storage, combined into the layout of `shop.db` and `local.db`. */
+import { assert } from '../../util/errors.ts'
+import { openMemory } from '../sqlite/open.ts'
+import type { Migration, Schema } from '../sqlite/open.ts'
+import { coreBaseline, coreStorage } from './core-schema.ts'
+
+/** Who has the rows: `every-node` puts them into the catalog snapshots of non-voters, so it rules out personal data. */
+type Scope = 'every-node' | 'voters'
+
+/** How a table of `shop.db`, or a key of its `meta` table, is replicated. */
+export type Declaration = {
+  readonly scope: Scope
+  /** False if the rows belong to one cluster. A restore starts a new cluster, so backups omit them. */
+  readonly backup?: false
+  /** False if the scrubber must not compare the rows, because they differ between voters or another check covers them. */
+  readonly scrub?: false
+  /** For rows that change only with the catalog version. The `json` column of the `source` table makes up its digest. */
+  readonly catalog?: 'source' | 'derived'
+}
+
+type Declarations<Value = Declaration> = { readonly [name: string]: Value }
+type PerDatabase<Value> = { readonly shop: Value; readonly local: Value }
+
+/** Describes digests that are updated with every write, so that the integrity check can recompute them from the rows. */
+export type RunningDigestSpec = {
+  /** The query for the stored digest. */
+  readonly stored: string
+  /** For each table, the text that a row adds to the digest. */
+  readonly tables: Declarations<(row: never) => string>
+}
+
+/** The storage of one module. */
+export type StorageDefinition = {
+  /** The module's tables in `shop.db`. */
+  readonly tables: Declarations<Scope | Declaration>
+  /** The module's keys in the `meta` table of `shop.db`. */
+  readonly meta: Declarations<Scope | Declaration>
+  /** The module's tables and `meta` keys in `local.db`, which the core does not replicate. */
+  readonly local?: { readonly tables: readonly string[]; readonly meta?: readonly string[] }
+  /** Migrations by the schema version that they produce. Versions count across all modules, after the baseline. */
+  readonly migrations?: Partial<PerDatabase<{ readonly [version: number]: Migration }>>
+  /** A file that exports `runningDigest: RunningDigestSpec`. A worker thread loads it, so it should import little. */
+  readonly runningDigest?: URL
+  /** Queries for one number each, which are run on a snapshot and reported as its `stats`. */
+  readonly snapshotStats?: Declarations<string>
+}
+
+/** The released migrations of an application. They create the core's tables too. */
+export type Baseline = PerDatabase<readonly Migration[]>
+
+/** The storage of an application. Plain data, so that worker threads get it without loading the modules. */
+export type Layout = {
+  readonly schemas: PerDatabase<Schema>
+  readonly tables: Declarations
+  readonly meta: Declarations
+  readonly localMeta: readonly string[]
+  /** URLs by module name. */
+  readonly runningDigests: Declarations<string>
+  readonly snapshotStats: Declarations<string>
+}
+
+type Owner = StorageDefinition & { readonly name: string }
+
+/** "Soup" and "Soul". */
+const applicationIds = { shop: 0x536f7570, local: 0x536f756c }
+
+/** Returns the names of the tables or keys whose declaration matches. */
+export function select(declarations: Declarations, matches: (each: Declaration) => boolean): string[] {
+  return Object.entries(declarations).flatMap(([name, each]) => (matches(each) ? [name] : []))
+}
+
+function merge<Value>(
+  owners: readonly Owner[],
+  what: string,
+  read: (owner: Owner) => Declarations<Value> | undefined,
+): Declarations<Value> {
+  const merged: Record<string, Value> = {}
+  for (const owner of owners)
+    for (const [name, value] of Object.entries(read(owner) ?? {})) {
+      assert(!Object.hasOwn(merged, name), `module ${owner.name} declares ${what} ${name} a second time`)
+      merged[name] = value
+    }
+  return merged
+}
+
+function toSet(names: readonly string[] = []): Declarations<true> {
+  return Object.fromEntries(names.map((name) => [name, true]))
+}
+
+function normalize(declarations: Declarations<Scope | Declaration>): Declarations {
+  return Object.fromEntries(
+    Object.entries(declarations).map(([name, each]) => [
+      name,
+      typeof each === 'string' ? { scope: each } : each,
+    ]),
+  )
+}
+
+function createSchema(owners: readonly Owner[], name: keyof Baseline, baseline: Baseline): Schema {
+  const title = `${name}.db`
+  const migrations = [...baseline[name]]
+  // Integer keys enumerate in ascending order.
+  const added = merge<Migration>(owners, `${title} migration`, (owner) => owner.migrations?.[name])
+  for (const [version, migration] of Object.entries(added)) {
+    const next = migrations.push(migration)
+    assert(Number(version) === next, `the next migration of ${title} must be ${next}, not ${version}`)
+  }
+  return { title, applicationId: applicationIds[name], migrations }
+}
+
+/** Checks a fresh database, because a node's own file may have the tables of a newer release. */
+function checkOwners(schema: Schema, declared: readonly string[]): void {
+  const database = openMemory(schema.title, schema, undefined)
+  const sql = `SELECT name FROM pragma_table_list WHERE type <> 'shadow' AND name NOT GLOB 'sqlite_*' AND name <> 'meta'`
+  const tables = database.prepare<[], string>(sql).pluck().all()
+  database.close()
+  for (const table of tables)
+    assert(declared.includes(table), `no module declares table ${table} of ${schema.title}`)
+  for (const table of declared)
+    assert(tables.includes(table), `no migration creates table ${table} of ${schema.title}`)
+}
+
+/**
+ * Combines the storage of the core and of `modules`.
+ *
+ * @throws InvariantError if a table has no owner, a table or key has two, or a migration number is missing or used twice.
+ */
+export function createLayout(modules: readonly Owner[], baseline: Baseline = coreBaseline): Layout {
+  const owners = [{ name: 'core', ...coreStorage }, ...modules]
+  const schemas = {
+    shop: createSchema(owners, 'shop', baseline),
+    local: createSchema(owners, 'local', baseline),
+  }
+  const tables = normalize(merge(owners, 'table', (owner) => owner.tables))
+  checkOwners(schemas.shop, Object.keys(tables))
+  checkOwners(schemas.local, Object.keys(merge(owners, 'local table', ({ local }) => toSet(local?.tables))))
+  return {
+    schemas,
+    tables,
+    meta: normalize(merge(owners, 'meta key', (owner) => owner.meta)),
+    localMeta: Object.keys(merge(owners, 'local meta key', ({ local }) => toSet(local?.meta))),
+    runningDigests: merge(
+      owners,
+      'digest',
+      ({ name, runningDigest }) => runningDigest && { [name]: runningDigest.href },
+    ),
+    snapshotStats: merge(owners, 'statistic', (owner) => owner.snapshotStats),
+  }
+}

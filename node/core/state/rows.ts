@@ -1,0 +1,54 @@
+import { assert } from '../../util/errors.ts'
+import { MemberTable } from '../cluster/members-table.ts'
+import { TimelineTable } from '../cluster/timelines/timelines-table.ts'
+import { LogRows } from '../log/rows.ts'
+import type { Connection } from '../sqlite/connection.ts'
+import { select } from './layout.ts'
+import type { Declaration, Layout } from './layout.ts'
+import type { StateDigest } from './messages.ts'
+
+/** The keys that no log entry writes. */
+const permanentKeys = ['cluster_id', 'timelines', 'former_members']
+
+/** The core's own tables in `shop.db`. */
+export class CoreRows extends LogRows {
+  readonly layout: Layout
+  readonly members: MemberTable
+  readonly timelines: TimelineTable
+
+  constructor(connection: Connection, layout: Layout) {
+    super(connection, Object.keys(layout.meta))
+    this.layout = layout
+    this.members = new MemberTable(connection, this.meta)
+    this.timelines = new TimelineTable(this.meta)
+  }
+
+  /** Returns the state digests taken at the latest `state.check` entries, oldest first. */
+  stateDigests(): readonly StateDigest[] {
+    return this.meta.get<readonly StateDigest[]>('state_marks', [])
+  }
+
+  setStateDigests(digests: readonly StateDigest[]): void {
+    this.meta.set('state_marks', digests)
+  }
+
+  /** Prepares to apply the log from its first entry, by clearing the rows that this node pulled as a non-voter. */
+  startFromLog(): void {
+    assert(this.versions.current().version === 0, 'a catalog version must not be applied twice')
+    const isPulled = ({ scope, catalog }: Declaration): boolean =>
+      scope === 'every-node' && catalog === undefined
+    this.transaction(() => {
+      for (const table of select(this.layout.tables, isPulled)) this.connection.run(`DELETE FROM "${table}"`)
+      for (const key of select(this.layout.meta, isPulled))
+        if (!permanentKeys.includes(key)) this.meta.delete(key)
+      this.clearApplied()
+      this.setFeed('log')
+    })
+  }
+}
+
+/** Makes a module's table classes properties of a database. @throws InvariantError if a name is taken. */
+export function addRows(database: object, rows: unknown = {}): void {
+  for (const name of Object.keys(rows as object)) assert(!(name in database), `two tables are named ${name}`)
+  Object.assign(database, rows)
+}

@@ -43,7 +43,8 @@ function computeDowntimeMs(
 function stateText(snapshot: ConsoleState, member: MemberStatus): string {
   if (member.alive) return member.draining ? 'draining' : 'healthy'
   const away = computeDowntimeMs(snapshot, member)
-  const state = member.troubles.find(({ kind }) => downKinds.has(kind))?.kind ?? 'no heartbeat yet'
+  const kind = member.troubles.find(({ kind }) => downKinds.has(kind))?.kind
+  const state = kind === 'silent' ? 'unresponsive' : (kind ?? 'no heartbeat yet')
   return away === null ? state : `${state} for ${formatDuration(away)}`
 }
 

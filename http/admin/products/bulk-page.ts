@@ -142,10 +142,10 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const back = (filter: Filter): Html =>
     html`<p><a href="/admin/products${toQueryString(filter)}">Back to products</a></p>`
   try {
-    const { body, label, form: asked, filter, isPreview, key } = parseBulkForm(shop, form)
-    const answer = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
-    const { updated, unchanged, rejected, catalogVersion } = answer
-    const agreed = { ...asked, version: String(catalogVersion), key: randomUUID() }
+    const { body, label, form: submitted, filter, isPreview, key } = parseBulkForm(shop, form)
+    const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
+    const { updated, unchanged, rejected, catalogVersion } = report
+    const agreed = { ...submitted, version: String(catalogVersion), key: randomUUID() }
     const agree = html`<form method="post" action="/admin/bulk" class="confirm-form">
       ${hidden(agreed)}<button>Update ${productsText(updated)}</button>
     </form>`
@@ -158,7 +158,7 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
       title: label,
       body: html`<h1>${label}: ${isPreview ? 'preview' : 'done'}</h1>
         <p role="status">${counted.join(', ')}.</p>
-        ${isPreview && updated > 0 ? agree : ''} ${skippedHtml(answer)} ${differenceTable(shop, answer)}
+        ${isPreview && updated > 0 ? agree : ''} ${skippedHtml(report)} ${differenceTable(shop, report)}
         ${back(filter)}`,
     }
   } catch (error) {

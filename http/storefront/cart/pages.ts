@@ -239,10 +239,10 @@ async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<
     const count = requireQuantity(form.quantity, 1)
     const change = { kind: 'add', sku: form.sku, quantity: count } as const
     const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
-    const answer = wantsFragment(context)
+    const response = wantsFragment(context)
       ? await addedNotice(shop, cart, form.sku, count)
       : seeOther(shop, '/cart')
-    return { cart, response: answer }
+    return { cart, response }
   } catch (error) {
     return await cartErrorResult(request, error, (_view, text) => addFailedNotice(shop, text))
   }

@@ -33,7 +33,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} knows no primary, so orders wait. Start the nodes that its /readyz?orders names.'
-          runbook: docs/operating.md#a-majority-is-away
+          runbook: docs/operating.md#the-quorum-is-lost
 
       - alert: SoukSecondShop
         expr: souk_second_shop == 1
@@ -49,7 +49,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Orders at {{ $labels.instance }} have had no decision for minutes. Start the nodes that its /readyz?orders names.'
-          runbook: docs/operating.md#a-majority-is-away
+          runbook: docs/operating.md#the-quorum-is-lost
 
       - alert: SoukCartsOnTooFewDisks
         expr: souk_carts_under_replicated_oldest_seconds > 60
@@ -126,14 +126,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'No node has taken a back-up for twice the time of --backup-every. /cluster says which one failed.'
-          runbook: docs/operating.md#back-ups
+          runbook: docs/operating.md#backups
 
       - alert: SoukBackupIncomplete
         expr: increase(souk_backups_incomplete_total[1h]) > 0
         labels: { severity: warning }
         annotations:
           summary: 'A backup by {{ $labels.instance }} lacks images or carts. souk restore FILE says which; keep an older backup.'
-          runbook: docs/operating.md#back-ups
+          runbook: docs/operating.md#backups
 
       - alert: SoukWebhookFails
         expr: souk_webhook_failing_seconds > 3600

@@ -7,13 +7,13 @@ import { CliError, getErrorMessage, ConfirmationRequiredError, ReplicationPendin
 
 /** The flags shared by all commands that send requests to a cluster. */
 export const clusterFlags = {
-  url: { value: 'URL', help: 'any node of the cluster', schema: url, fallback: 'http://127.0.0.1:8080' },
+  url: { value: 'URL', help: 'URL of any node in the cluster', schema: url, fallback: 'http://127.0.0.1:8080' },
   'admin-token-file': {
     value: 'FILE',
-    help: 'administrator token, or any key that may do it (default .souk/admin-token, else /etc/souk/admin-token)',
+    help: 'file with the admin token or an API key (default .souk/admin-token, else /etc/souk/admin-token)',
     optional: true,
   },
-  json: { help: 'prints JSON, for programs' },
+  json: { help: 'print JSON' },
 } as const satisfies FlagTable
 
 /** Default token paths: that of the local cluster launcher, then that of a production installation. */
@@ -104,9 +104,9 @@ export function toCliError(
   { detail = `status ${status}`, confirm, consequence, awaitedBy }: Problem,
 ): CliError {
   if (confirm !== undefined)
-    return new ConfirmationRequiredError(`${consequence ?? detail}; repeat it with --yes if you want that`)
+    return new ConfirmationRequiredError(`${consequence ?? detail}; pass --yes to confirm`)
   if (awaitedBy !== undefined) return new ReplicationPendingError(detail)
-  if (status === 401) return new CliError(`${detail}; --admin-token-file names the key for this cluster`)
+  if (status === 401) return new CliError(`${detail}; pass this cluster's admin token or an API key with --admin-token-file`)
   return new CliError(detail)
 }
 
@@ -134,12 +134,12 @@ export class ClusterClient {
     const file = this.#tokenFile ?? tokenFiles.find((path) => existsSync(path))
     if (file === undefined)
       throw new CliError(
-        `this needs the administrator token or a key, and there is no ${tokenFiles.join(' and no ')}; give --admin-token-file`,
+        `no admin token found at ${tokenFiles.join(' or ')}; pass --admin-token-file`,
       )
     try {
       return { authorization: `Bearer ${readFileSync(file, 'utf8').trim()}` }
     } catch (error) {
-      throw new CliError(`can't read the key: ${getErrorMessage(error)}`, { cause: error })
+      throw new CliError(`can't read the token file: ${getErrorMessage(error)}`, { cause: error })
     }
   }
 
@@ -170,7 +170,7 @@ export class ClusterClient {
     timeoutMs: number,
   ): Promise<{ headers: Headers; pieces: AsyncIterable<Uint8Array> }> {
     const { body, headers } = await this.getStream(path, { headers: this.adminHeaders(), timeoutMs })
-    if (body === null) throw new CliError('the node sent no file')
+    if (body === null) throw new CliError('the response has no body')
     // `values()` locks the body. Node.js cancels an unlocked body when its Response is garbage collected.
     return { headers, pieces: body.values() }
   }
@@ -185,7 +185,7 @@ export class ClusterClient {
       await response?.body?.cancel()
       if (response?.status === 403)
         throw new CliError(
-          `a proxy at ${this.url} refuses ${path}; let this machine through there, or name a node with --url`,
+          `a proxy at ${this.url} denied access to ${path}; allow this machine in the proxy, or pass a node's own --url`,
         )
       this.failOver()
     }
@@ -239,6 +239,6 @@ export class ClusterClient {
 
   createUnreachableError(): CliError {
     const urls = this.#urls.join(' or ')
-    return new CliError(`no node answers at ${urls}; start it, or name another one with --url`)
+    return new CliError(`no node responds at ${urls}; start it, or pass another --url`)
   }
 }

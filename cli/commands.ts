@@ -6,12 +6,12 @@ type CommandModule = { readonly command: CliCommand }
 
 /** Lazy loaders for all commands, grouped and ordered as in `souk help`. */
 export const commandGroups = {
-  'one node, at its own machine': {
+  'Node commands (run on the node’s machine)': {
     start: () => import('./commands/start.ts'),
     recover: () => import('./commands/recover.ts'),
     restore: () => import('./commands/restore.ts'),
   },
-  'the cluster, through any node': {
+  'Cluster commands (run against any node)': {
     status: () => import('./commands/status.ts'),
     backup: () => import('./commands/backup.ts'),
     events: () => import('./commands/events.ts'),
@@ -24,7 +24,7 @@ export const commandGroups = {
     import: () => import('./commands/import.ts'),
     export: () => import('./commands/export.ts'),
   },
-  'this command': {
+  'Other commands': {
     completion: () => import('./commands/completion.ts'),
   },
 } as const satisfies { [group: string]: { [verb: string]: () => Promise<CommandModule> } }
@@ -50,7 +50,7 @@ export async function listVariableWarnings(
   if (findUnknownVariables(environment, [own]).length === 0) return []
   const tables = [...(await loadCommands()).values()].map(({ flags }) => flags)
   return findUnknownVariables(environment, tables).map(
-    (name) => `${name} is ignored: no flag can be set by this variable`,
+    (name) => `${name} is ignored: it matches no flag`,
   )
 }
 

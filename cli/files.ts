@@ -32,7 +32,7 @@ async function wrapTransferErrors<T>(work: () => Promise<T>): Promise<T> {
     return await work()
   } catch (error) {
     if (isNetworkError(error))
-      throw new CliError('the connection broke before all was here', { cause: error })
+      throw new CliError('the download was interrupted', { cause: error })
     if (getErrorCode(error) === undefined) throw error
     throw new CliError(getErrorMessage(error), { cause: error })
   }

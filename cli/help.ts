@@ -21,7 +21,7 @@ export async function formatOverview(): Promise<string> {
     'souk: a shop that runs on many servers',
     '',
     ...groups,
-    '`souk help VERB` has its flags and an example.',
+    'Run `souk help COMMAND` for flags and examples.',
   ].join('\n')
 }
 
@@ -31,7 +31,7 @@ export function formatCommandHelp(
   { summary, details, examples, operands, flags }: CliCommand,
 ): string {
   const [first] = Object.entries(flags).find(([, { typed }]) => typed !== true) ?? []
-  const variableExample = first === undefined ? '' : `: --${first} as ${environmentName(first)}`
+  const variableExample = first === undefined ? '' : `, such as --${first} with ${environmentName(first)}`
   return [
     `${['souk', name, ...operands].join(' ')}: ${summary}`,
     ...(details === undefined ? [] : ['', details]),
@@ -40,6 +40,6 @@ export function formatCommandHelp(
     '',
     ...formatFlagHelp(flags),
     '',
-    `Each flag can also come from the environment${variableExample}.`,
+    `Flags can also be set with environment variables${variableExample}.`,
   ].join('\n')
 }

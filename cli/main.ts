@@ -14,7 +14,7 @@ function version(): string {
 
 async function requireCommand(name: string): Promise<CliCommand> {
   const command = await loadCommand(name)
-  if (command === null) throw new UsageError(`there is no verb ${name}`)
+  if (command === null) throw new UsageError(`unknown command ${name}`)
   return command
 }
 
@@ -49,7 +49,7 @@ try {
   const { text, exitCode } = describeError(error)
   const [name = ''] = args
   const isCommand = (await loadCommand(name)) !== null
-  const hint = error instanceof UsageError ? `\nsouk help${isCommand ? ` ${name}` : ''} says more` : ''
+  const hint = error instanceof UsageError ? `\nSee: souk help${isCommand ? ` ${name}` : ''}` : ''
   process.stderr.write(`souk: ${text}${hint}\n`)
   process.exit(exitCode)
 }

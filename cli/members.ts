@@ -57,7 +57,7 @@ export async function retryWhileReplicating<T>(change: () => Promise<T>, timeout
       } catch (error) {
         if (!(error instanceof ReplicationPendingError)) throw error
         if (performance.now() >= deadlineMs)
-          throw new CliError(`${error.message}. It is still a member; repeat the command later`)
+          throw new CliError(`${error.message}. It is still a member; retry later`)
         progress.show(error.message)
       }
     }

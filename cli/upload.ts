@@ -30,7 +30,7 @@ async function getFileSize(path: string): Promise<number> {
   try {
     const stats = await stat(path)
     // A retry reads the file again, so a pipe would not work.
-    if (!stats.isFile()) throw new CliError('it is no file')
+    if (!stats.isFile()) throw new CliError('not a regular file')
     return stats.size
   } catch (error) {
     throw new CliError(`can't read ${path}: ${getErrorCode(error) ?? getErrorMessage(error)}`, {
@@ -86,7 +86,7 @@ async function waitForImport(
   const location = response.headers.get('location')
   const job = location === null ? null : await pollJob(client, location, admin)
   if (job?.answer) return job.answer
-  if (response.ok && job === null) return new CliError('the node that ran the import is gone')
+  if (response.ok && job === null) return new CliError('the node that ran the import is unreachable')
   const problem = (job?.problem ?? (await parseProblem(response))) as Problem & { readonly status?: number }
   const status = problem.status ?? response.status
   if (status < 500) throw toCliError(status, problem)

@@ -54,11 +54,11 @@ function orderMail({ number, lines, total, contact = {} }: Order, { name, locale
   const { email, phone: _phone, ...address } = contact
   const goesTo = Object.values(address).join(', ')
   const parts = [
-    'Thank you for your order. We write again when it is on its way.',
+    'Thank you for your order. We’ll email you when it ships.',
     [...items, `Total: ${money(total)}`].join('\n'),
-    ...(goesTo === '' ? [] : [`It goes to: ${goesTo}`]),
-    { label: 'See your order', url: `${SHOP_URL}/find-order` },
-    'Is something not right? Just answer this mail.',
+    ...(goesTo === '' ? [] : [`Shipping address: ${goesTo}`]),
+    { label: 'View your order', url: `${SHOP_URL}/find-order` },
+    'Questions? Just reply to this email.',
   ]
   return { to: email, subject: `Your order ${number} at ${name}`, parts }
 }
@@ -68,16 +68,16 @@ function shippingMail({ number, contact = {}, shipment = {} }: Order): Mail {
   const parts = [
     `We have sent your order ${number}.`,
     ...(tracking === undefined ? [] : [`${carrier} has your parcel under the number ${tracking}.`]),
-    ...(url === undefined ? [] : [{ label: 'Follow your parcel', url }]),
+    ...(url === undefined ? [] : [{ label: 'Track your parcel', url }]),
   ]
   return { to: contact['email'], subject: `Your parcel is on its way: ${number}`, parts }
 }
 
 function passwordMail(to: string | undefined, url: string, { name }: Shop): Mail {
   const parts = [
-    `Somebody asked for a new password for your account at ${name}. Was it you?`,
+    `We received a request to reset the password of your account at ${name}.`,
     { label: 'Choose a new password', url },
-    'The link is good for an hour. If it was not you, do nothing: your password stays as it is.',
+    'The link expires in one hour. If you did not request it, you can ignore this email.',
   ]
   return { to, subject: `A new password for ${name}`, parts }
 }
@@ -118,7 +118,7 @@ async function send(id: string, { to, subject, parts }: Mail, { name }: Shop): P
     const { code = '', command, responseCode = 500 } = error as NodemailerError
     const isMessageError = ['EENVELOPE', 'EMESSAGE'].includes(code) && command !== 'MAIL FROM'
     if (!isMessageError || responseCode < 500) throw error
-    console.error(`event ${id} gets no mail: ${String(error)}`)
+    console.error(`skipping the mail for event ${id}: ${String(error)}`)
   }
 }
 

@@ -44,7 +44,7 @@ function shortHash(text: string): string {
 async function fetchPayment({ shop }: Options, reference: string): Promise<Payment | null> {
   const response = await fetch(`${shop}/api/payments/${encodeURIComponent(reference)}`)
   if (response.status === 404) return null
-  if (!response.ok) throw new Error(`the shop answered ${response.status}`)
+  if (!response.ok) throw new Error(`the shop responded with ${response.status}`)
   return (await response.json()) as Payment
 }
 
@@ -66,7 +66,7 @@ async function reportStatus(
     if (response !== null && response.status < 500) throw new Error(`${status}: ${await response.text()}`)
     await sleep(pauseMs)
   }
-  throw new Error(`the shop never heard that ${order} is ${status}: ${reference}`)
+  throw new Error(`failed to report that ${order} is ${status}: ${reference}`)
 }
 
 async function recordPayment(options: Options, { order }: Payment, payment: string): Promise<void> {
@@ -109,7 +109,7 @@ async function serve(options: Options, request: IncomingMessage, response: Serve
   const show = (status: number, body: string): void =>
     void response.writeHead(status, { 'content-type': 'text/html; charset=utf-8' }).end(body)
   const goTo = (location: string): void => void response.writeHead(303, { location }).end()
-  if (payment === null) return show(404, page('This link is too old', '<p>Your order has a new one.</p>'))
+  if (payment === null) return show(404, page('This link has expired', '<p>Open your order to get a new one.</p>'))
   if (payment.due.amount === 0) return goTo(payment.paidUrl)
   if (request.method !== 'POST') return show(200, payPage(reference, payment))
   if (form.get('answer') !== 'accept') return goTo(payment.unpaidUrl)
@@ -127,7 +127,7 @@ export function createPaymentServer(options: Options): Server {
   return createServer((request, response) => {
     serve(options, request, response).catch((error: unknown) => {
       console.error(String(error))
-      response.writeHead(503, { 'retry-after': '2' }).end('The shop gives no answer. Please try again.')
+      response.writeHead(503, { 'retry-after': '2' }).end('The shop is unavailable. Please try again.')
     })
   })
 }

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Starts and looks after a Souk cluster on this machine; `launch-cluster.sh --help` says how. This script
-# only sees to it that everything is installed; the rest is scripts/cluster/main.ts.
+# Starts and manages a local Souk cluster; see `launch-cluster.sh --help`. This script
+# only installs the dependencies, and then runs scripts/cluster/main.ts.
 set -euo pipefail
 
-# Nodes outlive this command, so nothing the caller has open beyond 0, 1 and 2 may reach them (255 is
+# Nodes outlive this command, so they must not inherit the caller's file descriptors above 2 (255 is
 # where bash reads this script from; it is closed by exec).
 for descriptor in /dev/fd/*; do
   number=${descriptor##*/}
@@ -20,7 +20,7 @@ fail() {
   exit 1
 }
 
-# True when node_modules holds what package-lock.json asks for, and there is a Node.js that is new enough.
+# Succeeds if node_modules matches package-lock.json and a recent enough Node.js is available.
 installed() {
   [ -d "$root/node_modules" ] &&
     "$root/scripts/with-node" node "$root/scripts/cluster/installed.ts" 2>/dev/null
@@ -34,12 +34,12 @@ install() {
   local major
   major=$(node -p 'process.versions.node.split(".")[0]') || fail "node does not run"
   [ "$major" -ge 20 ] || fail "Node.js 20 or newer is needed; $(command -v node) is $(node --version)."
-  # Two launchers must not install at once. Without flock (macOS) that is left to the operator.
+  # Serializes concurrent installs, where flock is available (macOS lacks it).
   exec 9<"$root/package-lock.json"
   if command -v flock >/dev/null; then flock 9; fi
   if ! installed; then
     echo "launch-cluster: installing packages (npm ci); this happens once and takes a minute" >&2
-    # Warnings would only be about a Node.js that is too old, for which npm installs another one.
+    # Hides the warning about an old Node.js, because npm installs the pinned version in that case.
     (cd -- "$root" && npm ci --loglevel=error 9<&- >&2) || fail "npm ci failed; its messages are above."
     installed || fail "npm ci ran, but node_modules still does not match package-lock.json."
   fi

@@ -8,10 +8,10 @@ const timeoutMs = 24 * 3_600_000
 
 /** `souk backup`: downloads and verifies an online backup. */
 export const command = defineCommand({
-  summary: 'takes a back-up of the whole shop while it sells',
+  summary: 'take an online backup of the whole shop',
   details:
-    'FILE has catalog, pictures, orders, accounts and carts: keep it safe. It gets its name when it is whole and has been checked.\n' +
-    '`souk restore FILE` says what is in it.',
+    'FILE contains the catalog, images, orders, accounts and carts, so store it securely. It is verified and written atomically.\n' +
+    '`souk restore FILE` lists its contents.',
   examples: ['souk backup shop.backup'],
   operands: ['FILE'],
   flags: clusterFlags,
@@ -28,7 +28,7 @@ export const command = defineCommand({
     const gap = facts.find((fact) => fact.startsWith('incomplete:'))
     if (gap !== undefined)
       throw new CliError(
-        `${path} was written and can be restored, but is ${gap}; souk status says what to do`,
+        `${path} was written and can be restored, but is ${gap}; see souk status`,
       )
     return { json: { file: path, facts }, text: facts.join('\n') }
   },

@@ -4,8 +4,8 @@ import { defineCommand } from '../command.ts'
 
 /** `souk completion`: prints a shell completion script, or the node names for it. */
 export const command = defineCommand({
-  summary: 'prints a script that completes command lines',
-  details: 'Write one of these lines into ~/.bashrc or ~/.zshrc. The scripts ask for the nodes themselves.',
+  summary: 'print a shell completion script',
+  details: 'Add one of these lines to ~/.bashrc or ~/.zshrc. The scripts fetch node names from the cluster.',
   examples: ['source <(souk completion bash)', 'source <(souk completion zsh)'],
   operands: ['bash|zsh|nodes'],
   flags: { url: clusterFlags.url },

@@ -12,7 +12,7 @@ function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node
   const { users = 0, underReplicatedCarts = 0 } = members?.find((member) => member.node === node) ?? {}
   if (users > 0) return `${node} still has ${users} shoppers`
   if (underReplicatedCarts > 0)
-    return `${node} still has ${underReplicatedCarts} carts that are on too few disks`
+    return `${node} still has ${underReplicatedCarts} under-replicated carts`
   const others = fetching.filter((other) => other !== node)
   return others.length === 0
     ? null
@@ -35,31 +35,31 @@ async function waitUntilDrained(client: ClusterClient, node: string, timeoutMs: 
     slowPollIntervalMs,
   )
   progress.clear()
-  if (isEmpty === null) throw new CliError(`${last}; it goes on draining`)
+  if (isEmpty === null) throw new CliError(`${last}; draining continues`)
 }
 
 /** `souk drain`: moves a node's shoppers and primary role to other nodes. */
 export const command = defineCommand({
-  summary: 'gives the shoppers and the lease of a node to others',
-  details: 'The node goes on running, with its data and its vote. The wish outlives a restart.',
+  summary: 'move a node’s shoppers and primary role to other nodes',
+  details: 'The node keeps running, and keeps its data and its vote. It stays drained across restarts.',
   examples: ['souk drain n2 --wait 10m', 'souk drain n2 --undo'],
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
     wait: {
       value: 'TIME',
-      help: 'waits so long until the node has no shoppers and the others have its data; fails otherwise',
+      help: 'wait up to TIME until the node has no shoppers and its data is replicated',
       schema: duration,
       optional: true,
     },
-    undo: { help: 'the node takes shoppers again' },
+    undo: { help: 'stop draining' },
   },
   async run({ flags, operands: [node = ''] }) {
     const client = ClusterClient.fromFlags(flags)
     const member = await updateMember(client, node, { draining: !flags.undo })
-    if (flags.undo) return { json: member, text: `${node} takes shoppers again.` }
-    if (flags.wait === null) return { json: member, text: `${node} gives its shoppers to others.` }
+    if (flags.undo) return { json: member, text: `${node} accepts shoppers again.` }
+    if (flags.wait === null) return { json: member, text: `${node} is draining.` }
     await waitUntilDrained(client, node, flags.wait)
-    return { json: { ...member, users: 0 }, text: `${node} has no shoppers any more.` }
+    return { json: { ...member, users: 0 }, text: `${node} is drained.` }
   },
 })

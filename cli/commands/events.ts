@@ -14,11 +14,11 @@ function formatEvent({ at, sentence }: ClusterEvent): string {
 
 /** `souk events`: prints or follows cluster events. */
 export const command = defineCommand({
-  summary: 'says what happened in the cluster lately, and why',
-  details: 'With --follow it goes on, also when the asked node dies.',
+  summary: 'show recent cluster events',
+  details: 'With --follow, it fails over to another node if the connection is lost.',
   examples: ['souk events', 'souk events -f'],
   operands: [],
-  flags: { ...clusterFlags, follow: { help: 'goes on until you stop it', short: 'f' } },
+  flags: { ...clusterFlags, follow: { help: 'stream new events until interrupted', short: 'f' } },
   async run({ flags }) {
     const client = ClusterClient.fromFlags(flags)
     if (flags.follow)

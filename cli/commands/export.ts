@@ -8,22 +8,22 @@ const paths = { catalog: '/api/admin/export', orders: '/api/admin/orders/export'
 
 /** `souk export`: downloads the catalog or all orders. */
 export const command = defineCommand({
-  summary: 'writes the catalog or all orders to a file',
-  details: '`souk import` reads the catalog back. Orders are for your books.',
+  summary: 'export the catalog or all orders',
+  details: '`souk import` accepts an exported catalog. The order export is meant for accounting.',
   examples: ['souk export > catalog.csv', 'souk export orders --format jsonl --to orders.jsonl'],
   operands: ['[catalog|orders]'],
   flags: {
     ...clusterFlags,
-    format: { value: 'csv|jsonl', help: 'one JSON document a line, or CSV', fallback: 'csv' },
+    format: { value: 'csv|jsonl', help: 'CSV or JSON Lines', fallback: 'csv' },
     to: {
       value: 'FILE',
-      help: 'gets this name when it is whole (default: standard output)',
+      help: 'write to FILE atomically (default: standard output)',
       optional: true,
     },
   },
   async run({ flags, operands: [what = 'catalog'] }) {
     if (flags.json && flags.to === null)
-      throw new UsageError('--json needs --to FILE; for the contents as JSON, give --format jsonl')
+      throw new UsageError('--json needs --to FILE; to export JSON, pass --format jsonl')
     const client = ClusterClient.fromFlags(flags)
     // Checks that the server is a Souk node before sending it the token.
     await client.fetchStatus()
@@ -31,9 +31,9 @@ export const command = defineCommand({
     const { headers, pieces } = await client.download(path, timeoutMs)
     const isStale = headers.has('souk-stale')
     if (isStale)
-      process.stderr.write('souk: no majority of the voters answers, so the newest orders may be missing\n')
+      process.stderr.write('souk: there is no quorum, so the newest orders may be missing\n')
     if (flags.to === null) return await printFile(pieces)
     await saveFile(flags.to, pieces)
-    return { json: { file: flags.to, stale: isStale }, text: `${flags.to} has the ${what}.` }
+    return { json: { file: flags.to, stale: isStale }, text: `Exported the ${what} to ${flags.to}.` }
   },
 })

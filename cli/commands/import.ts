@@ -12,7 +12,7 @@ const types = { csv: 'text/csv', jsonl: 'application/jsonl' } as const
 function detectFormat(path: string, given: keyof typeof types | null): keyof typeof types {
   const format = given ?? /\.(csv|jsonl)$/i.exec(path)?.[1]?.toLowerCase()
   if (format === 'csv' || format === 'jsonl') return format
-  throw new CliError(`${path} ends neither with .csv nor with .jsonl; give --format`)
+  throw new CliError(`${path} has no .csv or .jsonl extension; pass --format`)
 }
 
 function formatReport(
@@ -29,7 +29,7 @@ function formatReport(
   const summary = `${created} created, ${updated} updated, ${unchanged} unchanged, ${rejected.length === 1 ? '1 line' : `${rejected.length} lines`} rejected`
   return [
     ...lines.slice(0, linesShownMax),
-    ...(rest > 0 ? [`… and ${rest} lines more`] : []),
+    ...(rest > 0 ? [`… and ${rest} more lines`] : []),
     ...(ignoredColumns === undefined ? [] : [`ignored columns: ${ignoredColumns.join(', ')}`]),
     isDryRun ? `${summary}; nothing was changed` : summary,
   ].join('\n')
@@ -37,17 +37,17 @@ function formatReport(
 
 /** `souk import`: imports products from a CSV or JSON Lines file. */
 export const command = defineCommand({
-  summary: 'reads products from a file into the catalog',
+  summary: 'import products from a file',
   details:
-    'FILE is Shopify’s product CSV, or has one JSON product a line. Products that it does not name stay.\n' +
-    'It ends with 1 when a line was rejected; the other products are imported all the same.',
+    'FILE is a Shopify product CSV, or JSON Lines with one product per line. Products that are not in it are unchanged.\n' +
+    'The exit code is 1 if a line was rejected; the other products are still imported.',
   examples: ['souk import catalog.csv --dry-run', 'souk import catalog.csv'],
   operands: ['FILE'],
   flags: {
     ...clusterFlags,
-    format: { value: 'csv|jsonl', help: 'when the name of the file does not tell', optional: true },
-    'dry-run': { help: 'changes nothing, and says what would change' },
-    by: { value: 'NAME', help: 'your name, for the history of the catalog', optional: true },
+    format: { value: 'csv|jsonl', help: 'file format (default: from the file extension)', optional: true },
+    'dry-run': { help: 'show what would change, without changing it' },
+    by: { value: 'NAME', help: 'author shown in the catalog history', optional: true },
   },
   async run({ flags, operands: [path = ''] }) {
     const type = types[detectFormat(path, flags.format)]

@@ -29,27 +29,27 @@ async function listKeys(client: ClusterClient): Promise<CommandResult> {
     lastUsedOn ?? 'never',
     ends ?? 'never',
   ])
-  const text = formatTable([['NAME', 'ROLE', 'MADE BY', 'LAST USED', 'ENDS'], ...rows])
-  return { json: items, text: rows.length === 0 ? 'There are no keys.' : text }
+  const text = formatTable([['NAME', 'ROLE', 'CREATED BY', 'LAST USED', 'EXPIRES'], ...rows])
+  return { json: items, text: rows.length === 0 ? 'There are no API keys.' : text }
 }
 
 /** `souk key`: lists, creates, updates or revokes API keys. */
 export const command = defineCommand({
-  summary: 'makes or revokes the key of a person or program',
+  summary: 'list, create or revoke API keys',
   details:
-    'Prints nothing but the new key, which nobody can see again. The key of somebody who has one stays the same, with this role and end. Without NAME all keys are listed.',
+    'Prints only the new key, which can’t be retrieved later. An existing key keeps its secret and gets the new role and expiry. Without NAME, lists all keys.',
   examples: ['souk key', 'souk key mailer --role orders > mailer.key', 'souk key mailer --revoke'],
   operands: ['[NAME]'],
   flags: {
     ...clusterFlags,
-    role: { value: 'reader|orders|catalog|operator', help: 'what the key allows', optional: true },
+    role: { value: 'reader|orders|catalog|operator', help: 'the key’s role', optional: true },
     for: {
       value: 'TIME',
-      help: 'the key ends after this time, such as 30d',
+      help: 'expire the key after TIME, such as 30d',
       schema: duration,
       optional: true,
     },
-    revoke: { help: 'within a second no node takes the key any more', typed: true },
+    revoke: { help: 'revoke the key; takes effect on all nodes within a second', typed: true },
   },
   async run({ flags, operands: [name] }) {
     if (name === undefined && (flags.revoke || flags.role !== null || flags.for !== null))
@@ -59,7 +59,7 @@ export const command = defineCommand({
     const keyPath = `${path}/${encodeURIComponent(name)}`
     if (flags.revoke) {
       await client.write(keyPath, { method: 'DELETE' })
-      return { json: { revoked: name }, text: `The key of ${name} counts no more.` }
+      return { json: { revoked: name }, text: `Revoked the API key ${name}.` }
     }
     if (flags.role === null) throw new UsageError('--role is missing: reader, orders, catalog or operator')
     const ends = flags.for === null ? null : new Date(Date.now() + flags.for).toISOString()
@@ -69,6 +69,6 @@ export const command = defineCommand({
       body: JSON.stringify({ role: flags.role, ends }),
     })
     const saved = (await response.json()) as ApiKey
-    return { json: saved, text: saved.key ?? `${name} keeps the key, which now has the role ${saved.role}.` }
+    return { json: saved, text: saved.key ?? `The API key ${name} now has the role ${saved.role}.` }
   },
 })

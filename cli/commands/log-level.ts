@@ -3,7 +3,7 @@ import { defineCommand } from '../command.ts'
 
 /** `souk log-level`: changes a node's log level until it restarts. */
 export const command = defineCommand({
-  summary: 'changes what a node writes to its log, until its next start',
+  summary: 'set a node’s log level until it restarts',
   examples: ['souk log-level n2 debug'],
   operands: ['NODE', 'debug|info|warn|error'],
   flags: clusterFlags,

@@ -3,8 +3,8 @@ import { defineCommand } from '../command.ts'
 
 /** `souk primary`: transfers the primary role. */
 export const command = defineCommand({
-  summary: 'hands the lease to this node, or to the best one',
-  details: 'The primary decides orders and changes of the catalog. No request fails meanwhile.',
+  summary: 'transfer the primary role to NODE, or to the best voter',
+  details: 'The primary commits orders and catalog changes. No request fails during the transfer.',
   examples: ['souk primary n2', 'souk primary'],
   operands: ['[NODE]'],
   flags: clusterFlags,

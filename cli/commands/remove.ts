@@ -7,41 +7,41 @@ import { defineCommand } from '../command.ts'
 
 /** `souk remove`: removes a member permanently and waits for its hand-off. */
 export const command = defineCommand({
-  summary: 'takes a node out of the cluster for good',
+  summary: 'remove a node from the cluster permanently',
   details:
-    'A node that is alive stays a member until the others have its images, and then hands its carts over. Stop it when this has ended.',
+    'A live node stays a member until its images are replicated, and then hands off its carts. Stop it when the command has finished.',
   examples: ['souk remove n3'],
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
     wait: {
       value: 'TIME',
-      help: 'waits so long until the others have its images, and again for its carts; fails when some are left',
+      help: 'wait up to TIME for its images to be replicated, and again for its carts',
       schema: duration,
       fallback: '10m',
     },
     yes: {
-      help: 'also when orders are on one disk from then on, or the node is down and may have the only copies of images',
+      help: 'proceed even if orders will have only one replica, or the node is down and may have the only copies of images',
       typed: true,
     },
   },
   async run({ flags, operands: [node = ''] }) {
     const client = ClusterClient.fromFlags(flags)
     const member = (await client.fetchStatus()).members.find((known) => known.node === node)
-    if (member === undefined) throw new CliError(`no member is called ${node}`)
+    if (member === undefined) throw new CliError(`there is no member named ${node}`)
     // A firewall may block the node's HTTP port from this machine even though the node is alive.
     const responds = (await fetchClusterStatus(member.url)) !== null
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)
     const progress = new Progress()
-    progress.show(`${node} hands its carts to the others`)
+    progress.show(`${node} is handing off its carts`)
     const isDone = !responds || (await waitForHandOff(member.url, flags.wait))
     progress.clear()
     if (!isDone)
-      throw new CliError(`${node} left the cluster, but still has carts to hand over; keep it running`)
+      throw new CliError(`${node} left the cluster, but still has carts to hand off; keep it running`)
     const next = canVerifyHandOff
       ? 'Stop it now.'
-      : `It gives no answer here at ${member.url}, so nobody can see whether the others have its carts: stop it in a minute.`
+      : `It is unreachable from here at ${member.url}, so its cart hand-off can't be verified. Wait a minute, then stop it.`
     return { json: { removed: node }, text: `${node} left the cluster. ${next}` }
   },
 })

@@ -5,19 +5,19 @@ import { defineCommand } from '../command.ts'
 
 /** `souk replace`: allows an empty node to join under the name of a dead member. */
 export const command = defineCommand({
-  summary: 'lets an empty node take the name and the place of a dead one',
-  details: 'For a node that lost its disk. Then start it with an empty directory.',
+  summary: 'let an empty node replace a dead member under the same name',
+  details: 'Use this when a node has lost its disk. Then start the node with an empty data directory.',
   examples: ['souk replace n3'],
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
     wait: {
       value: 'TIME',
-      help: 'waits so long until another member is known to have all images',
+      help: 'wait up to TIME until another member is known to have all images',
       schema: duration,
       fallback: '10m',
     },
-    yes: { help: 'also when the node may have had the only copies of images', typed: true },
+    yes: { help: 'proceed even if the node may have had the only copies of images', typed: true },
   },
   async run({ flags, operands: [node = ''] }) {
     const client = ClusterClient.fromFlags(flags)
@@ -27,7 +27,7 @@ export const command = defineCommand({
     )
     return {
       json: member,
-      text: `Start ${node} with an empty directory now: it gets its name and its place.`,
+      text: `Start ${node} with an empty data directory now. It rejoins under the same name.`,
     }
   },
 })

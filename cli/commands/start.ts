@@ -4,10 +4,10 @@ import { defineCommand } from '../command.ts'
 
 /** `souk start`: runs a node. */
 export const command = defineCommand({
-  summary: 'runs a node until a signal stops it',
+  summary: 'run a node',
   details:
-    'Every node has the same --join and --expect, at its first start and at all later ones.\n' +
-    'docs/operating.md says how to run a cluster of several machines.',
+    'Pass the same --join and --expect to every node, at every start.\n' +
+    'docs/operating.md explains how to run a cluster on several machines.',
   examples: [
     'souk start --name a --data a --http 127.0.0.1:8080 --p2p 127.0.0.1:9080 \\',
     '  --secret-file cluster-secret --admin-token-file admin-token --expect 1',

@@ -8,7 +8,7 @@ import { poll, slowPollIntervalMs } from '../wait.ts'
 
 function formatRole({ primary, voter, draining }: MemberStatus): string {
   const role = primary ? 'primary' : voter ? 'voter' : 'member'
-  return draining ? `${role}, drains` : role
+  return draining ? `${role}, draining` : role
 }
 
 function formatStatus({ node, condition, members }: ClusterView): string {
@@ -26,7 +26,7 @@ function formatStatus({ node, condition, members }: ClusterView): string {
     ...(remedy === null ? [] : [`  ${remedy}`]),
   ])
   const head = ['NODE', 'ROLE', 'STATE', 'SHOPPERS', 'CARTS', 'LOAD', 'URL']
-  return [condition.sentence, ...troubles, '', formatTable([head, ...rows]), '', `As ${node} sees it.`].join(
+  return [condition.sentence, ...troubles, '', formatTable([head, ...rows]), '', `Reported by ${node}.`].join(
     '\n',
   )
 }
@@ -41,7 +41,7 @@ function hasOnlyUnavailableData({ condition: { troubles } }: ClusterView): boole
  */
 async function waitUntilHealthy(url: string, timeoutMs: number): Promise<ClusterView> {
   const progress = new Progress()
-  let last = `no node answers at ${url}`
+  let last = `no node responds at ${url}`
   const view = await poll(
     async () => {
       const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
@@ -56,22 +56,22 @@ async function waitUntilHealthy(url: string, timeoutMs: number): Promise<Cluster
     slowPollIntervalMs,
   )
   progress.clear()
-  if (view === null) throw new CliError(`all is not well yet: ${last}`)
+  if (view === null) throw new CliError(`the cluster is not healthy yet: ${last}`)
   if (hasOnlyUnavailableData(view)) throw new CliError(`${view.condition.sentence} ${view.condition.remedy}`)
   return view
 }
 
 /** `souk status`: prints the cluster's health and members. */
 export const command = defineCommand({
-  summary: 'says how the cluster is',
-  details: 'With --wait it is the step between the restarts of two nodes.',
+  summary: 'show the cluster’s health and members',
+  details: 'Use --wait between the nodes of a rolling restart.',
   examples: ['souk status', 'souk status --wait 5m'],
   operands: [],
   flags: {
     ...clusterFlags,
     wait: {
       value: 'TIME',
-      help: 'waits so long until the asked node serves, all data is copied and all is well; fails when that does not happen',
+      help: 'wait up to TIME until the node is ready, all data is replicated and the cluster is healthy',
       schema: duration,
       optional: true,
     },

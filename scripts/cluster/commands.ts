@@ -45,7 +45,7 @@ export function openCluster(options: Options): { directory: string; record: Clus
   const directory = resolveDirectory(options.data)
   const record = readRecord(directory)
   if (record === null)
-    throw new CliError(`there is no cluster in ${directory}; make one: launch-cluster.sh up`)
+    throw new CliError(`there is no cluster in ${directory}; create one with launch-cluster.sh up`)
   return { directory, record: applyOptions(directory, record, options) }
 }
 
@@ -154,7 +154,7 @@ async function wipe(options: Options, { directory, record, place }: Target): Pro
     else if (!options.yes)
       throw new ConfirmationRequiredError(
         `no other voter is ready: catalog, orders and accounts may be lost with the disk of ${place.name}; ` +
-          'repeat it with --yes if you want that, and begin anew with up --fresh',
+          'pass --yes to confirm, then start over with up --fresh',
       )
   }
   await killNode(place)
@@ -199,13 +199,13 @@ async function remove(options: Options, { directory, record, place }: Target): P
   const ready = (await clusterStatus(directory, record)).nodes.filter(({ state }) => state === 'ready')
   const through = ready.find((node) => node.place.index !== place.index)
   if (through === undefined)
-    throw new CliError(`no other node is ready to take ${place.name} out of the cluster`)
+    throw new CliError(`no other node is ready to remove ${place.name} from the cluster`)
   const responds = (await fetchClusterStatus(place.url)) !== null
   await leave(createClient(directory, through.place), place.name, options.yes)
   // Deleting the directory before the hand-off completes would lose data that only this node has.
   if (responds && !(await waitForHandOff(place.url, handOffWaitMs)))
     throw new CliError(
-      `${place.name} left the cluster, but still has carts to hand over; repeat this later, or kill it first to give them up`,
+      `${place.name} left the cluster, but still has carts to hand off; retry later, or kill it first to discard them`,
     )
   await withLock(directory, async () => {
     await stop(place)

@@ -79,7 +79,7 @@ export function claimDirectory(directory: string): void {
   try {
     makeDirectory(directory)
   } catch (error) {
-    throw new CliError(`can't make the directory ${directory}: ${getErrorMessage(error)}`, { cause: error })
+    throw new CliError(`can't create the directory ${directory}: ${getErrorMessage(error)}`, { cause: error })
   }
   // Lists the entries before reading cluster.json, because a concurrent launcher writes cluster.json first.
   const entries = readdirSync(directory)
@@ -87,7 +87,7 @@ export function claimDirectory(directory: string): void {
   const foreign = entries.find((entry) => !ownEntry.test(entry))
   if (foreign !== undefined) {
     throw new CliError(
-      `${directory} is not a cluster's directory (it has no cluster.json, but ${foreign}); give another --data`,
+      `${directory} is not a cluster's directory (it has no cluster.json, but ${foreign}); pass another --data`,
     )
   }
   const node = entries.find((entry) => /^n\d+$/.test(entry))
@@ -181,14 +181,14 @@ export function applyOptions(
   if (options.basePort !== null && options.basePort !== record.basePort) {
     throw new CliError(
       `the cluster in ${directory} has base port ${record.basePort}, not ${options.basePort}; ` +
-        'leave --base-port out, or give another --data',
+        'omit --base-port, or pass another --data',
     )
   }
   if (options.eligible === null || options.eligible === record.eligible) return record
   const after = { ...record, eligible: options.eligible }
   if (record.nodes.some((index) => isEligible(record, index) !== isEligible(after, index))) {
     const before = record.eligible === null ? 'without --eligible' : `with --eligible ${record.eligible}`
-    throw new CliError(`the cluster in ${directory} was made ${before}; leave it out, or give another --data`)
+    throw new CliError(`the cluster in ${directory} was created ${before}; omit the flag, or pass another --data`)
   }
   return after
 }

@@ -6,39 +6,39 @@ import {
 } from '../../node/process/command-line.ts'
 
 const flags = {
-  data: { value: 'DIR', help: 'where the cluster lives (default ./.souk)' },
+  data: { value: 'DIR', help: 'data directory of the cluster (default ./.souk)' },
   'base-port': {
     value: 'PORT',
-    help: 'the shop is at PORT; node k itself serves HTTP at PORT+k, libp2p at PORT+1000+k (default 8080; DIR remembers it)',
+    help: 'the shop’s port; node k also serves HTTP at PORT+k and libp2p at PORT+1000+k (default 8080; saved in DIR)',
   },
-  eligible: { value: 'K', help: 'only the first K nodes may become voters (default all; DIR remembers it)' },
-  fresh: { help: 'with up: stops the nodes and deletes DIR’s data first' },
-  'no-sample': { help: 'with up: a new cluster starts with an empty catalog' },
+  eligible: { value: 'K', help: 'only the first K nodes may become voters (default all; saved in DIR)' },
+  fresh: { help: 'with up: stop the nodes and delete their data first' },
+  'no-sample': { help: 'with up: create the cluster without the sample catalog' },
   yes: {
-    help: 'with remove and wipe: also when orders or images are lost, or orders are on one disk from then on',
+    help: 'with remove and wipe: proceed even if orders or images are lost, or orders will have only one replica',
   },
-  follow: { help: 'with logs: goes on' },
-  json: { help: 'prints {"shop", "nodes": [...], "primary", "adminTokenFile"} and nothing else' },
-  help: { help: 'prints this text', short: 'h' },
+  follow: { help: 'with logs: stream new lines' },
+  json: { help: 'print only JSON: {"shop", "nodes": [...], "primary", "adminTokenFile"}' },
+  help: { help: 'print this help', short: 'h' },
 } as const satisfies FlagTable
 
 /** The help text of launch-cluster.sh. */
-export const usage = `usage: launch-cluster.sh [up] [N]      start a cluster of N nodes (default 3), or what is down of it,
+export const usage = `usage: launch-cluster.sh [up] [N]      start a cluster of N nodes (default 3), or its stopped nodes,
                                        and add nodes up to N; never removes any
-       launch-cluster.sh status        the nodes, their processes and roles
+       launch-cluster.sh status        list the nodes, their processes and roles
        launch-cluster.sh start NODE    start a node and wait until it is ready
-       launch-cluster.sh stop NODE     SIGTERM: hand over and leave cleanly
+       launch-cluster.sh stop NODE     SIGTERM: a graceful shutdown
        launch-cluster.sh kill NODE     SIGKILL: a crash
        launch-cluster.sh pause NODE    SIGSTOP         resume NODE   SIGCONT, and wait until it is ready
        launch-cluster.sh wipe NODE     kill it and empty its disk; the next start joins as a new member
-       launch-cluster.sh add           one more node   remove NODE   out of the cluster for good
-       launch-cluster.sh logs NODE     its log (--follow to go on)
-       launch-cluster.sh down          stop all nodes; data and membership stay
+       launch-cluster.sh add           add a node      remove NODE   remove a node permanently
+       launch-cluster.sh logs NODE     print a node's log
+       launch-cluster.sh down          stop all nodes; data and membership are kept
 
-options (before or after the verb)
+options (before or after the command)
 ${formatFlagHelp(flags).join('\n')}
 
-Exit code 0: done, 1: failed, 2: wrong usage, 3: not done, it asks for --yes. Nodes are named n1, n2, ...`
+Exit codes: 0 success, 1 failure, 2 usage error, 3 confirmation (--yes) required. Nodes are named n1, n2, ...`
 
 const nodeCommands = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
 const clusterCommands = ['status', 'add', 'down'] as const
@@ -77,12 +77,12 @@ const basePortMax = 65_535 - 1000 - nodeIndexMax
 export function parseOptions(args: readonly string[]): Options {
   const { values, positionals } = splitCommandLine(flags, args)
   const verb: LauncherCommand = values.help === true ? { kind: 'help' } : parseCommand(positionals)
-  if (values.fresh === true && verb.kind !== 'up') throw new UsageError('--fresh goes with up only')
+  if (values.fresh === true && verb.kind !== 'up') throw new UsageError('--fresh is only valid with up')
   if (values['no-sample'] === true && verb.kind !== 'up')
-    throw new UsageError('--no-sample goes with up only')
-  if (values.follow === true && verb.kind !== 'logs') throw new UsageError('--follow goes with logs only')
+    throw new UsageError('--no-sample is only valid with up')
+  if (values.follow === true && verb.kind !== 'logs') throw new UsageError('--follow is only valid with logs')
   if (values.yes === true && verb.kind !== 'remove' && verb.kind !== 'wipe')
-    throw new UsageError('--yes goes with remove and wipe only')
+    throw new UsageError('--yes is only valid with remove and wipe')
   const { data = '.souk' } = values
   if (data === '') throw new UsageError('--data needs a directory')
   return {
@@ -109,7 +109,7 @@ function parseCommand(positionals: readonly string[]): LauncherCommand {
     return { kind: plain }
   }
   const kind = nodeCommands.find((verb) => verb === first)
-  if (kind === undefined) throw new UsageError(`unknown verb ${first}`)
+  if (kind === undefined) throw new UsageError(`unknown command ${first}`)
   const [node, ...extra] = rest
   if (node === undefined) throw new UsageError(`${kind} needs a node, such as n1`)
   if (extra.length > 0) throw new UsageError(`${kind} takes one node, got also ${extra.join(' ')}`)

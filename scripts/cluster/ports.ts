@@ -25,7 +25,7 @@ export async function checkPorts(
   ])
   // The shop's shared port is legitimately in use while any node runs.
   if (listNodes(directory, record).every((node) => livePid(node) === null))
-    wanted.unshift({ port: record.basePort, use: 'address of the shop' })
+    wanted.unshift({ port: record.basePort, use: 'shop' })
   let taken: string[] = []
   const free = async (): Promise<true | null> => {
     taken = await takenPorts(wanted)
@@ -42,7 +42,7 @@ async function takenPorts(wanted: readonly Port[]): Promise<string[]> {
   for (const { port, use } of wanted) {
     const code = await listenError(port)
     if (code === null) continue
-    const why = code === 'EADDRINUSE' ? 'is taken by another program' : `can't be opened (${code})`
+    const why = code === 'EADDRINUSE' ? 'is in use by another process' : `can't be opened (${code})`
     taken.push(`port ${port} (${use}) ${why}`)
   }
   return taken

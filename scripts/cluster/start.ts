@@ -50,7 +50,7 @@ export function nodeArguments(directory: string, record: ClusterRecord, node: Lo
   const all = listNodes(directory, record)
   // Otherwise the nodes would silently bootstrap an empty shop.
   if (record.initialised && !all.some(hasData))
-    throw new CliError('no node has data any more: the cluster is lost; begin anew: up --fresh')
+    throw new CliError('no node has any data: the cluster is lost; start over with up --fresh')
   const flags = ['--name', node.name, '--data', node.directory]
   flags.push('--http', `127.0.0.1:${node.httpPort}`, '--p2p', `127.0.0.1:${node.p2pPort}`)
   const shop = shopAddress(record)
@@ -75,7 +75,7 @@ export async function launch(
   const state = processState(node)
   if (state.kind === 'running') return
   if (state.kind === 'paused') {
-    progress(`${node.name} is paused; continuing it`)
+    progress(`${node.name} is paused; resuming it`)
     signalNode(node, 'SIGCONT')
     return
   }
@@ -123,7 +123,7 @@ export async function listIgnoredVariables(
     if (ownVariable.test(name)) return [`${name} is ignored: the launcher sets this flag itself`]
     return running.length === 0
       ? []
-      : [`${name} does not change nodes that run already: ${running.join(', ')}`]
+      : [`${name} does not affect running nodes: ${running.join(', ')}`]
   })
   return [...(await listVariableWarnings(env, nodeFlags)), ...unused]
 }
@@ -151,7 +151,7 @@ async function findLateNode(timeoutMs: number, nodes: readonly LocalNode[]): Pro
   // Probes one node at a time, to leave the CPU to the starting nodes.
   const areReady = await poll(async () => {
     const ended = waiting.find((node) => livePid(node) === null)
-    if (ended !== undefined) throw new CliError(`${ended.name} ended while starting:\n${logTail(ended)}`)
+    if (ended !== undefined) throw new CliError(`${ended.name} exited while starting:\n${logTail(ended)}`)
     while (waiting[0] !== undefined && (await isReady(waiting[0]))) waiting.shift()
     return waiting.length === 0 ? true : null
   }, timeoutMs)
@@ -172,7 +172,7 @@ export async function waitShop(directory: string, record: ClusterRecord): Promis
   const isServed = async (): Promise<true | null> =>
     names.includes((await fetchNodeName(shop)) ?? '') ? true : null
   if ((await poll(isServed, shopWaitMs)) === null)
-    progress(`no node answers at ${shop}: another program has this port; end it, or use the nodes' own URLs`)
+    progress(`no node responds at ${shop}: another process uses this port; stop it, or use the nodes' own URLs`)
 }
 
 function logTail(node: LocalNode): string {

@@ -85,7 +85,7 @@ export function statusTable(directory: string, record: ClusterRecord, status: Cl
   const widths = [0, 1, 2, 3].map((column) => Math.max(...all.map((row) => row[column]?.length ?? 0)))
   const lines = all.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '))
   return [
-    `http://${shopAddress(record)} is the shop; /cluster operations console, /admin back office, /docs HTTP interface`,
+    `http://${shopAddress(record)} is the shop; /cluster operations console, /admin administration, /docs API reference`,
     `admin token: ${getClusterFiles(directory).adminToken}`,
     ...lines,
   ].join('\n')

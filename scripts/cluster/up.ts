@@ -133,7 +133,7 @@ async function waitVoters(directory: string, record: ClusterRecord): Promise<voi
     for (const node of nodes) {
       const view = await fetchClusterView(node)
       if (view !== null) known.add(toMembershipKey(view))
-      const lack = view === null ? 'does not answer' : describeMissing(view, nodes)
+      const lack = view === null ? 'does not respond' : describeMissing(view, nodes)
       problem = `${node.name} ${lack ?? 'does not agree with the others'}`
       if (lack !== null || known.size > 1) return null
     }
@@ -150,7 +150,7 @@ async function loadSample(directory: string): Promise<void> {
   if (!existsSync(sampleCatalog))
     throw new CliError(`the sample catalog ${sampleCatalog.pathname} is missing`)
   const through = (await clusterStatus(directory, record)).nodes.find(({ state }) => state === 'ready')
-  if (through === undefined) throw new CliError('no node is ready to take the sample catalog')
+  if (through === undefined) throw new CliError('no node is ready to import the sample catalog')
   const file = { path: fileURLToPath(sampleCatalog), type: 'text/csv', isDryRun: false, by: null } as const
   const { created, updated, unchanged, rejected } = await importFile(
     createClient(directory, through.place),

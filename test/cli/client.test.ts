@@ -126,7 +126,7 @@ test('does not report a completed hand-off for an unreachable node', async () =>
   const { url } = await node(done, [shut])
   const flags = { url, adminTokenFile: tokenFile, json: false, wait: 1, yes: false }
   const answer = await remove.run({ flags, operands: ['other0'], commands: loadCommands })
-  expect(answer).toMatchObject({ text: expect.stringContaining('in a minute') })
+  expect(answer).toMatchObject({ text: expect.stringContaining('Wait a minute') })
 })
 
 test('rejects a server that is not a Souk node, and a closed port', async () => {
@@ -135,9 +135,9 @@ test('rejects a server that is not a Souk node, and a closed port', async () => 
   onTestFinished(() => void stranger.close())
   const { port } = stranger.address() as AddressInfo
   await expect(new ClusterClient(`http://127.0.0.1:${port}`).fetchStatus()).rejects.toThrow(
-    'no node answers at',
+    'no node responds at',
   )
-  await expect(new ClusterClient('http://127.0.0.1:1').fetchStatus()).rejects.toThrow('no node answers at')
+  await expect(new ClusterClient('http://127.0.0.1:1').fetchStatus()).rejects.toThrow('no node responds at')
 })
 
 test('the event stream resumes on another node without duplicates', async () => {

@@ -93,7 +93,7 @@ test('remove and drain wait until every other member has the images', async () =
     'n3 (images: 1 of 1 left). It is still a member',
   )
   resume.resolve()
-  expect((await souk('drain', 'n2', '--wait', '1m', ...there)).text).toBe('n2 has no shoppers any more.')
+  expect((await souk('drain', 'n2', '--wait', '1m', ...there)).text).toBe('n2 is drained.')
 })
 
 test('log-level changes only the named node, even through another node', async () => {
@@ -132,7 +132,7 @@ test('an import with an invalid line exits with 1 and reports the line', async (
   const { exitCode, text } = await souk('import', file('bad.jsonl'))
   expect([exitCode, text]).toEqual([1, expect.stringMatching(/^line 1 rejected: /)])
   await expect(souk('import', file('missing.csv'))).rejects.toThrow(/can't read .*missing\.csv: ENOENT/)
-  await expect(souk('import', file('token'))).rejects.toThrow('give --format')
+  await expect(souk('import', file('token'))).rejects.toThrow('pass --format')
 })
 
 test('an interrupted download leaves the previous file intact', async () => {
@@ -141,7 +141,7 @@ test('an interrupted download leaves the previous file intact', async () => {
     yield await Promise.resolve(Buffer.from('half'))
     throw new TypeError('terminated', { cause: new Error('other side closed') })
   }
-  await expect(saveFile(file('orders.csv'), broken())).rejects.toThrow('the connection broke')
+  await expect(saveFile(file('orders.csv'), broken())).rejects.toThrow('the download was interrupted')
   expect(readFileSync(file('orders.csv'), 'utf8')).toBe('good')
   expect(existsSync(file('orders.csv.part'))).toBe(false)
 })
@@ -168,9 +168,9 @@ test('rejects or warns about input that would have no effect', async () => {
 test('a wrong token prints a hint about --admin-token-file', async () => {
   writeFileSync(file('wrong'), 'another-token')
   const wrong = souk('primary', '--admin-token-file', file('wrong'))
-  await expect(wrong).rejects.toThrow('--admin-token-file names the key for this cluster')
+  await expect(wrong).rejects.toThrow('or an API key with --admin-token-file')
   await expect(souk('primary', '--admin-token-file', file('none'))).rejects.toThrow(
-    /can't read the key: ENOENT.*none/,
+    /can't read the token file: ENOENT.*none/,
   )
 })
 
@@ -194,7 +194,7 @@ test('distinguishes a 403 from a load balancer from an unreachable node', async 
   onTestFinished(() => void balancer.close())
   await once(balancer, 'listening')
   const there = `http://127.0.0.1:${(balancer.address() as AddressInfo).port}`
-  await expect(souk('primary', '--url', there)).rejects.toThrow('let this machine through there')
+  await expect(souk('primary', '--url', there)).rejects.toThrow('allow this machine in the proxy')
 })
 
 test('an API key can be created, used within its role, and revoked', async () => {

@@ -45,7 +45,7 @@ test('a corrupt row on a voter and on a non-voter is repaired from the other mem
       await until(`${node} is well`, async () => (await fetchStatus(cluster, node)).halted === null)
       expect((await fetchStatus(cluster, node)).catalog).toEqual(catalog)
       expect(await tryFetch(cluster, node, '/metrics')).toMatch(/souk_catalog_repairs_total\S* 1\b/)
-      expect(cluster.log(node)).toContain('are not those of its digest')
+      expect(cluster.log(node)).toContain('do not match its digest')
     }
   })
 })

@@ -41,7 +41,7 @@ test('a two-node cluster stores orders on both nodes, waits while one is down, a
     const asked = await cluster.run('remove', 'n1')
     expect([asked.code, asked.stderr]).toEqual([
       3,
-      expect.stringContaining('committed data would be on one disk, that of n2; repeat it with --yes'),
+      expect.stringContaining('committed data would be on one disk, that of n2; pass --yes'),
     ])
     const refused = await api.ask('n2', '/api/admin/cluster/members/n1', {
       method: 'DELETE',

@@ -151,7 +151,7 @@ describe('the data directory', () => {
   })
 
   test('fails with a clear error if it can’t be created', needs(linux), () => {
-    expect(() => claimDirectory('/proc/souk')).toThrow(/can't make the directory \/proc\/souk: ENOENT/)
+    expect(() => claimDirectory('/proc/souk')).toThrow(/can't create the directory \/proc\/souk: ENOENT/)
   })
 
   test('with nodes but without cluster.json is refused', () => {
@@ -309,7 +309,7 @@ test('variables that do not reach the nodes are reported', async () => {
   expect(await listIgnoredVariables(env, ['n1'])).toEqual([
     expect.stringContaining('SOUK_CURENCY is ignored'),
     'SOUK_PUBLIC_URL is ignored: the launcher sets this flag itself',
-    'SOUK_CURRENCY does not change nodes that run already: n1',
+    'SOUK_CURRENCY does not affect running nodes: n1',
   ])
   expect(await listIgnoredVariables({ SOUK_CURRENCY: 'EUR' }, [])).toEqual([])
 })

@@ -40,11 +40,11 @@ export class CatalogDivergenceError extends Error {
 export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord): void {
   const own = tables.versions.current()
   if (record.version !== own.version + 1 || record.previousDigest !== own.digest)
-    throw new CatalogDivergenceError(`version ${record.version} does not follow version ${own.version} here`)
+    throw new CatalogDivergenceError(`version ${record.version} does not follow the local version ${own.version}`)
   const digest = new RunningDigest(own.digest)
   for (const change of record.changes) {
     if (change.product !== null && change.product.handle !== change.handle)
-      throw new CatalogDivergenceError(`version ${record.version} has a product under another handle`)
+      throw new CatalogDivergenceError(`version ${record.version} has a product with a mismatched handle`)
     const before = tables.products.text(change.handle)
     if (before !== null) digest.remove(before)
     if (change.product === null) {
@@ -59,7 +59,7 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
   const result = digest.toDigest()
   if (result !== record.digest)
     throw new CatalogDivergenceError(
-      `version ${record.version} claims digest ${record.digest}, its rows give ${result}`,
+      `version ${record.version} claims digest ${record.digest}, but its rows hash to ${result}`,
     )
   tables.versions.setCurrent({ version: record.version, digest: result })
   tables.versions.append(record)

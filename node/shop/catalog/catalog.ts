@@ -182,10 +182,10 @@ export class CatalogService {
   async waitForVersion(version: number): Promise<boolean> {
     if (version <= this.version()) return true
     if (version > this.#options.feed.highestKnownVersion() + versionsAheadMax) {
-      const advice = 'it may be from before a restore or recovery, so forget it'
+      const advice = 'it may be from before a restore or recovery, so discard it'
       throw new SoukError(
         'invalid-request',
-        `no node of this cluster can have shown catalog version ${version}; ${advice}`,
+        `catalog version ${version} is too far ahead to be from this cluster; ${advice}`,
       )
     }
     return this.#waitUntilApplied(version, behindWaitMs)

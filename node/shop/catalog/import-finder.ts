@@ -52,7 +52,7 @@ export class ImportFinder {
     const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
     // A node that did not respond may have started the import.
     if (jobId === null && responses.includes(null))
-      throw new SoukError('outcome-unknown', 'a node did not say whether it imports the file')
+      throw new SoukError('outcome-unknown', 'a node did not respond, and may have started the import')
     return jobId
   }
 
@@ -68,7 +68,7 @@ export class ImportFinder {
     if (id !== null && all.length === 0 && found.includes(null))
       throw new SoukError(
         'overloaded',
-        'a node did not say which imports it knows',
+        'a node that may have the import did not respond',
         {},
         { retryAfterSeconds: 1 },
       )

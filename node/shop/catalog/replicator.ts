@@ -159,7 +159,7 @@ export class CatalogReplicator {
 
   #reportDivergence(version: CatalogVersion, against: string): void {
     this.#options.counters.add('catalog_divergences_total')
-    this.#options.logger.error({ version, against }, 'the catalog digest does not agree')
+    this.#options.logger.error({ version, against }, 'catalog digest mismatch')
   }
 
   /** Handles a broadcast version. Gossipsub penalizes a peer for `reject`, so only removed members get that verdict. */
@@ -229,7 +229,7 @@ export class CatalogReplicator {
         // The disk is full. The transaction was rolled back, and the next announcement triggers a retry.
         this.#options.logger.error(
           { version: record.version, reason: error.message },
-          'a catalog version could not be stored',
+          'failed to store a catalog version',
         )
       } else {
         this.#options.fatal(error)
@@ -263,7 +263,7 @@ export class CatalogReplicator {
       .catch((error: unknown) => {
         this.#options.logger.debug(
           { source, reason: String(error) },
-          'a catalog pull failed; another member is asked',
+          'failed to pull catalog versions; retrying with another member',
         )
       })
       .finally(() => {

@@ -172,14 +172,14 @@ export class CatalogScrubber {
       return this.#markHealthy()
     if (!isIntact && this.#problem === null) {
       counters.add('catalog_divergences_total')
-      this.#problem = `the products at catalog version ${version} are not those of its digest`
+      this.#problem = `the products at catalog version ${version} do not match its digest`
       logger.error({ version, digest, rows }, this.#problem)
     }
     const agreed = await this.#findAgreedDigest(version)
     if (this.#options.clock.isStopped || this.#wasReplaced || state().version !== version)
       return this.#retry()
     if (agreed === null) {
-      logger.warn({ version }, 'not enough voters have said that theirs is sound; the catalog stays as it is')
+      logger.warn({ version }, 'too few voters confirm an intact catalog; postponing the repair')
       return this.#retry()
     }
     if (isIntact && agreed === digest) return this.#markHealthy()
@@ -192,7 +192,7 @@ export class CatalogScrubber {
 
   #markHealthy(): void {
     if (this.#isDamaged) return this.#retry()
-    if (this.#problem !== null) this.#options.logger.info({}, 'the catalog is sound again')
+    if (this.#problem !== null) this.#options.logger.info({}, 'the catalog is intact again')
     this.#problem = null
     this.#retryDelayMs = retryDelayMinMs
   }
@@ -204,12 +204,12 @@ export class CatalogScrubber {
 
   async #repair(): Promise<void> {
     const { clock, logger, counters, primaryTracker, raftDriver } = this.#options
-    const reason = this.#problem ?? 'the catalog is wrong'
+    const reason = this.#problem ?? 'the catalog is corrupt'
     const isAgain = clock.monotonicMs() - this.#repairedAtMs < repairMemoryMs
     if (isAgain) {
       this.#hasAlarm = true
       counters.add('catalog_alarms_total')
-      this.#problem = `${reason}; it was replaced before and is wrong again; a restart tries once more`
+      this.#problem = `${reason}; it is corrupt again after a repair; restart the node to retry`
       logger.error({ alarm: true }, this.#problem)
       if (primaryTracker.followsLog()) raftDriver.haltDiverged(this.#problem, { repair: false })
       return
@@ -223,7 +223,7 @@ export class CatalogScrubber {
     const { logger, source, snapshots } = this.#options
     const from = source()
     if (from === null) return this.#retry()
-    logger.warn({ from }, `${reason}; a copy from another member replaces them`)
+    logger.warn({ from }, `${reason}; installing a snapshot from another member`)
     try {
       await snapshots.pullCatalog(
         from,
@@ -231,7 +231,7 @@ export class CatalogScrubber {
       )
     } catch (error) {
       if (!isSoukError(error)) throw error
-      logger.warn({ from, reason: error.message }, 'the catalog could not be replaced yet')
+      logger.warn({ from, reason: error.message }, 'failed to install a catalog snapshot; retrying')
       this.#retry()
     }
   }
@@ -252,7 +252,7 @@ export class CatalogScrubber {
     try {
       return await rpc.request(voter, catalogDigestRpc, { version }, { timeoutMs: requestTimeoutMs })
     } catch (error) {
-      logger.debug({ voter, reason: String(error) }, 'a voter did not say what its catalog is')
+      logger.debug({ voter, reason: String(error) }, 'failed to get the catalog digest of a voter')
       return { digest: null, isSound: false }
     }
   }

@@ -39,7 +39,7 @@ export class ErasureService {
   }
 
   start(): void {
-    repeatingTask(this.#context, continueIntervalMs, () => this.#continue(), 'an erasure could not go on yet')
+    repeatingTask(this.#context, continueIntervalMs, () => this.#continue(), 'failed to continue an erasure')
   }
 
   /**
@@ -124,7 +124,7 @@ export class ErasureService {
         await log.propose(continueErasure, log.freshCommandId(), {}, { waitLocal: true })
     } catch (error) {
       if (!isSoukError(error)) throw error
-      logger.debug({ code: error.code }, 'an erasure goes on later')
+      logger.debug({ code: error.code }, 'failed to continue an erasure; retrying')
     }
   }
 }

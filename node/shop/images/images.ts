@@ -55,7 +55,7 @@ export class ImageService {
     if (members.isRemoved(selfId)) throw noPrimary('this node was removed from the cluster')
     const { name, file } = encodeImageFile(sizes)
     if (file.byteLength > imageSizeBytesMax)
-      throw new SoukError('too-large', `all sizes of a picture may have ${imageSizeBytesMax} bytes together`)
+      throw new SoukError('too-large', `the sizes of an image must not exceed ${imageSizeBytesMax} bytes in total`)
     await this.#inventory.write(name, file, clusterTime.nowMs())
     return { name, ...(await this.#replicate(name, file)) }
   }
@@ -80,13 +80,13 @@ export class ImageService {
       } catch (error) {
         if (!isSoukError(error)) throw error
         if (error.code !== 'disk-full') failed.push(member)
-        logger.debug({ member, reason: error.message }, 'a member did not take a new picture')
+        logger.debug({ member, reason: error.message }, 'failed to replicate a new image to a member')
       }
     }
     // This node may have been removed without knowing it yet. Peers would then never fetch its only copy.
     if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
-      throw noPrimary('no other member took the image; upload it again')
-    if (acks < wanted) logger.warn({ picture: name, acks, wanted }, 'a new picture is on too few disks')
+      throw noPrimary('no other member accepted the image; upload it again')
+    if (acks < wanted) logger.warn({ picture: name, acks, wanted }, 'a new image is under-replicated')
     return { acks, wanted }
   }
 
@@ -99,7 +99,7 @@ export class ImageService {
     if (own !== null) return own
     const fetches = this.#onDemandFetches
     if (fetches.size >= fetchesMax && !fetches.has(name))
-      throw new SoukError('overloaded', 'too many pictures are being fetched', {}, { retryAfterSeconds: 1 })
+      throw new SoukError('overloaded', 'too many images are being fetched', {}, { retryAfterSeconds: 1 })
     fetches.add(name)
     const file = await this.file(name).finally(() => fetches.delete(name))
     if (file === null) return null
@@ -148,13 +148,13 @@ export class ImageService {
       if (response === null) continue
       const file = Buffer.from(response.file ?? '', 'base64')
       if (!isValidImageFile(name, file)) {
-        if (response.file !== null) logger.warn({ member, picture: name }, 'a member sent a damaged image')
+        if (response.file !== null) logger.warn({ member, picture: name }, 'a member sent a corrupt image')
         denied.add(member)
         continue
       }
       // The image can still be served if the local disk is full.
       await this.#inventory.write(name, file, neededAtMs).catch((error: unknown) => {
-        logger.warn({ picture: name, reason: String(error) }, 'a picture of a member was not kept')
+        logger.warn({ picture: name, reason: String(error) }, 'failed to store a fetched image')
       })
       return { file, isAbsent: false }
     }
@@ -169,7 +169,7 @@ export class ImageService {
       return await rpc.request(member, imageGetRpc, { picture }, options)
     } catch (error) {
       if (!isSoukError(error)) throw error
-      logger.debug({ member, picture, reason: error.message }, 'a member gave no answer about a picture')
+      logger.debug({ member, picture, reason: error.message }, 'failed to fetch an image from a member')
       return null
     }
   }
@@ -188,7 +188,7 @@ export class ImageService {
   /** Verifies and stores an image sent by a peer. @throws SoukError `invalid-request` if it does not match its name. */
   async #storeReplica(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {
     if (!isValidImageFile(name, file))
-      throw new SoukError('invalid-request', 'the bytes are not those of the picture')
+      throw new SoukError('invalid-request', 'the file does not match the image hash')
     await this.#inventory.write(name, file, neededAtMs)
   }
 }

@@ -27,12 +27,12 @@ export class ImageMaintenance {
     const { clock, logger } = this.#context
     const scrub = (): void => {
       this.#scrub()
-        .catch((error: unknown) => logger.error({ error: String(error) }, 'images could not be scrubbed'))
+        .catch((error: unknown) => logger.error({ error: String(error) }, 'failed to scrub images'))
         .finally(() => clock.timer(dayMs, scrub))
     }
     scrub()
     // No garbage collection on the first day: a node that has just started may have a stale catalog.
-    repeatingTask(this.#context, dayMs, () => this.collectGarbage(), 'old pictures could not be deleted')
+    repeatingTask(this.#context, dayMs, () => this.collectGarbage(), 'failed to delete unreferenced images')
   }
 
   async #scrub(): Promise<void> {
@@ -64,6 +64,6 @@ export class ImageMaintenance {
         deleted += 1
       }
     }
-    if (deleted > 0) logger.info({ deleted }, 'deleted pictures that no product has named for long')
+    if (deleted > 0) logger.info({ deleted }, 'deleted unreferenced images')
   }
 }

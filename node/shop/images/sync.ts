@@ -117,7 +117,7 @@ export class ImageSync {
     every(clock, retryIntervalMs, wake)
     every(clock, retryAbsentIntervalMs, () => this.#retryAbsent())
     const checkFiles = (): Promise<void> => this.#inventory.checkFiles()
-    repeatingTask(this.#context, checkFilesIntervalMs, checkFiles, 'the image directory could not be read')
+    repeatingTask(this.#context, checkFilesIntervalMs, checkFiles, 'failed to read the image directory')
     wake()
   }
 
@@ -168,7 +168,7 @@ export class ImageSync {
 
   async #compareWith(member: MemberId): Promise<void> {
     if (!this.#context.failureDetector.alive(member))
-      throw new SoukError('conflict', 'the member is out of reach')
+      throw new SoukError('conflict', 'the member is unreachable')
     await this.#inventory.checkFiles()
     await this.#list(member)
     // Waits for a round: under steady uploads every listing finds new images, so an immediate report would never be clean.
@@ -189,7 +189,7 @@ export class ImageSync {
       this.#caughtUp.notify()
       if (this.#isReportedBehind) failureDetector.announce()
     } catch (error) {
-      if (!clock.isStopped) logger.error({ error: String(error) }, 'images could not be synchronized')
+      if (!clock.isStopped) logger.error({ error: String(error) }, 'failed to synchronize images')
     }
   }
 
@@ -197,7 +197,7 @@ export class ImageSync {
     const lists = rpc.map((member) =>
       this.#list(member).catch((error: unknown) => {
         if (!isSoukError(error)) throw error
-        this.#context.logger.debug({ member, reason: error.message }, 'a member did not list its images')
+        this.#context.logger.debug({ member, reason: error.message }, 'failed to list the images of a member')
       }),
     )
     await Promise.all(lists)
@@ -303,7 +303,7 @@ export class ImageSync {
     if (areAllAlive && referenced.size > 0 && referenced.size !== this.#loggedCount)
       logger.warn(
         { images: referenced.size, products: [...products] },
-        'no member has some images that are in use',
+        'some referenced images are missing from all members',
       )
     if (areAllAlive) this.#loggedCount = referenced.size
   }

@@ -56,7 +56,7 @@ export class SettingsService {
     const row = this.#context.stores.shop.settings.get(name)
     const parsed = schema.safeParse(row === null ? initial : JSON.parse(row.json))
     if (!parsed.success)
-      this.#context.logger.warn({ name }, 'a preference was set by another release of Souk')
+      this.#context.logger.warn({ name }, 'a setting written by another release is invalid here; using its default')
     const read = { value: parsed.success ? parsed.data : initial, revision: row?.revision ?? 0 }
     this.#cache.set(name, read)
     return read
@@ -70,7 +70,7 @@ export class SettingsService {
   async write<Value>({ name, schema }: Setting<Value>, value: Value, revision: number): Promise<number> {
     const json = JSON.stringify(schema.parse(value))
     if (json.length > settingLengthMax)
-      throw new SoukError('too-large', `this is larger than ${settingLengthMax / 1_000} kB`)
+      throw new SoukError('too-large', `the setting is larger than ${settingLengthMax / 1_000} kB`)
     const { log } = this.#context
     const { revision: next } = await log.propose(setSetting, log.freshCommandId(), { name, revision, json })
     this.#puller.pullThrough(next)

@@ -198,7 +198,7 @@ export class WebhookDispatcher {
     if (queue.cursor < before) {
       this.#context.logger.error(
         { webhook: name },
-        'a webhook was so late that the feed has lost events for it',
+        'events expired from the feed before a webhook received them',
       )
       queue.enqueue([], before)
     }
@@ -229,8 +229,8 @@ export class WebhookDispatcher {
         random.next(),
       )
       this.#recordAttempt(name, delivery, next)
-      if (isGone) this.#disable(name, 'The receiver answered 410 Gone: it wants to hear nothing any more.')
-      else if (next === 'switch-off') this.#disable(name, 'The receiver accepted nothing for three days.')
+      if (isGone) this.#disable(name, 'The receiver responded with 410 Gone.')
+      else if (next === 'switch-off') this.#disable(name, 'All deliveries failed for three days.')
       this.#scheduleDispatch()
     })
   }
@@ -247,7 +247,7 @@ export class WebhookDispatcher {
     counters.add('webhook_events_given_up_total')
     logger.warn(
       { webhook: name, event, type },
-      'a webhook refused an event for three days, and does not get it any more',
+      'dropped an event that a webhook rejected for three days',
     )
   }
 
@@ -257,7 +257,7 @@ export class WebhookDispatcher {
     this.#disabling.add(name)
     switchOff(name, why)
       .then(
-        () => logger.warn({ webhook: name, why }, 'a webhook was switched off'),
+        () => logger.warn({ webhook: name, why }, 'disabled a webhook'),
         // The next failed delivery tries again.
         (error: unknown) => {
           if (!isSoukError(error)) throw error
@@ -277,7 +277,7 @@ export class WebhookDispatcher {
     log
       .propose(saveProgress, log.freshCommandId(), { progress })
       .catch((error: unknown) =>
-        logger.debug({ reason: String(error) }, 'the progress of the webhooks could not be noted'),
+        logger.debug({ reason: String(error) }, 'failed to checkpoint webhook progress'),
       )
       .finally(() => {
         this.#isCheckpointing = false

@@ -73,11 +73,11 @@ export type WebhookProgress = z.infer<typeof progressSchema>
 export function validateUrl(url: string): string | null {
   const parsed = URL.parse(url)
   if (parsed === null || !/^https?:$/.test(parsed.protocol))
-    return 'not an address such as https://example.com/souk'
+    return 'must be a URL such as https://example.com/souk'
   // Credentials in the URL would be visible in the settings and in proxy logs.
   if (parsed.username !== '' || parsed.password !== '')
-    return 'an address can’t have a password; check the signature instead'
-  return parsed.hash === '' ? null : 'an address can’t have a part after #'
+    return 'must not contain credentials; verify the signature instead'
+  return parsed.hash === '' ? null : 'must not contain a fragment (#)'
 }
 
 /** One delivery attempt and its response. */

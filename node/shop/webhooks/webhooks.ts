@@ -93,7 +93,7 @@ export class WebhookService {
       const newest = before?.secrets[0] ?? fresh
       const isOwn = newest === fresh || (request !== undefined && newest.request === request)
       if (request !== undefined && !isOwn)
-        throw new SoukError('conflict', `there is a webhook ${name} already`)
+        throw new SoukError('conflict', `the webhook ${name} already exists`)
       shown = isOwn ? newest.secret : null
       if (before !== null) return { ...before, ...fields }
       if (Object.keys(this.#all()).length >= webhooksMax)

@@ -61,7 +61,7 @@ test("the guide's commands for a lost disk, routine operations and exports work"
     await until('events are told', () => told().includes('is the primary'))
     await cluster.crash('n3')
     await until('another node tells of its death', () => told().includes('n3 was killed or crashed.'))
-    expect(run('A lost disk')).toContain('Start n3 with an empty directory now')
+    expect(run('A lost disk')).toContain('Start n3 with an empty data directory now')
     rmSync(join(cluster.directory, 'n3'), { recursive: true })
     await cluster.restart('n3')
     await until('n3 has joined anew', () => told().includes('n3 rejoined with an empty disk.'))
@@ -71,7 +71,7 @@ test("the guide's commands for a lost disk, routine operations and exports work"
     runLine('souk status --wait 1m', directory, env)
     const work = run('Everyday work')
     expect(work).toMatch(/^All is well\.\n/)
-    expect(work).toContain('n3 has no shoppers any more.\nn3 takes shoppers again.\nn3 left the cluster.')
+    expect(work).toContain('n3 is drained.\nn3 accepts shoppers again.\nn3 left the cluster.')
     // If n3 was the primary, the new primary's event also mentions the crash, so exclude that event.
     expect(told().match(/(?<!is the primary: )n3 was killed/g)).toHaveLength(1)
   })

@@ -94,7 +94,7 @@ describe('up', () => {
       await once(intruder, 'listening')
       const { code, stderr } = await cluster.run('up', '3')
       expect(code).toBe(1)
-      expect(stderr).toContain(`port ${cluster.basePort + 1002} (libp2p of n2) is taken`)
+      expect(stderr).toContain(`port ${cluster.basePort + 1002} (libp2p of n2) is in use`)
       expect(existsSync(join(cluster.directory, 'n1'))).toBe(false)
     } finally {
       intruder.close()
@@ -110,7 +110,7 @@ describe('up', () => {
       const { code, stderr } = await cluster.run('up', '1')
       expect([code, stderr]).toEqual([
         1,
-        expect.stringContaining(`port ${cluster.basePort} (address of the shop) is taken`),
+        expect.stringContaining(`port ${cluster.basePort} (shop) is in use`),
       ])
     } finally {
       intruder.close()
@@ -122,7 +122,7 @@ describe('up', () => {
     const { cluster, close } = await prepareCluster({ entry, env: { FAKE_SHOP: 'no' } })
     try {
       const { code, stderr } = await cluster.run('up', '1')
-      expect([code, stderr]).toEqual([0, expect.stringContaining(`no node answers at ${cluster.shop}`)])
+      expect([code, stderr]).toEqual([0, expect.stringContaining(`no node responds at ${cluster.shop}`)])
     } finally {
       await close(false)
     }
@@ -150,7 +150,7 @@ describe('up', () => {
     try {
       const { code, stderr } = await cluster.run('up', '1')
       expect(code).toBe(1)
-      expect(stderr).toMatch(/n1 ended while starting:[^]*Cannot find module/)
+      expect(stderr).toMatch(/n1 exited while starting:[^]*Cannot find module/)
     } finally {
       await close(false)
     }
@@ -207,7 +207,7 @@ describe('one node', () => {
       const asked = await cluster.run('wipe', 'n2')
       expect([asked.code, asked.stderr]).toEqual([
         3,
-        expect.stringMatching(/on one disk; repeat it with --yes/),
+        expect.stringMatching(/on one disk; pass --yes/),
       ])
       expect(states(await cluster.status())).toEqual(['ready', 'ready'])
       await cluster.command('wipe', 'n2', '--yes')
@@ -318,7 +318,7 @@ test('a usage error is reported in one line, without the full help', async () =>
       code: 2,
       stdout: '',
       stderr:
-        'launch-cluster: start needs a node, such as n1\nlaunch-cluster.sh --help lists all verbs and options\n',
+        'launch-cluster: start needs a node, such as n1\nlaunch-cluster.sh --help lists all commands and options\n',
     })
     const unknown = await cluster.run('up', '--frob')
     expect(unknown).toMatchObject({ code: 2, stdout: '' })

@@ -58,7 +58,7 @@ const forgedBroadcast: Scenario = {
     const { version } = nonVoter.stores.shop.versions.current()
     const [missed] = primary.stores.shop.versions.after<CatalogVersionRecord>(version, Infinity) ?? []
     assert(missed !== undefined, 'the non-voter missed no version')
-    cluster.expectedError = /^the catalog digest does not agree/
+    cluster.expectedError = /^catalog digest mismatch/
     cluster.network.node(primary.id)?.publish('catalog', forge(missed))
     await healAndCheck(simulation, nonVoter)
   },

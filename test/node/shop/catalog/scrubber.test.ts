@@ -52,11 +52,11 @@ async function restart(cluster: SimulatedCluster, host: Host, damage: () => void
 describe('a corrupt catalog', () => {
   test('a non-voter reports it, keeps serving, and installs a snapshot that two voters agree on', async () => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })
-    cluster.mayLog = /not those of its digest/
+    cluster.mayLog = /do not match its digest/
     const { others } = await settle(cluster, 3)
     const [victim] = others as [Host]
     await restart(cluster, victim, () => corruptRow(victim))
-    await cluster.waitFor('it says so', () => problem(victim)?.includes('not those of its digest') === true)
+    await cluster.waitFor('it says so', () => problem(victim)?.includes('do not match its digest') === true)
     expect(victim.api.cluster.ready().ready).toBe(false)
     expect(victim.api.catalog.products({ sort: 'title', limit: 1 }).total).toBeGreaterThan(0)
     await cluster.waitFor('it is well', () => problem(victim) === null)
@@ -67,7 +67,7 @@ describe('a corrupt catalog', () => {
 
   test('a voter stops applying until it has a snapshot, and a primary steps down', async () => {
     const cluster = await startCluster({ nodes: 3 })
-    cluster.mayLog = /not those of its digest/
+    cluster.mayLog = /do not match its digest/
     const { primary } = await settle(cluster, 3)
     await restart(cluster, primary, () => corruptRow(primary))
     await cluster.waitFor('it is repaired', () => count(primary, 'catalog_repairs_total') === 1)
@@ -79,7 +79,7 @@ describe('a corrupt catalog', () => {
 
   test('a slow snapshot does not count as a second corruption', async () => {
     const cluster = await startCluster({ nodes: 3 })
-    cluster.mayLog = /not those of its digest/
+    cluster.mayLog = /do not match its digest/
     const { voters, primary } = await settle(cluster, 3)
     const victim = voters.find((host) => host !== primary) as Host
     await restart(cluster, victim, () => corruptRow(victim))
@@ -97,7 +97,7 @@ describe('a corrupt catalog', () => {
 
   test('a second corruption after a repair raises an alarm instead of another repair', async () => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })
-    cluster.mayLog = /not those of its digest/
+    cluster.mayLog = /do not match its digest/
     const { others } = await settle(cluster, 3)
     const [victim] = others as [Host]
     await restart(cluster, victim, () => corruptRow(victim))
@@ -108,12 +108,12 @@ describe('a corrupt catalog', () => {
     await cluster.waitFor('an alarm', () => count(victim, 'catalog_alarms_total') === 1)
     await cluster.runFor(120_000)
     expect([count(victim, 'catalog_repairs_total'), rowsMatchDigest(victim)]).toEqual([1, false])
-    expect(problem(victim)).toContain('a restart tries once more')
+    expect(problem(victim)).toContain('restart the node to retry')
   })
 
   test('no node discards its catalog if all are corrupt at once', async () => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })
-    cluster.mayLog = /not those of its digest/
+    cluster.mayLog = /do not match its digest/
     const { voters, others } = await settle(cluster, 3)
     // Simulates a common bug, long after the last scrub. One intact voter is not enough for a repair.
     await cluster.runFor(60_000)

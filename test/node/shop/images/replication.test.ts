@@ -234,7 +234,7 @@ test('an image that no member has shows in status and backups until its product 
   await upload(cluster, first, 2)
   await refer(cluster, ['0'.repeat(32) as ImageName])
   await cluster.waitFor('it shows', () => readStatus(first) === 'Some data is on no live member (images: 1).')
-  expect(cluster.events.join('\n')).toMatch(/no member has some images that are in use.*lamp/)
+  expect(cluster.events.join('\n')).toMatch(/referenced images are missing from all members.*lamp/)
   const file = await cluster.run(takeBackup(second))
   const { summary } = verifyBackup(() => createChunkReader([file]))
   expect(summary).toMatchObject({ pictures: 2, missingImages: 1 })

@@ -7,7 +7,12 @@ import { CliError, getErrorMessage, ConfirmationRequiredError, ReplicationPendin
 
 /** The flags shared by all commands that send requests to a cluster. */
 export const clusterFlags = {
-  url: { value: 'URL', help: 'URL of any node in the cluster', schema: url, fallback: 'http://127.0.0.1:8080' },
+  url: {
+    value: 'URL',
+    help: 'URL of any node in the cluster',
+    schema: url,
+    fallback: 'http://127.0.0.1:8080',
+  },
   'admin-token-file': {
     value: 'FILE',
     help: 'file with the admin token or an API key (default .souk/admin-token, else /etc/souk/admin-token)',
@@ -106,7 +111,8 @@ export function toCliError(
   if (confirm !== undefined)
     return new ConfirmationRequiredError(`${consequence ?? detail}; pass --yes to confirm`)
   if (awaitedBy !== undefined) return new ReplicationPendingError(detail)
-  if (status === 401) return new CliError(`${detail}; pass this cluster's admin token or an API key with --admin-token-file`)
+  if (status === 401)
+    return new CliError(`${detail}; pass this cluster's admin token or an API key with --admin-token-file`)
   return new CliError(detail)
 }
 
@@ -133,9 +139,7 @@ export class ClusterClient {
   adminHeaders(): { readonly authorization: string } {
     const file = this.#tokenFile ?? tokenFiles.find((path) => existsSync(path))
     if (file === undefined)
-      throw new CliError(
-        `no admin token found at ${tokenFiles.join(' or ')}; pass --admin-token-file`,
-      )
+      throw new CliError(`no admin token found at ${tokenFiles.join(' or ')}; pass --admin-token-file`)
     try {
       return { authorization: `Bearer ${readFileSync(file, 'utf8').trim()}` }
     } catch (error) {

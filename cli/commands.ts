@@ -49,9 +49,7 @@ export async function listVariableWarnings(
 ): Promise<string[]> {
   if (findUnknownVariables(environment, [own]).length === 0) return []
   const tables = [...(await loadCommands()).values()].map(({ flags }) => flags)
-  return findUnknownVariables(environment, tables).map(
-    (name) => `${name} is ignored: it matches no flag`,
-  )
+  return findUnknownVariables(environment, tables).map((name) => `${name} is ignored: it matches no flag`)
 }
 
 const aliases: { readonly [word: string]: string } = { 'logs-level': 'log-level' }

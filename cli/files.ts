@@ -31,8 +31,7 @@ async function wrapTransferErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
-    if (isNetworkError(error))
-      throw new CliError('the download was interrupted', { cause: error })
+    if (isNetworkError(error)) throw new CliError('the download was interrupted', { cause: error })
     if (getErrorCode(error) === undefined) throw error
     throw new CliError(getErrorMessage(error), { cause: error })
   }

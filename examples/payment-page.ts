@@ -109,7 +109,8 @@ async function serve(options: Options, request: IncomingMessage, response: Serve
   const show = (status: number, body: string): void =>
     void response.writeHead(status, { 'content-type': 'text/html; charset=utf-8' }).end(body)
   const goTo = (location: string): void => void response.writeHead(303, { location }).end()
-  if (payment === null) return show(404, page('This link has expired', '<p>Open your order to get a new one.</p>'))
+  if (payment === null)
+    return show(404, page('This link has expired', '<p>Open your order to get a new one.</p>'))
   if (payment.due.amount === 0) return goTo(payment.paidUrl)
   if (request.method !== 'POST') return show(200, payPage(reference, payment))
   if (form.get('answer') !== 'accept') return goTo(payment.unpaidUrl)

@@ -27,9 +27,7 @@ export const command = defineCommand({
     })
     const gap = facts.find((fact) => fact.startsWith('incomplete:'))
     if (gap !== undefined)
-      throw new CliError(
-        `${path} was written and can be restored, but is ${gap}; see souk status`,
-      )
+      throw new CliError(`${path} was written and can be restored, but is ${gap}; see souk status`)
     return { json: { file: path, facts }, text: facts.join('\n') }
   },
 })

@@ -11,8 +11,7 @@ import { poll, slowPollIntervalMs } from '../wait.ts'
 function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {
   const { users = 0, underReplicatedCarts = 0 } = members?.find((member) => member.node === node) ?? {}
   if (users > 0) return `${node} still has ${users} shoppers`
-  if (underReplicatedCarts > 0)
-    return `${node} still has ${underReplicatedCarts} under-replicated carts`
+  if (underReplicatedCarts > 0) return `${node} still has ${underReplicatedCarts} under-replicated carts`
   const others = fetching.filter((other) => other !== node)
   return others.length === 0
     ? null

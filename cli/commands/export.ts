@@ -30,8 +30,7 @@ export const command = defineCommand({
     const path = `${paths[what as keyof typeof paths]}?format=${flags.format}`
     const { headers, pieces } = await client.download(path, timeoutMs)
     const isStale = headers.has('souk-stale')
-    if (isStale)
-      process.stderr.write('souk: there is no quorum, so the newest orders may be missing\n')
+    if (isStale) process.stderr.write('souk: there is no quorum, so the newest orders may be missing\n')
     if (flags.to === null) return await printFile(pieces)
     await saveFile(flags.to, pieces)
     return { json: { file: flags.to, stale: isStale }, text: `Exported the ${what} to ${flags.to}.` }

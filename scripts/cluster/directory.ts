@@ -188,7 +188,9 @@ export function applyOptions(
   const after = { ...record, eligible: options.eligible }
   if (record.nodes.some((index) => isEligible(record, index) !== isEligible(after, index))) {
     const before = record.eligible === null ? 'without --eligible' : `with --eligible ${record.eligible}`
-    throw new CliError(`the cluster in ${directory} was created ${before}; omit the flag, or pass another --data`)
+    throw new CliError(
+      `the cluster in ${directory} was created ${before}; omit the flag, or pass another --data`,
+    )
   }
   return after
 }

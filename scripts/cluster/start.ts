@@ -121,9 +121,7 @@ export async function listIgnoredVariables(
     .filter((name) => env[name] !== undefined)
   const unused = given.flatMap((name) => {
     if (ownVariable.test(name)) return [`${name} is ignored: the launcher sets this flag itself`]
-    return running.length === 0
-      ? []
-      : [`${name} does not affect running nodes: ${running.join(', ')}`]
+    return running.length === 0 ? [] : [`${name} does not affect running nodes: ${running.join(', ')}`]
   })
   return [...(await listVariableWarnings(env, nodeFlags)), ...unused]
 }
@@ -172,7 +170,9 @@ export async function waitShop(directory: string, record: ClusterRecord): Promis
   const isServed = async (): Promise<true | null> =>
     names.includes((await fetchNodeName(shop)) ?? '') ? true : null
   if ((await poll(isServed, shopWaitMs)) === null)
-    progress(`no node responds at ${shop}: another process uses this port; stop it, or use the nodes' own URLs`)
+    progress(
+      `no node responds at ${shop}: another process uses this port; stop it, or use the nodes' own URLs`,
+    )
 }
 
 function logTail(node: LocalNode): string {

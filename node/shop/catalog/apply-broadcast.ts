@@ -40,7 +40,9 @@ export class CatalogDivergenceError extends Error {
 export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord): void {
   const own = tables.versions.current()
   if (record.version !== own.version + 1 || record.previousDigest !== own.digest)
-    throw new CatalogDivergenceError(`version ${record.version} does not follow the local version ${own.version}`)
+    throw new CatalogDivergenceError(
+      `version ${record.version} does not follow the local version ${own.version}`,
+    )
   const digest = new RunningDigest(own.digest)
   for (const change of record.changes) {
     if (change.product !== null && change.product.handle !== change.handle)

@@ -75,7 +75,9 @@ export class EventFeed {
       throw new SoukError('other-timeline', message, { newest, fork })
     }
     if (problem === 'too-old')
-      throw new SoukError('too-old', 'the cursor has expired: the feed no longer retains all later events', { newest })
+      throw new SoukError('too-old', 'the cursor has expired: the feed no longer retains all later events', {
+        newest,
+      })
     throw new SoukError('conflict', 'the feed has not started yet', {}, { retryAfterSeconds: 1 })
   }
 
@@ -108,7 +110,9 @@ export class EventFeed {
     this.#isStarting = true
     log
       .propose(startFeed, 'feed.begin' as CommandId, {})
-      .catch((error: unknown) => logger.info({ reason: String(error) }, 'failed to start the event feed; retrying'))
+      .catch((error: unknown) =>
+        logger.info({ reason: String(error) }, 'failed to start the event feed; retrying'),
+      )
       .finally(() => {
         this.#isStarting = false
       })

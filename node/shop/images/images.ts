@@ -55,7 +55,10 @@ export class ImageService {
     if (members.isRemoved(selfId)) throw noPrimary('this node was removed from the cluster')
     const { name, file } = encodeImageFile(sizes)
     if (file.byteLength > imageSizeBytesMax)
-      throw new SoukError('too-large', `the sizes of an image must not exceed ${imageSizeBytesMax} bytes in total`)
+      throw new SoukError(
+        'too-large',
+        `the sizes of an image must not exceed ${imageSizeBytesMax} bytes in total`,
+      )
     await this.#inventory.write(name, file, clusterTime.nowMs())
     return { name, ...(await this.#replicate(name, file)) }
   }

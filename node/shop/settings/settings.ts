@@ -56,7 +56,10 @@ export class SettingsService {
     const row = this.#context.stores.shop.settings.get(name)
     const parsed = schema.safeParse(row === null ? initial : JSON.parse(row.json))
     if (!parsed.success)
-      this.#context.logger.warn({ name }, 'a setting written by another release is invalid here; using its default')
+      this.#context.logger.warn(
+        { name },
+        'a setting written by another release is invalid here; using its default',
+      )
     const read = { value: parsed.success ? parsed.data : initial, revision: row?.revision ?? 0 }
     this.#cache.set(name, read)
     return read

@@ -245,10 +245,7 @@ export class WebhookDispatcher {
     if (next !== 'well') counters.add('webhook_attempts_failed_total')
     if (next !== 'give-up') return
     counters.add('webhook_events_given_up_total')
-    logger.warn(
-      { webhook: name, event, type },
-      'dropped an event that a webhook rejected for three days',
-    )
+    logger.warn({ webhook: name, event, type }, 'dropped an event that a webhook rejected for three days')
   }
 
   #disable(name: string, why: string): void {

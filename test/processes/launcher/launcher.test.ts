@@ -205,10 +205,7 @@ describe('one node', () => {
   test('is not wiped without confirmation if at most one replica of the orders would remain', async () => {
     await withCluster({ nodes: 2, entry }, async (cluster) => {
       const asked = await cluster.run('wipe', 'n2')
-      expect([asked.code, asked.stderr]).toEqual([
-        3,
-        expect.stringMatching(/on one disk; pass --yes/),
-      ])
+      expect([asked.code, asked.stderr]).toEqual([3, expect.stringMatching(/on one disk; pass --yes/)])
       expect(states(await cluster.status())).toEqual(['ready', 'ready'])
       await cluster.command('wipe', 'n2', '--yes')
       await cluster.command('start', 'n2')

@@ -46,7 +46,6 @@ export type {
   CartEdit,
   CartLine,
   Checkout,
-  IntentContact,
   IntentLine,
   MergeResult,
   OrderIntent,
@@ -66,10 +65,10 @@ const unchanged: MergeResult = { kind: 'merged', changed: false, lineageChanged:
  */
 export function computeHashAfterEdit(before: string, delta: Uint8Array): string | null {
   const frame = decodeFrame(delta)
-  const { operations: facts, hasDeletions } = checkUpdate(frame.update)
+  const { operations, hasDeletions } = checkUpdate(frame.update)
   const isEdit =
-    frame.kind === 'delta' && !hasDeletions && facts.every(({ map }) => map === 'e' || map === 'x')
-  return isEdit ? hashAfter(before, facts) : null
+    frame.kind === 'delta' && !hasDeletions && operations.every(({ map }) => map === 'e' || map === 'x')
+  return isEdit ? hashAfter(before, operations) : null
 }
 
 /** Returns whether the bytes are a full state with a valid checksum. Does not decode the Yjs update. */
@@ -169,7 +168,7 @@ export class CartDocument {
    */
   edit(edit: CartEdit, writer: string, key?: RequestKey): { update: Uint8Array | null } {
     const operations = createEditOperations(this.state.operations, edit, writer, key)
-    const isAddition = operations.some((fact) => fact.map === 'e')
+    const isAddition = operations.some((operation) => operation.map === 'e')
     if (isAddition && this.state.sizeBytes + addedSizeBytes(operations) > cartEditSizeBytesMax) {
       throw new SoukError('too-large', 'the cart is full')
     }
@@ -253,7 +252,7 @@ export class CartDocument {
   }
 
   private mergeSameLineage(frame: Frame): MergeResult {
-    const { doc, operations: knowledge, generation } = this.state
+    const { doc, operations, generation } = this.state
     if (frame.generation !== generation)
       throw new SoukError('invalid-request', 'a lineage has one generation')
     const checked = checkUpdate(frame.update)
@@ -264,34 +263,34 @@ export class CartDocument {
     }
     const estimate = this.state.sizeBytes + frame.update.byteLength
     const fits = frame.kind === 'delta' && estimate <= cartDocumentSizeBytesMax
-    const isNew = checked.operations.every(({ map, key }) => knowledge.getValue(map, key) === undefined)
+    const isNew = checked.operations.every(({ map, key }) => operations.getValue(map, key) === undefined)
     // Fast path for nearly every edit: merging on a scratch copy of the cart costs ten times as much.
     if (fits && isNew && isAppending(doc, checked)) return this.mergeAppended(checked, estimate)
     const scratch = applyToScratch(doc, checked)
     if (scratch === null) {
       if (frame.kind === 'full')
-        throw new SoukError('invalid-request', 'not a full cart document: something is missing')
+        throw new SoukError('invalid-request', 'not a full cart document: structs are missing')
       return { kind: 'need-full' }
     }
     checkPresent(scratch, checked.operations)
-    checkPresent(scratch, knowledge.values())
+    checkPresent(scratch, operations.values())
     if (isKnown) return unchanged
     // A full state overlaps with this one, so the sum of sizes is a usable estimate only for a delta.
     const isExact = frame.kind === 'full' || estimate > cartDocumentSizeBytesMax
     const sizeBytes = isExact ? encodeFull({ ...this.state, doc: scratch }).byteLength : estimate
     if (sizeBytes > cartDocumentSizeBytesMax) throw tooLarge()
-    const before = knowledge.dotsAndTags()
+    const before = operations.dotsAndTags()
     scratch.clientID = chooseClientId(scratch, doc)
-    for (const fact of checked.operations) knowledge.add(fact)
+    for (const operation of checked.operations) operations.add(operation)
     this.state = { ...this.state, doc: scratch, sizeBytes }
     return { kind: 'merged', changed: true, lineageChanged: false, additions: this.additionsSince(before) }
   }
 
   private mergeAppended(checked: CheckedUpdate, sizeBytes: number): MergeResult {
-    const { doc, operations: knowledge } = this.state
-    const before = knowledge.dotsAndTags()
+    const { doc, operations } = this.state
+    const before = operations.dotsAndTags()
     append(doc, checked)
-    for (const fact of checked.operations) knowledge.add(fact)
+    for (const operation of checked.operations) operations.add(operation)
     this.state.sizeBytes = sizeBytes
     return { kind: 'merged', changed: true, lineageChanged: false, additions: this.additionsSince(before) }
   }
@@ -351,11 +350,11 @@ export class CartDocument {
     hour: number
     earlier?: readonly string[]
   }): CartDocument {
-    assert(options.lineage !== this.state.lineage, 'a rebase begins a lineage of its own')
+    assert(options.lineage !== this.state.lineage, 'a compaction starts a new lineage')
     const state = emptyState(options, this.state.generation + 1)
-    const { operations: knowledge, lineage: before } = this.state
+    const { operations, lineage: before } = this.state
     const { lineage, hour, earlier = [] } = options
-    record(state, createCompactedOperations(knowledge, { before, lineage, hour, earlier }))
+    record(state, createCompactedOperations(operations, { before, lineage, hour, earlier }))
     encodeFull(state)
     state.restSizeBytes = state.sizeBytes
     return new CartDocument(state)

@@ -64,7 +64,7 @@ function retainedTagTombstones(set: OperationSet, hour: number): Map<string, num
     hours.set(name, hour)
   }
   // Inclusive bound: the tag may have been removed at the very end of its hour.
-  const recent = [...hours].filter(([, folded]) => hour - folded <= requestKeyHours)
+  const recent = [...hours].filter(([, compactedHour]) => hour - compactedHour <= requestKeyHours)
   recent.sort(([, hourA], [, hourB]) => hourA - hourB)
   return new Map(recent.slice(-retainedKeysMax))
 }
@@ -128,7 +128,7 @@ function isRedundantTombstone(target: OperationSet, operation: Operation): boole
 function isUnknown(target: OperationSet, operation: Operation): boolean {
   const value = target.getValue(operation.map, operation.key)
   if (value !== undefined && value !== operation.value) {
-    throw new SoukError('invalid-request', 'not a valid cart update: it contradicts what is recorded')
+    throw new SoukError('invalid-request', 'not a valid cart update: it conflicts with a recorded operation')
   }
   return value === undefined
 }
@@ -148,11 +148,14 @@ export function findMissingOperations(
     : (['b', 'x', 's', 'i', 'd'] as const)
   const operations = maps.flatMap((name) => [...source.inMap(name)])
   const union = new OperationSet()
-  for (const name of ['b', 'x', 's'] as const) for (const fact of target.inMap(name)) union.add(fact)
-  for (const fact of operations) union.add(fact)
+  for (const name of ['b', 'x', 's'] as const)
+    for (const operation of target.inMap(name)) union.add(operation)
+  for (const operation of operations) union.add(operation)
   for (const entry of source.entries.values()) {
     if (!union.isRemoved(entry)) operations.push(entryOperation(entry))
     else if (!union.isDotRemoved(entry.dot)) operations.push(tombstoneOperation(entry.dot))
   }
-  return operations.filter((fact) => isUnknown(target, fact) && !isRedundantTombstone(target, fact))
+  return operations.filter(
+    (operation) => isUnknown(target, operation) && !isRedundantTombstone(target, operation),
+  )
 }

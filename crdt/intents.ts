@@ -2,8 +2,10 @@
 import { SoukError } from '../node/util/errors.ts'
 import { isCleanText, parseOrderId, parseSku, parseUserId } from '../node/util/ids.ts'
 import type { OrderId, Tag } from '../node/util/ids.ts'
+import { contactSchema, orderDetailFields } from './order-details.ts'
+import type { OrderDetails } from './order-details.ts'
 import { dotPattern, tagPattern } from './names.ts'
-import type { IntentContact, IntentLine, OrderIntent, OrderOutcome } from './types.ts'
+import type { IntentLine, OrderIntent, OrderOutcome } from './types.ts'
 
 /** An order outcome as the cart stores it. The tags of a placed order are stored separately, as sales. */
 export type RecordedOutcome =
@@ -66,24 +68,19 @@ function parseLine(value: unknown): IntentLine {
 }
 
 /** In canonical order. */
-const contactFields = [
-  'name',
-  'email',
-  'address',
-  'postalCode',
-  'city',
-  'region',
-  'country',
-  'phone',
-] as const satisfies readonly (keyof IntentContact)[]
+const contactFields = new Set(['name', 'email', ...contactSchema.keyof().options])
 
-function parseContact(value: unknown): IntentContact {
-  const raw = parseObject(value, 'contact')
-  const contact: { -readonly [field in keyof IntentContact]: string } = {}
-  for (const field of contactFields) {
-    if (raw[field] !== undefined) contact[field] = parseText(raw[field], `contact ${field}`, textLengthMax)
+/** Parses those of the fields that are present. All are texts, except for `contact`. */
+function parseDetails(raw: Raw, fields: Iterable<string>): OrderDetails {
+  const details: { [field: string]: unknown } = {}
+  for (const field of fields) {
+    if (raw[field] === undefined) continue
+    details[field] =
+      field === 'contact'
+        ? parseDetails(parseObject(raw[field], field), contactFields)
+        : parseText(raw[field], field, textLengthMax)
   }
-  return contact
+  return details
 }
 
 function parseVerdict(raw: unknown): OrderIntent['verdict'] {
@@ -103,8 +100,7 @@ function canonicalFields(raw: Raw): OrderIntent {
     lines: parseList(raw['lines'], 'intent lines', parseLine),
     tags: parseList(raw['tags'], 'intent tags', (tag) => parseMatching(tag, 'tag', tagPattern) as Tag),
     dots: parseList(raw['dots'], 'intent dots', (dot) => parseMatching(dot, 'dot', dotPattern)),
-    ...(raw['contact'] === undefined ? {} : { contact: parseContact(raw['contact']) }),
-    ...(raw['note'] === undefined ? {} : { note: parseText(raw['note'], 'note', textLengthMax) }),
+    ...parseDetails(raw, orderDetailFields),
     catalogVersion: parseCount(raw['catalogVersion'], 'catalog version'),
     verdict: parseVerdict(raw['verdict']),
     createdAtMs: parseCount(raw['createdAtMs'], 'time'),

@@ -90,7 +90,7 @@ export class OperationSet {
         return
       default: {
         const never: never = operation
-        throw new Error(`unknown fact ${String(never)}`)
+        throw new Error(`unknown operation ${String(never)}`)
       }
     }
   }
@@ -240,7 +240,7 @@ function toDigestInput({ map, key, value }: Operation): string {
 /** Returns the content hash after adding operations, which must all be new, to the content with hash `before`. */
 export function hashAfter(before: string, operations: readonly Operation[]): string {
   const digest = new RunningDigest(before as Digest)
-  for (const fact of operations) digest.add(toDigestInput(fact))
+  for (const operation of operations) digest.add(toDigestInput(operation))
   return digest.toDigest()
 }
 

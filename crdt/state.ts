@@ -82,11 +82,11 @@ export function emptyState(
 export function openState(frame: Frame, sizeBytes: number, clientId: number): DocumentState {
   const checked = checkUpdate(frame.update)
   const doc = applyToScratch(null, checked)
-  if (doc === null) throw new SoukError('invalid-request', 'not a full cart document: something is missing')
+  if (doc === null) throw new SoukError('invalid-request', 'not a full cart document: structs are missing')
   checkPresent(doc, checked.operations)
   doc.clientID = unusedClientId(doc, clientId)
   const operations = new OperationSet()
-  for (const fact of checked.operations) operations.add(fact)
+  for (const operation of checked.operations) operations.add(operation)
   const { generation, lineage, restSizeBytes } = frame
   return { doc, operations, generation, lineage, restSizeBytes, sizeBytes }
 }
@@ -96,16 +96,16 @@ export function openState(frame: Frame, sizeBytes: number, clientId: number): Do
  * @throws `too-large`, leaving the state unchanged
  */
 export function record(state: DocumentState, operations: readonly Operation[]): Uint8Array | null {
-  const distinct = new Map(operations.map((fact) => [`${fact.map}${fact.key}`, fact]))
-  const added = [...distinct.values()].filter((fact) => {
-    const known = state.operations.getValue(fact.map, fact.key)
-    assert(known === undefined || known === fact.value, 'the same key always has the same value')
+  const distinct = new Map(operations.map((operation) => [`${operation.map}${operation.key}`, operation]))
+  const added = [...distinct.values()].filter((operation) => {
+    const known = state.operations.getValue(operation.map, operation.key)
+    assert(known === undefined || known === operation.value, 'the same key always has the same value')
     return known === undefined
   })
   if (added.length === 0) return null
   if (state.sizeBytes + addedSizeBytes(added) > cartDocumentSizeBytesMax) throw tooLarge()
   const update = writeOperations(state.doc, added)
-  for (const fact of added) state.operations.add(fact)
+  for (const operation of added) state.operations.add(operation)
   state.sizeBytes += update.byteLength
   return update
 }

@@ -23,7 +23,7 @@ export function shortenHash(contentHash: string): string {
 }
 
 function invalidSummary(): SoukError {
-  return new SoukError('invalid-request', 'not a valid cart document: base')
+  return new SoukError('invalid-request', 'not a valid cart document: summary')
 }
 
 /** Names are joined by spaces, because quotes and commas would cost three bytes each. */
@@ -79,13 +79,13 @@ function parseCompactedHashes(raw: unknown): string[] {
 export function parseSummary(text: string): Summary {
   const raw: unknown = JSON.parse(text)
   if (!Array.isArray(raw) || raw.length !== 5) throw invalidSummary()
-  const [seen, live, goneDots, goneTags, folded] = raw as unknown[]
+  const [seen, live, removedDots, removedTags, compactedHashes] = raw as unknown[]
   const summary: Summary = {
     seen: new Map(parseNames(seen, dotPattern).map((name) => [splitDot(name).writer, splitDot(name).n])),
     live: new Set(parseNames(live, dotPattern)),
-    removedDots: new Set(parseNames(goneDots, dotPattern)),
-    removedTags: parseRemovedTags(goneTags),
-    compactedHashes: parseCompactedHashes(folded),
+    removedDots: new Set(parseNames(removedDots, dotPattern)),
+    removedTags: parseRemovedTags(removedTags),
+    compactedHashes: parseCompactedHashes(compactedHashes),
   }
   if (formatSummary(summary) !== text) throw invalidSummary()
   return summary

@@ -1,4 +1,5 @@
 import type { OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
+import type { OrderDetails } from './order-details.ts'
 
 /** A shopper's change. `set` with quantity 0 removes. Quantities are integers up to `quantityMax`. */
 export type CartEdit =
@@ -21,20 +22,8 @@ export type IntentLine = {
   readonly title?: string | undefined
 }
 
-/** The shopper's contact details and shipping address in an order intent. */
-export type IntentContact = {
-  readonly name?: string | undefined
-  readonly email?: string | undefined
-  readonly address?: string | undefined
-  readonly postalCode?: string | undefined
-  readonly city?: string | undefined
-  readonly region?: string | undefined
-  readonly country?: string | undefined
-  readonly phone?: string | undefined
-}
-
 /** A snapshot of the cart at checkout, to be proposed to the log. `tags` and `dots` come from `checkout()`. */
-export type OrderIntent = {
+export type OrderIntent = Readonly<OrderDetails> & {
   readonly id: OrderId
   readonly user: UserId
   readonly bodyHash: string
@@ -44,8 +33,6 @@ export type OrderIntent = {
   readonly lines: readonly IntentLine[]
   readonly tags: readonly Tag[]
   readonly dots: readonly string[]
-  readonly contact?: IntentContact | undefined
-  readonly note?: string | undefined
   readonly catalogVersion: number
   /** The home server's check of the cart. Unless it is `agreed`, the intent reserves nothing and the log refuses it. */
   readonly verdict: 'agreed' | 'cart-changed' | 'empty-cart'

@@ -124,7 +124,7 @@ export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc
     if (doc !== null) Y.applyUpdate(scratch, Y.encodeStateAsUpdate(doc))
     Y.applyUpdate(scratch, checked.update)
   } catch (error) {
-    throw invalidUpdate('it can not be integrated', error)
+    throw invalidUpdate('Yjs can’t apply it', error)
   }
   return hasPending(scratch) ? null : scratch
 }
@@ -133,9 +133,9 @@ export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc
  * Returns whether the update only appends: it has no deletions or duplicate keys, and continues the clocks of other Yjs
  * clients without a gap. If its keys are also new, which the caller checks, it can be applied in place.
  */
-export function isAppending(doc: Y.Doc, { operations: facts, ranges, hasDeletions }: CheckedUpdate): boolean {
+export function isAppending(doc: Y.Doc, { operations, ranges, hasDeletions }: CheckedUpdate): boolean {
   const structs = ranges.reduce((sum, { from, to }) => sum + to - from, 0)
-  if (hasDeletions || facts.length !== structs) return false
+  if (hasDeletions || operations.length !== structs) return false
   const nextClocks = new Map<number, number>()
   return ranges.every(({ client, from, to }) => {
     const isNext = from === (nextClocks.get(client) ?? Y.getState(doc.store, client))
@@ -147,15 +147,15 @@ export function isAppending(doc: Y.Doc, { operations: facts, ranges, hasDeletion
 /** Applies an update in place. Requires `isAppending`. */
 export function append(doc: Y.Doc, checked: CheckedUpdate): void {
   Y.applyUpdate(doc, checked.update)
-  assert(!hasPending(doc), 'an appended update lacks nothing')
+  assert(!hasPending(doc), 'an appended update has no missing dependencies')
   checkPresent(doc, checked.operations)
 }
 
 /** Checks that the document has every operation with its original value. @throws `invalid-request` */
 export function checkPresent(doc: Y.Doc, operations: Iterable<Operation>): void {
-  for (const fact of operations) {
-    if (doc.getMap(fact.map).get(fact.key) !== fact.value)
-      throw invalidUpdate('it changes or removes what is recorded')
+  for (const operation of operations) {
+    if (doc.getMap(operation.map).get(operation.key) !== operation.value)
+      throw invalidUpdate('it changes or deletes a recorded operation')
   }
 }
 
@@ -167,7 +167,7 @@ export function writeOperations(doc: Y.Doc, operations: readonly Operation[]): U
   }
   doc.on('update', remember)
   doc.transact(() => {
-    for (const fact of operations) doc.getMap(fact.map).set(fact.key, fact.value)
+    for (const operation of operations) doc.getMap(operation.map).set(operation.key, operation.value)
   })
   doc.off('update', remember)
   return written ?? Y.encodeStateAsUpdate(newDocument())

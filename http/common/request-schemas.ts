@@ -3,9 +3,9 @@ import { z } from '@hono/zod-openapi'
 import { currencySchema, priceAmountMax } from '../../node/util/money.ts'
 import { idSchema } from '../../node/util/id-schemas.ts'
 import { logLevels } from '../../node/util/log-level.ts'
-import { addressLengthMax } from '../../node/shop/accounts/account.ts'
+import { contactSchema, orderDetailsSchema } from '../../crdt/order-details.ts'
+import { addressSchema } from '../../node/util/postal-address.ts'
 import {
-  noteLengthMax,
   openOrdersSchema,
   orderPaymentSchema,
   orderStatusSchema,
@@ -223,24 +223,16 @@ export const addItemBody = z
 /** The body that sets the quantity of a cart item. */
 export const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
 
+const { address, region, country } = addressSchema.shape
 const addressShape = {
-  name: z.string().max(200).optional(),
-  address: z.string().max(addressLengthMax).optional().openapi({
-    description: 'Street and number, or the whole address when the fields below are absent',
-  }),
-  postalCode: z.string().max(20).optional(),
-  city: z.string().max(200).optional(),
-  region: z.string().max(200).optional().openapi({ description: 'State or province' }),
-  country: z
-    .string()
-    .regex(/^[A-Z]{2}$/, 'two capital letters')
-    .optional()
-    .openapi({ description: 'ISO 3166-1, two letters' }),
-  phone: z.string().max(40).optional(),
+  ...addressSchema.shape,
+  address: address.describe('Street and number, or the whole address when the fields below are absent'),
+  region: region.describe('State or province'),
+  country: country.describe('ISO 3166-1, two letters'),
 }
 /** The body that saves a postal address. */
 export const addressBody = z.strictObject({ ...addressShape, id: pathField }).openapi('Address')
-const contact = z.strictObject({ ...addressShape, email: z.string().max(254).optional() }).openapi('Contact')
+const contact = z.strictObject({ ...contactSchema.shape, ...addressShape }).openapi('Contact')
 
 /** The body that places an order. */
 export const orderBody = z
@@ -250,10 +242,10 @@ export const orderBody = z
       .min(1)
       .max(shownCartLengthMax)
       .openapi({ description: 'The `hash` of the cart answer agreed to, as it is, or `*`' }),
+    ...orderDetailsSchema.shape,
     contact: contact.optional().openapi({
       description: 'The order’s recipient. The shop’s own checkout requires name, e-mail and address',
     }),
-    note: z.string().max(noteLengthMax).optional(),
   })
   .openapi('NewOrder')
 

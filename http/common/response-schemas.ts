@@ -1,4 +1,6 @@
 import { z } from '@hono/zod-openapi'
+import { orderDetailsSchema } from '../../crdt/order-details.ts'
+import { addressSchema } from '../../node/util/postal-address.ts'
 import { errorCodes } from '../../node/util/errors.ts'
 import { orderPaymentSchema, orderStatusSchema, refusalReasonSchema } from '../../node/shop/orders/order.ts'
 import { productStatusSchema } from '../../node/shop/catalog/product.ts'
@@ -129,17 +131,8 @@ export const cartResponse = z
   })
   .openapi('Cart')
 
-const addressShape = {
-  name: z.string().optional(),
-  address: z.string().optional(),
-  postalCode: z.string().optional(),
-  city: z.string().optional(),
-  region: z.string().optional(),
-  country: z.string().optional(),
-  phone: z.string().optional(),
-}
 /** The response schema of a saved postal address. */
-export const addressResponse = z.object({ id: z.string(), ...addressShape }).openapi('SavedAddress')
+export const addressResponse = z.object({ id: z.string(), ...addressSchema.shape }).openapi('SavedAddress')
 /** The response schema of an account's saved addresses. */
 export const addressListResponse = z.object({ items: z.array(addressResponse) })
 
@@ -151,8 +144,7 @@ export const orderResponse = z
     user: z.string(),
     status: z.enum(orderStatusSchema.options),
     reason: z.enum(refusalReasonSchema.options).optional(),
-    contact: z.object({ ...addressShape, email: z.string().optional() }).optional(),
-    note: z.string().optional(),
+    ...orderDetailsSchema.shape,
     erasure: z.literal('pending').optional().openapi({
       description:
         'The person was erased: contact, note and shipment go when the order is closed. Not for shoppers',

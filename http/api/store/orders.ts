@@ -71,11 +71,10 @@ export async function placeOrder(
   context: Context,
   user: UserId,
   key: string,
-  { contact, ...body }: z.output<typeof orderBody>,
+  body: z.output<typeof orderBody>,
 ): Promise<OrderRecord> {
-  const request = { key, ...omitUndefined({ ...body, contact: contact && omitUndefined(contact) }) }
   const address = shop.clientIps.resolve(getIncoming(context))
-  const result = await shop.orderLimiter.place({ address, user }, request)
+  const result = await shop.orderLimiter.place({ address, user }, { key, ...body })
   const { status, number } = result.order
   // A canceled order that has a number was placed successfully first, so it is not a refusal.
   const isRefused = status === 'refused' || (status === 'cancelled' && number === null)

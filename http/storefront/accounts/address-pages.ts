@@ -1,7 +1,8 @@
 /** Storefront pages for an account's address book. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { Address, SavedAddress } from '../../../node/shop/accounts/account.ts'
+import type { Address } from '../../../node/util/postal-address.ts'
+import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { isGuest, parseOrderId } from '../../../node/util/ids.ts'
 import type { Shopper } from '../../security/auth.ts'

@@ -1,6 +1,6 @@
 /** Form fields, validation and formatting of postal addresses. */
 import { html } from 'hono/html'
-import type { Address } from '../../../node/shop/accounts/account.ts'
+import type { Address } from '../../../node/util/postal-address.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { field } from '../../ui/fields.ts'
 import type { Errors, FormState, FormValues } from '../../ui/fields.ts'

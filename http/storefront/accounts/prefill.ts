@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { isGuest } from '../../../node/util/ids.ts'
-import type { Contact } from '../../../node/shop/orders/order.ts'
+import type { Contact } from '../../../crdt/order-details.ts'
 import type { Shopper } from '../../security/auth.ts'
 import type { AppContext } from '../../context.ts'
 

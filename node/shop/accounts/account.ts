@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { addressSchema } from '../../util/postal-address.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { HomeLocation } from '../../core/homes/homes.ts'
@@ -35,24 +36,6 @@ export type RevokedToken = z.infer<typeof revokedTokenSchema>
 /** Most revoked tokens in one command or message (about 7 kB). */
 export const revokedTokensMax = 100
 
-/** Longest `address` field, in characters. */
-export const addressLengthMax = 1_000
-/** Schema of a shipping address with its recipient. */
-export const addressSchema = z.object({
-  name: text().max(200).optional(),
-  /** Street and number, or the whole address if the client sends no other field. */
-  address: text().max(addressLengthMax).optional(),
-  postalCode: text().max(20).optional(),
-  city: text().max(200).optional(),
-  region: text().max(200).optional(),
-  /** ISO 3166-1 alpha-2 code. */
-  country: text()
-    .regex(/^[A-Z]{2}$/)
-    .optional(),
-  phone: text().max(40).optional(),
-})
-/** A shipping address with its recipient. */
-export type Address = z.infer<typeof addressSchema>
 /** Schema of an address book entry. The client chooses the id, which makes saving idempotent. */
 export const savedAddressSchema = addressSchema.extend({ id: text().regex(/^[\w-]{1,64}$/) })
 /** An entry of an account's address book. */

@@ -126,7 +126,7 @@ export class UserService {
       user === account.id ? this.#completeLogin(account, input.guest) : this.#registerAgain(account, input)
     ).catch((error: unknown) => {
       if (isSoukError(error) && error.code === 'email-taken') throw error
-      return rethrowAfterSideEffect('the account was made', error)
+      return rethrowAfterSideEffect('the account was created', error)
     })
   }
 
@@ -208,7 +208,7 @@ export class UserService {
     } catch (error) {
       // Fall back to a stale read: a partitioned minority keeps serving (guarantee P8).
       if (!isSoukError(error) || error.code === 'unauthorized') throw error
-      logger.debug({ code: error.code }, 'no majority could describe an account')
+      logger.debug({ code: error.code }, 'no quorum confirmed a profile; falling back to a stale read')
     }
     try {
       const found = await log.query(accountById, { user }, { current: false, timeoutMs: staleReadTimeoutMs })
@@ -216,7 +216,7 @@ export class UserService {
       return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
     } catch (error) {
       if (!isSoukError(error)) throw error
-      logger.debug({ code: error.code }, 'no voter could describe an account')
+      logger.debug({ code: error.code }, 'no voter returned a profile')
       return { id: user, kind: 'account' }
     }
   }
@@ -262,7 +262,7 @@ export class UserService {
       // This may be a retry of a reset whose response was lost.
       if (await hasher.verify(password, account.passwordHash))
         return await this.#completeLogin(account, guest)
-      throw new SoukError('forbidden', 'this link was used already')
+      throw new SoukError('forbidden', 'this link has already been used')
     }
     const passwordHash = await hasher.hash(password, 'owner')
     const change = { user, previousHash: account.passwordHash, passwordHash }
@@ -282,7 +282,7 @@ export class UserService {
   ): Promise<LogIndex> {
     const { log, stores, logger } = this.#context
     const { sessionsSince } = await log.propose(command, log.freshCommandId(), body, { waitLocal: true })
-    ignoreDiskFull(logger, 'sessions that are over are refused here once there is', () =>
+    ignoreDiskFull(logger, 'revoked sessions are rejected here once there is space', () =>
       stores.local.revocations.revokeBefore(body.user, sessionsSince),
     )
     return sessionsSince
@@ -305,17 +305,17 @@ export class UserService {
 
   /** Merges a guest's cart and links its orders. Failures are retried in the background, so that the login succeeds. */
   async #merge(guest: UserId, account: UserId, attempt: number): Promise<void> {
-    assert(!isGuest(account), 'only an account takes a guest’s cart')
+    assert(!isGuest(account), 'a guest cart merges only into an account')
     try {
       await Promise.all([this.#carts.mergeGuest(guest, account), this.#linkGuest(guest, account)])
     } catch (error) {
       if (!isSoukError(error)) throw error
       const { logger } = this.#context
       if (attempt >= mergeAttemptsMax || this.#mergeTimers.size >= pendingMergesMax) {
-        logger.warn({ code: error.code, reason: error.message }, 'a guest’s cart could not be merged')
+        logger.warn({ code: error.code, reason: error.message }, 'gave up merging a guest cart')
         return
       }
-      logger.info({ code: error.code, attempt }, 'a guest’s cart will be merged later')
+      logger.info({ code: error.code, attempt }, 'postponed merging a guest cart')
       this.#mergeLater(guest, account, attempt)
     }
   }
@@ -333,7 +333,7 @@ export class UserService {
     const cancel = clock.timer(backoffMs(attempt, random.next()), () => {
       this.#mergeTimers.delete(name)
       this.#merge(guest, account, attempt + 1).catch((error: unknown) => {
-        logger.error({ reason: String(error) }, 'merging a guest’s cart failed')
+        logger.error({ reason: String(error) }, 'failed to merge a guest cart')
       })
     })
     this.#mergeTimers.set(name, cancel)

@@ -1,6 +1,7 @@
 import type { UserId } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
-import type { Address, SavedAddress } from './account.ts'
+import type { Address } from '../../util/postal-address.ts'
+import type { SavedAddress } from './account.ts'
 
 /** Tables `addresses` and `adopted_guests`: the saved addresses and linked guests of accounts. */
 export class AddressTable {

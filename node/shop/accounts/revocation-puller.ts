@@ -42,7 +42,7 @@ export class RevocationPuller {
     const createdAtMs = clock.monotonicMs()
     readiness.add(() => {
       const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs
-      return isWaiting && puller.isBehind() ? 'is learning which sessions are over' : null
+      return isWaiting && puller.isBehind() ? 'is catching up on revoked sessions' : null
     })
   }
 

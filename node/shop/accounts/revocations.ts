@@ -59,9 +59,8 @@ export class Revocations {
       .propose(revokeTokens, log.freshCommandId(), { tokens })
       .then(() => this.#onCommitted(tokens))
       .catch((error: unknown) => {
-        if (isSoukError(error))
-          logger.debug({ code: error.code }, 'the log did not take log-offs; trying again')
-        else logger.error({ reason: String(error) }, 'sending log-offs to the log failed; trying again')
+        if (isSoukError(error)) logger.debug({ code: error.code }, 'revocations did not commit; retrying')
+        else logger.error({ reason: String(error) }, 'failed to propose revocations; retrying')
         this.#retry()
       })
   }
@@ -77,7 +76,7 @@ export class Revocations {
   #onCommitted(tokens: readonly RevokedToken[]): void {
     if (this.#context.clock.isStopped) return
     const { stores, logger } = this.#context
-    const isWritten = ignoreDiskFull(logger, 'log-offs are sent to the log again', () =>
+    const isWritten = ignoreDiskFull(logger, 'revocations will be proposed again', () =>
       stores.local.revocations.revoke(tokens, { isInLog: true }),
     )
     if (!isWritten) return this.#retry()
@@ -107,7 +106,7 @@ export class Revocations {
       ({ expiresAtMs }) => expiresAtMs > nowMs && expiresAtMs <= nowMs + lifetimeMaxMs,
     )
     if (useful.length === 0) return 'ignore'
-    ignoreDiskFull(logger, 'log-offs at other nodes arrive later, by the log', () =>
+    ignoreDiskFull(logger, 'gossiped revocations will arrive through the log', () =>
       stores.local.revocations.revoke(useful, { isInLog: false }),
     )
     this.#schedule(fallbackProposeDelayMs)
@@ -117,7 +116,7 @@ export class Revocations {
   #purgeExpired(): void {
     const { stores, clock, clusterTime, logger } = this.#context
     let dropped = 0
-    ignoreDiskFull(logger, 'expired revocations stay', () => {
+    ignoreDiskFull(logger, 'expired revocations are not purged', () => {
       dropped = stores.local.revocations.dropRevokedBefore(
         clusterTime.persistedMs() - revokedGraceMs,
         purgeBatchSize,

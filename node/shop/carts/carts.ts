@@ -105,7 +105,7 @@ export class CartService {
   /** Connects the parts to each other and to the core. */
   #connect(): void {
     const context = this.#context
-    this.#replicator.acknowledged.on((user) => this.#antiEntropy.check(user, 'answer'))
+    this.#replicator.acknowledged.on((user) => this.#antiEntropy.check(user, 'ack'))
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => {
       this.#activation.markCorrupt(user)
@@ -141,7 +141,12 @@ export class CartService {
     this.#guests.start()
     this.#redactor.start()
     const complete = (): Promise<void> => this.#activation.retryIncomplete()
-    repeatingTask(this.#context, completeIntervalMs, complete, 'incomplete carts could not be completed')
+    repeatingTask(
+      this.#context,
+      completeIntervalMs,
+      complete,
+      'failed to retry the quorum read of incomplete carts',
+    )
   }
 
   /** Returns the number of stored carts (`held`) and this node's replication backlog. */
@@ -365,7 +370,7 @@ export class CartService {
     this.#reportPendingIntents(user)
     // Push even if all replicas are current: the push carries the assignment, which fences the previous home server.
     this.#replicator.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
-      this.#context.logger.warn({ reason: String(error) }, 'a cart could not be pushed')
+      this.#context.logger.warn({ reason: String(error) }, 'failed to replicate an activated cart')
     })
   }
 

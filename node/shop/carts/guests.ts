@@ -54,7 +54,7 @@ export class GuestMerger {
   }
 
   start(): void {
-    const errorMessage = 'work on guests’ carts failed; it is tried again'
+    const errorMessage = 'failed to merge or expire guest carts; retrying'
     const retryMerges = async (): Promise<void> => {
       await this.#mergeLateChanges()
       await this.#fetchAwaited()
@@ -113,7 +113,7 @@ export class GuestMerger {
     const { bytes } = await this.#context.rpc.request(home, guestMergeRpc, request, {
       timeoutMs: mergeTimeoutMs,
     })
-    if (bytes !== null) throw new SoukError('no-home', 'the home of this account is changing')
+    if (bytes !== null) throw new SoukError('no-home', 'the account’s home server is changing')
   }
 
   #startWaiting(guest: UserId, account: UserId): void {
@@ -149,7 +149,7 @@ export class GuestMerger {
       return true
     } catch (error) {
       if (!isSoukError(error)) throw error
-      this.#context.logger.debug({ code: error.code }, 'a guest’s cart could not follow yet; again soon')
+      this.#context.logger.debug({ code: error.code }, 'failed to merge a guest cart; retrying')
       return false
     }
   }
@@ -174,7 +174,7 @@ export class GuestMerger {
       // Activation may have discovered a newer home server.
       if (this.#homes.isHome(guest)) return await this.#forwardCart(guest, account)
     }
-    throw new SoukError('no-home', 'the home of this guest is changing', {}, { retryAfterSeconds: 1 })
+    throw new SoukError('no-home', 'the guest’s home server is changing', {}, { retryAfterSeconds: 1 })
   }
 
   /**
@@ -194,7 +194,12 @@ export class GuestMerger {
       return { bytes: null }
     }
     if (copy !== undefined || !this.#homes.isHome(guest)) {
-      throw new SoukError('no-home', 'this node is home of neither', {}, { retryAfterSeconds: 1 })
+      throw new SoukError(
+        'no-home',
+        'this node is the home server of neither the guest nor the account',
+        {},
+        { retryAfterSeconds: 1 },
+      )
     }
     return { bytes: Buffer.from(await this.#forwardCart(guest, account)).toString('base64') }
   }

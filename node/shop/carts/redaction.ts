@@ -32,7 +32,7 @@ export class CartRedactor {
   }
 
   start(): void {
-    repeatingTask(this.#context, intervalMs, () => this.#redactWaiting(), 'a cart could not be redacted yet')
+    repeatingTask(this.#context, intervalMs, () => this.#redactWaiting(), 'failed to redact a cart; retrying')
   }
 
   /** Queues the cart if it needs redaction. */

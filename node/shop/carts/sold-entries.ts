@@ -38,7 +38,7 @@ export async function findSales(
     return await withTimeout(clock, sales, timeoutMs, late)
   } catch (error) {
     if (!isSoukError(error)) throw error
-    logger.debug({ code: error.code }, 'a cart is opened without checking for sold entries')
+    logger.debug({ code: error.code }, 'activating a cart without checking for sold entries')
     return []
   }
 }

@@ -147,13 +147,13 @@ export class CartStore {
    */
   #loadOrRepair(cart: StoredCart): CartDocument {
     const content = this.#content(cart.user)
-    if (content === null) throw new SoukError('internal', 'a cart has gone while it was being read')
+    if (content === null) throw new SoukError('internal', 'a cart was deleted while it was being loaded')
     const { state, edits, hash } = content
     const document = this.#tryLoad(state, edits)
     if (document?.contentHash() === hash) return document
     const rest = this.#tryLoad(state)
     const left = rest === null ? 'nothing' : 'all but its edits'
-    this.#context.logger.error({ left }, 'a stored cart is damaged; other members have what is missing')
+    this.#context.logger.error({ left }, 'a stored cart is corrupt; restoring it from replicas')
     return this.#replace(cart, rest ?? this.#emptyDocument())
   }
 

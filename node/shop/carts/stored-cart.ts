@@ -1,3 +1,4 @@
+import { orderDetailFields } from '../../../crdt/order-details.ts'
 import type { CartDocument, OrderIntent } from '../../../crdt/cart.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { LruMap } from '../../util/lru.ts'
@@ -6,9 +7,9 @@ import type { CartHead } from './carts-table.ts'
 /** A replica at most this many changes behind can adopt a compacted document without merging. */
 const recentHashesMax = 8
 
-/** Returns whether an intent has contact data or a note. */
-export function hasPersonalData({ contact, note }: OrderIntent): boolean {
-  return contact !== undefined || note !== undefined
+/** Returns whether an intent has any of the details that the shopper entered. */
+export function hasPersonalData(intent: OrderIntent): boolean {
+  return orderDetailFields.some((field) => intent[field] !== undefined)
 }
 
 /** The document cache and callbacks that all of a node's `StoredCart`s share. */

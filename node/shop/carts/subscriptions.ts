@@ -111,8 +111,8 @@ export class CartSubscriptions {
       (error: unknown) => {
         const reason = isSoukError(error) ? error.code : String(error)
         const { logger } = this.#context
-        if (isSoukError(error)) logger.debug({ reason }, 'a cart can’t be followed now; it is tried again')
-        else logger.error({ reason }, 'following a cart failed; it is tried again')
+        if (isSoukError(error)) logger.debug({ reason }, 'cart subscription unavailable; retrying')
+        else logger.error({ reason }, 'failed to subscribe to a cart; retrying')
         subscription.home = null
         subscription.isRenewing = false
       },

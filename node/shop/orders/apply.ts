@@ -149,7 +149,7 @@ function baseRecord(
 }
 
 /** Rebuilds the original result of `order.place`, ignoring later changes. Returns null for an unknown order. */
-export function placedBefore(tables: OrderRows, id: OrderId): PlaceResult | null {
+export function findPlaceResult(tables: OrderRows, id: OrderId): PlaceResult | null {
   const order = tables.orders.get(id)
   if (order === null) return null
   const statuses = order.history.findIndex(({ status }) => status !== 'pending') + 1

@@ -2,8 +2,9 @@ import type { OrderRows } from './orders-table.ts'
 import { hash as hashOnce } from 'node:crypto'
 import type { CartDocument, CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../../crdt/cart.ts'
 import { titleLengthMax } from '../../../crdt/cart.ts'
+import { addressLengthMax } from '../../util/postal-address.ts'
 import { fullTitle } from '../catalog/product.ts'
-import { flattenContact, orderIntentSchema, pickPersonalData } from './order.ts'
+import { orderIntentSchema, pickPersonalData } from './order.ts'
 import type { OrderRecord, OrderRequest, PersonalData } from './order.ts'
 import { findEvidence, stripIntent } from './refusals.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
@@ -24,10 +25,14 @@ export function computeOrderId(user: UserId, key: string): OrderId {
   return `o${hashParts(['order', user, key]).slice(0, orderIdDigits)}` as OrderId
 }
 
-/** Hashes a checkout request, to detect a reused key. The hash must stay the same across releases. */
-function requestHash({ hash, contact, note }: OrderRequest): string {
-  const { name, email, address } = flattenContact(contact ?? {})
-  return hashParts(['order-request', hash, [name ?? null, email ?? null, address ?? null], note ?? null])
+/** Hashes a checkout request, to detect a reused key. Orders store the hash, so its input must never change. */
+function requestHash({ hash, contact = {}, note }: OrderRequest): string {
+  const { name, email, address, postalCode, city, region, country, phone } = contact
+  const place = [postalCode, city].filter((text) => text !== undefined).join(' ')
+  const lines = [address, place, region, country, phone].filter((text) => text !== undefined && text !== '')
+  const whole = lines.join('\n').slice(0, addressLengthMax).toWellFormed()
+  const recipient = [name ?? null, email ?? null, whole === '' ? (address ?? null) : whole]
+  return hashParts(['order-request', hash, recipient, note ?? null])
 }
 
 /** Returns whether the request matches `bodyHash`. An order cancelled before placement has none and matches any. */
@@ -114,7 +119,7 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
   if (now.verdict !== 'agreed' && sold === null && !input.complete) return null
   const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
   if (verdict === 'agreed' && cartTotal(lines) === Number.MAX_SAFE_INTEGER)
-    throw new SoukError('too-large', 'the total of this cart is more than can be counted exactly')
+    throw new SoukError('too-large', 'the total of this cart is too large')
   const intent = compiled(orderIntentSchema).safeParse({
     id,
     user,
@@ -183,7 +188,7 @@ export function toOrderOutcome(
   }: Pick<OrderRecord, 'status' | 'soldTags'> & { reason?: string | null | undefined },
   tags: readonly Tag[],
 ): OrderOutcome {
-  assert(status !== 'pending', 'the log answers only with what it decided')
+  assert(status !== 'pending', 'a committed order is never pending')
   if (status === 'refused') return { status, reason: reason ?? 'cart-changed', soldTags: soldTags ?? {} }
   // An order with tags was placed; its entries stay sold even if it was cancelled later.
   return tags.length > 0 ? { status: 'placed', tags } : { status: 'cancelled' }

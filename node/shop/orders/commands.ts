@@ -16,7 +16,7 @@ import {
   applyOrderShip,
   applyOrderStatus,
   getOrderAtRevision,
-  placedBefore,
+  findPlaceResult,
 } from './apply.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -31,7 +31,7 @@ export const placeOrder = command('order.place', {
   body: placeBody,
   result: placeResult,
   apply: (rows: OrderRows, { intent }, { atMs, index }) => applyOrderPlace(rows, intent, atMs, index),
-  derive: (rows, { intent }) => placedBefore(rows, intent.id),
+  derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
 /** Refuses an order if the evidence (see `findEvidence`) holds. The result is null if it does not. */
@@ -40,7 +40,7 @@ export const refuseOrder = command('order.refuse', {
   body: placeBody,
   result: placeResult.nullable(),
   apply: (rows: OrderRows, { intent }, { atMs, index }) => applyOrderRefuse(rows, intent, atMs, index),
-  derive: (rows, { intent }) => placedBefore(rows, intent.id),
+  derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
 /** Stores a result as a reference: the order as of its first `statuses` history entries. */

@@ -3,8 +3,8 @@ import { shownCartLengthMax } from '../carts/cart.ts'
 import { cartViewSchema, keySchema } from '../carts/messages.ts'
 import { homeRequestFields } from '../../core/homes/messages.ts'
 import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import { contactSchema, noteLengthMax, orderRecordSchema, orderStatusSchema } from './order.ts'
-import type { OrderRequest } from './order.ts'
+import { orderRecordSchema, orderStatusSchema } from './order.ts'
+import { orderDetailsSchema } from '../../../crdt/order-details.ts'
 import { changes } from '../../core/cluster/changes.ts'
 import { rpc } from '../../core/network/messages.ts'
 
@@ -13,9 +13,8 @@ const index = z.int().min(0)
 const orderRequestSchema = z.object({
   key: keySchema,
   hash: text().max(shownCartLengthMax),
-  contact: contactSchema.optional(),
-  note: text().max(noteLengthMax).optional(),
-}) as z.ZodType<OrderRequest>
+  ...orderDetailsSchema.shape,
+})
 
 /** Places an order at the user's home server. */
 export const orderPlaceRpc = rpc('order-place', {

@@ -1,34 +1,12 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { addressLengthMax, addressSchema } from '../accounts/account.ts'
+import { orderDetailFields, orderDetailsSchema } from '../../../crdt/order-details.ts'
+import type { OrderDetails } from '../../../crdt/order-details.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import type { CartView } from '../carts/cart.ts'
-import {
-  orderIdSchema,
-  skuSchema,
-  tagSchema,
-  text,
-  userIdSchema,
-  omitUndefined,
-} from '../../util/id-schemas.ts'
+import { orderIdSchema, skuSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
-
-/** Schema of an order's contact: a shipping address and an e-mail. */
-export const contactSchema = addressSchema.extend({ email: text().max(254).optional() })
-/** The recipient, shipping address and e-mail of an order. */
-export type Contact = z.infer<typeof contactSchema>
-
-/** Joins a contact's postal address into one text. Stored request hashes depend on this format. */
-export function flattenContact(contact: Contact): Contact {
-  const { name, email, address, postalCode, city, region, country, phone } = contact
-  const place = [postalCode, city].filter((text) => text !== undefined).join(' ')
-  const lines = [address, place, region, country, phone].filter((text) => text !== undefined && text !== '')
-  const text = lines.join('\n').slice(0, addressLengthMax).toWellFormed()
-  return omitUndefined({ name, email, address: text === '' ? address : text })
-}
-/** Longest order note, in characters. */
-export const noteLengthMax = 2_000
 
 /** Schema of a shipment. `carrier` is free text; the pages recognize some names. */
 export const shipmentSchema = z.object({
@@ -59,8 +37,7 @@ export const orderIntentSchema: z.ZodType<OrderIntent> = z.object({
     .max(orderLinesMax),
   tags: z.array(tagSchema).max(5_000),
   dots: z.array(text().max(200)).max(5_000),
-  contact: contactSchema.optional(),
-  note: text().max(noteLengthMax).optional(),
+  ...orderDetailsSchema.shape,
   catalogVersion: z.int().min(0),
   /** The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order. */
   verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
@@ -140,7 +117,8 @@ export const orderRecordSchema = z.object({
       reference: text().optional(),
     }),
   ),
-  contact: contactSchema.optional(),
+  ...orderDetailsSchema.shape,
+  // The released format has no limit here.
   note: text().optional(),
   shipment: shipmentSchema.optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
@@ -183,12 +161,10 @@ export function isClosed({
 }
 
 /** A checkout request. `key` is its idempotency key. */
-export type OrderRequest = {
+export type OrderRequest = OrderDetails & {
   key: string
   /** The `hash` of the cart that the shopper agreed to, or `*` for any cart. */
   hash: string
-  contact?: Contact
-  note?: string
 }
 
 /**
@@ -254,7 +230,7 @@ export type OrderUpdate = {
 }
 
 /** Stored apart from the order and kept out of command results and digests, so that it can be erased. */
-const personalFields = ['contact', 'note', 'shipment', 'erasure'] as const
+const personalFields = [...orderDetailFields, 'shipment', 'erasure'] as const
 /** The fields of an order that an erasure deletes. */
 export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>
 
@@ -265,10 +241,10 @@ export function pickPersonalData(data: PersonalData): PersonalData {
   return personal
 }
 
-/** Returns the order without its personal fields. */
-export function omitPersonalData(order: OrderRecord): OrderRecord {
+/** Returns an order or intent without its personal fields. */
+export function omitPersonalData<Order extends OrderRecord | OrderIntent>(order: Order): Order {
   const core: { [field: string]: unknown } = {}
   for (const [field, value] of Object.entries(order))
     if (!(personalFields as readonly string[]).includes(field)) core[field] = value
-  return core as OrderRecord
+  return core as Order
 }

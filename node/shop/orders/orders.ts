@@ -70,8 +70,8 @@ export class OrderService {
     })
     this.#reads = new OrderReads(context, homes, (user) => this.#pendingIntents(user))
     this.#subscriptions = new OrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
-    followOrderOutcomes(context, carts, homes.commit, (notices) =>
-      this.#subscriptions.handleOutcomes(notices),
+    followOrderOutcomes(context, carts, homes.commit, (updates) =>
+      this.#subscriptions.handleOutcomes(updates),
     )
     this.#callPlace = homes.route(orderPlaceRpc, {
       handle: ({ user, request }) => this.#placeAtHome(user, request),
@@ -89,8 +89,8 @@ export class OrderService {
   }
 
   #onApplied(batch: readonly AppliedEntry[]): void {
-    const decided = collectEffects(batch, orderChanged)
-    for (const order of decided) {
+    const changed = collectEffects(batch, orderChanged)
+    for (const order of changed) {
       this.#count(order)
       this.#outbox.applied(order)
       this.#notify(order)
@@ -118,10 +118,7 @@ export class OrderService {
   #onPendingIntent(intent: OrderIntent): void {
     const checked = validateIntent(intent)
     if (checked === null) {
-      this.#context.logger.warn(
-        { order: intent.id },
-        'an intent in a cart can’t be an order; it is left alone',
-      )
+      this.#context.logger.warn({ order: intent.id }, 'skipping an invalid order intent in a cart')
       return
     }
     this.#outbox.trackIfRoom(checked)

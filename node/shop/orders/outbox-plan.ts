@@ -8,11 +8,11 @@ export type OutboxEntry = {
   readonly order: OrderId
   /**
    * - `open`: waiting to be proposed or retried
-   * - `under-way`: being proposed
-   * - `decided`: committed; the cart is still to be updated and the row deleted
-   * - `settling`: the cart is being updated
+   * - `proposing`: being proposed
+   * - `committed`: committed; the cart is still to be updated and the row deleted
+   * - `completing`: the cart is being updated
    */
-  readonly stage: 'open' | 'under-way' | 'decided' | 'settling'
+  readonly stage: 'open' | 'proposing' | 'committed' | 'completing'
   /** Monotonic time of the next attempt. */
   readonly dueAtMs: number
   /** True while a shopper's request waits for the result. */
@@ -21,7 +21,7 @@ export type OutboxEntry = {
 
 type OutboxPlan = {
   readonly send: readonly OrderId[]
-  readonly settle: readonly OrderId[]
+  readonly complete: readonly OrderId[]
   /** When to plan again at the latest; null if no entry is backing off. */
   readonly wakeAtMs: number | null
 }
@@ -29,21 +29,21 @@ type OutboxPlan = {
 /** Chooses the orders to propose and to finish now. Urgent orders go first, then the oldest. */
 export function planOutbox(entries: Iterable<OutboxEntry>, nowMs: number): OutboxPlan {
   const ready: OutboxEntry[] = []
-  const settle: OrderId[] = []
+  const complete: OrderId[] = []
   let inFlight = 0
   let wakeAtMs: number | null = null
   for (const entry of entries) {
     switch (entry.stage) {
-      case 'settling':
+      case 'completing':
         break
-      case 'under-way':
+      case 'proposing':
         inFlight += 1
         break
       case 'open':
-      case 'decided':
+      case 'committed':
         if (entry.dueAtMs > nowMs) wakeAtMs = Math.min(wakeAtMs ?? entry.dueAtMs, entry.dueAtMs)
         else if (entry.stage === 'open') ready.push(entry)
-        else settle.push(entry.order)
+        else complete.push(entry.order)
         break
       default: {
         const never: never = entry.stage
@@ -53,5 +53,5 @@ export function planOutbox(entries: Iterable<OutboxEntry>, nowMs: number): Outbo
   }
   const first = [...ready.filter(({ urgent }) => urgent), ...ready.filter(({ urgent }) => !urgent)]
   const freeSlots = Math.max(0, sendsInFlightMax - inFlight)
-  return { send: first.slice(0, freeSlots).map(({ order }) => order), settle, wakeAtMs }
+  return { send: first.slice(0, freeSlots).map(({ order }) => order), complete, wakeAtMs }
 }

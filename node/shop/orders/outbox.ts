@@ -75,13 +75,13 @@ export class Outbox {
     for (const { order, intent } of this.#context.stores.local.outbox.all()) {
       const checked = validateIntent(intent)
       if (checked !== null) this.track(checked)
-      else this.#context.logger.error({ order }, 'a row of the outbox can’t be an order; it is left alone')
+      else this.#context.logger.error({ order }, 'skipping an invalid order intent in the outbox')
     }
   }
 
   stop(): void {
-    for (const { waiters, result: decision } of this.#tasks.values())
-      for (const wake of waiters) wake(decision?.order ?? null)
+    for (const { waiters, result } of this.#tasks.values())
+      for (const wake of waiters) wake(result?.order ?? null)
     this.#tasks.clear()
   }
 
@@ -100,7 +100,7 @@ export class Outbox {
   /** @throws `overloaded` if the outbox is full */
   checkCapacity(): void {
     if (this.#tasks.size < trackedOrdersMax) return
-    throw new SoukError('overloaded', 'too many orders wait for a decision', {}, { retryAfterSeconds: 2 })
+    throw new SoukError('overloaded', 'too many orders are pending', {}, { retryAfterSeconds: 2 })
   }
 
   /** Tracks an intent found in a cart, unless the outbox is full; anti-entropy will report it again. */
@@ -120,16 +120,16 @@ export class Outbox {
   /** Waits for the result of a tracked order. Returns null on timeout. */
   async wait(order: OrderId, timeoutMs: number): Promise<OrderRecord | null> {
     const task = this.#tasks.get(order)
-    assert(task !== undefined, 'only an order that is followed can be waited for')
+    assert(task !== undefined, 'only a tracked order can be awaited')
     if (task.result !== null) return task.result.order
     task.urgent = true
     this.#schedule()
     return await new Promise((resolve) => {
-      const wake: Waiter = (decided) => {
+      const wake: Waiter = (result) => {
         cancel()
         task.waiters.delete(wake)
         task.urgent = task.waiters.size > 0
-        resolve(decided)
+        resolve(result)
       }
       const cancel = this.#context.clock.timer(timeoutMs, () => wake(null))
       task.waiters.add(wake)
@@ -172,16 +172,20 @@ export class Outbox {
     const { clock } = this.#context
     const nowMs = clock.monotonicMs()
     const plan = planOutbox(this.#tasks.values(), nowMs)
-    for (const order of plan.send) this.#inBackground(order, 'under-way', (task) => this.#send(task))
-    for (const order of plan.settle) this.#inBackground(order, 'settling', (task) => this.#complete(task))
+    for (const order of plan.send) this.#inBackground(order, 'proposing', (task) => this.#send(task))
+    for (const order of plan.complete) this.#inBackground(order, 'completing', (task) => this.#complete(task))
     this.#cancelWake()
     if (plan.wakeAtMs !== null)
       this.#cancelWake = clock.timer(Math.max(1, plan.wakeAtMs - nowMs), () => this.#runPlan())
   }
 
-  #inBackground(order: OrderId, stage: 'under-way' | 'settling', work: (task: Task) => Promise<void>): void {
+  #inBackground(
+    order: OrderId,
+    stage: 'proposing' | 'completing',
+    work: (task: Task) => Promise<void>,
+  ): void {
     const task = this.#tasks.get(order)
-    assert(task !== undefined, 'the plan is made from these very tasks')
+    assert(task !== undefined, 'the plan names only tracked orders')
     task.stage = stage
     work(task).then(
       () => this.#schedule(),
@@ -191,7 +195,7 @@ export class Outbox {
 
   async #send(task: Task): Promise<void> {
     const intent = task.intents.values().next().value
-    assert(intent !== undefined, 'an order that is open has an intent')
+    assert(intent !== undefined, 'an open order has an intent')
     const result = await proposeOrder(this.#context, intent, attemptTimeoutMs)
     if (task.result === null) this.#setResult(task, result)
   }
@@ -201,34 +205,34 @@ export class Outbox {
     task.result = { order: intent === undefined ? order : withContact(order, intent), tags }
     task.failures = 0
     task.dueAtMs = 0
-    task.stage = 'decided'
+    task.stage = 'committed'
     this.#schedule()
   }
 
   async #complete(task: Task): Promise<void> {
-    const { result: decision, order } = task
-    assert(decision !== null, 'only what is decided is settled')
+    const { result, order } = task
+    assert(result !== null, 'only a committed order is completed')
     try {
-      await this.#carts.applyOrderOutcome(task.user, order, toOrderOutcome(decision.order, decision.tags))
+      await this.#carts.applyOrderOutcome(task.user, order, toOrderOutcome(result.order, result.tags))
     } finally {
       // The order is committed even if updating the cart failed.
-      for (const wake of task.waiters) wake(decision.order)
+      for (const wake of task.waiters) wake(result.order)
     }
     const { outbox } = this.#context.stores.local
     if (outbox.get(order) !== null) await this.#commit.writeLater(() => outbox.delete(order))
     if (this.#context.clock.isStopped) return
     this.#tasks.delete(order)
-    this.#hooks.completed(decision.order)
+    this.#hooks.completed(result.order)
   }
 
-  #onFailure(task: Task, stage: 'under-way' | 'settling', error: unknown): void {
+  #onFailure(task: Task, stage: 'proposing' | 'completing', error: unknown): void {
     // The stage has moved on if the result arrived through the log during this attempt.
     if (this.#context.clock.isStopped || task.stage !== stage) return
     const { clock, random, logger } = this.#context
     const { order } = task
-    if (isSoukError(error)) logger.debug({ order, code: error.code }, 'an order has no decision yet')
-    else logger.error({ order, reason: String(error) }, 'following an order failed; it is tried again')
-    task.stage = stage === 'settling' ? 'decided' : 'open'
+    if (isSoukError(error)) logger.debug({ order, code: error.code }, 'an order is still pending')
+    else logger.error({ order, reason: String(error) }, 'failed to complete a pending order; retrying')
+    task.stage = stage === 'completing' ? 'committed' : 'open'
     task.failures += 1
     task.dueAtMs = clock.monotonicMs() + backoffMs(task.failures, random.next())
     this.#schedule()

@@ -247,7 +247,7 @@ export class OrderReads {
     } catch (error) {
       if (!isSoukError(error) && !(error instanceof z.ZodError)) throw error
       counters.add('peer_requests_failed_total')
-      logger.debug({ member, reason: error.message }, 'a member did not say which orders are undecided')
+      logger.debug({ member, reason: error.message }, 'failed to fetch pending orders from a member')
       return []
     }
   }

@@ -3,6 +3,7 @@
  * order under the same key, but the row needs neither the cart nor the contact.
  */
 import type { OrderIntent } from '../../../crdt/cart.ts'
+import { omitPersonalData } from './order.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
@@ -10,8 +11,8 @@ import type { OrderRows } from './orders-table.ts'
 export const evidenceLinesMax = 10
 
 /** Returns the intent without lines, cart entries and personal data. */
-export function stripIntent({ contact: _contact, note: _note, ...intent }: OrderIntent): OrderIntent {
-  return { ...intent, lines: [], tags: [], dots: [] }
+export function stripIntent(intent: OrderIntent): OrderIntent {
+  return { ...omitPersonalData(intent), lines: [], tags: [], dots: [] }
 }
 
 /**

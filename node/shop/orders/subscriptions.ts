@@ -31,55 +31,55 @@ export class OrderSubscriptions {
     this.#notify = notify
   }
 
-  handleOutcomes(notices: readonly OrderUpdate[]): void {
+  handleOutcomes(updates: readonly OrderUpdate[]): void {
     const { shop } = this.#context.stores
-    for (const notice of notices) {
-      if (!this.#context.userEvents.hasListener(notice.user)) continue
-      const own = shop.replicationMode() === 'log' ? shop.orders.get(notice.order) : null
+    for (const update of updates) {
+      if (!this.#context.userEvents.hasListener(update.user)) continue
+      const own = shop.replicationMode() === 'log' ? shop.orders.get(update.order) : null
       // `notify` drops duplicates.
       if (own !== null) this.#notify(own)
-      else this.#enqueue(notice)
+      else this.#enqueue(update)
     }
     this.#drain()
   }
 
-  #enqueue(notice: OrderUpdate): void {
-    if (this.#waiting.size < waitingMax || this.#waiting.has(notice.order))
-      this.#waiting.set(notice.order, notice)
+  #enqueue(update: OrderUpdate): void {
+    if (this.#waiting.size < waitingMax || this.#waiting.has(update.order))
+      this.#waiting.set(update.order, update)
   }
 
   #drain(): void {
-    for (const [order, notice] of this.#waiting) {
+    for (const [order, update] of this.#waiting) {
       if (this.#context.clock.isStopped || this.#inFlight >= concurrentReadsMax) return
       this.#waiting.delete(order)
       this.#inFlight += 1
-      this.#read(notice).then(
-        (isDone) => this.#onReadEnd(notice, isDone),
+      this.#read(update).then(
+        (isDone) => this.#onReadEnd(update, isDone),
         (error: unknown) => {
-          this.#context.logger.warn({ order, reason: String(error) }, 'news of an order could not be read')
-          this.#onReadEnd(notice, true)
+          this.#context.logger.warn({ order, reason: String(error) }, 'failed to read a changed order')
+          this.#onReadEnd(update, true)
         },
       )
     }
   }
 
-  #onReadEnd(notice: OrderUpdate, isDone: boolean): void {
+  #onReadEnd(update: OrderUpdate, isDone: boolean): void {
     this.#inFlight -= 1
     if (this.#context.clock.isStopped) return
     if (isDone) return this.#drain()
-    if (!this.#waiting.has(notice.order)) this.#enqueue(notice)
+    if (!this.#waiting.has(update.order)) this.#enqueue(update)
     this.#cancel()
     this.#cancel = this.#context.clock.timer(retryDelayMs, () => this.#drain())
   }
 
   /** Returns false if the read must be retried. */
-  async #read(notice: OrderUpdate): Promise<boolean> {
-    if (!this.#context.userEvents.hasListener(notice.user)) return true
+  async #read(update: OrderUpdate): Promise<boolean> {
+    if (!this.#context.userEvents.hasListener(update.user)) return true
     try {
-      const found = await this.#reads.find(notice.order)
+      const found = await this.#reads.find(update.order)
       if (found === null) return true
       // A stale read may predate the change.
-      if (found.stale && found.order.status !== notice.status) return false
+      if (found.stale && found.order.status !== update.status) return false
       this.#notify(found.order)
       return true
     } catch (error) {

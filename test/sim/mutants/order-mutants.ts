@@ -123,7 +123,7 @@ export const orderMutants: readonly Mutant[] = [
     scenario: lostResponse,
     violation: /P2: key changed from/,
     apply: () => {
-      mutate(orderApply, 'placedBefore', () => null)
+      mutate(orderApply, 'findPlaceResult', () => null)
       mutateOrderTables(({ orders }) => ({
         orders: withOverrides(orders, {
           insert: (order, index, tags) => {

@@ -81,7 +81,7 @@ export class CartAntiEntropy {
     this.#homes.setsChanged.on(() => this.#scan('all'))
     log.changed.on(() => this.#retrySoon(null))
     this.#scan('all')
-    const errorMessage = 'carts could not be synced; it is tried again'
+    const errorMessage = 'cart anti-entropy failed; retrying'
     repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, () => this.runRound(), errorMessage)
   }
 
@@ -98,10 +98,10 @@ export class CartAntiEntropy {
   }
 
   /**
-   * Updates a cart's entry in the sync backlog. `event` is `change` for new content or a new home server, `chance` if a
-   * member may have become reachable, and `answer` after an acknowledgment.
+   * Updates a cart's entry in the sync backlog. `event` is `change` for new content or a new home server, `reachable` if a
+   * member may have become reachable, and `ack` after an acknowledgment.
    */
-  check(user: UserId, event: 'change' | 'chance' | 'answer'): void {
+  check(user: UserId, event: 'change' | 'reachable' | 'ack'): void {
     const cart = this.#store.get(user)
     const known = this.backlog.get(user)
     const isNews = event === 'change' ? this.#homes.isHome(user) : known?.needsProbe === true
@@ -117,7 +117,7 @@ export class CartAntiEntropy {
     const isUnderReplicated = countReplicas(copy) < Math.min(nodeConfig.cartAcks, copy.set.length)
     // A replica outside the server set, or one that is ahead of the home server, may be the only one with this content.
     const mayBeOnlyReplica = !copy.set.includes(copy.self) || lacking.some((member) => member === copy.home)
-    const resetsBackoff = known === undefined || event !== 'answer'
+    const resetsBackoff = known === undefined || event !== 'ack'
     const dueMs = nowMs + computeSyncRank(copy) * nodeConfig.cartSyncIntervalMs
     this.backlog.set(user, {
       needsProbe: isNews,
@@ -163,7 +163,7 @@ export class CartAntiEntropy {
         await this.#inPages(this.backlog.users(), (users) => {
           for (const user of users)
             if (members.has(null) || this.#homes.serverSet(user).some((member) => members.has(member)))
-              this.#checkOrLog(user, 'chance')
+              this.#checkOrLog(user, 'reachable')
         })
       }
     } finally {
@@ -191,7 +191,7 @@ export class CartAntiEntropy {
     const scan = async (): Promise<void> => {
       for (let after: UserId | null = null; ; await pause(clock, scanDelayMs)) {
         const users = stores.local.carts.users(after, scanPageMax, which)
-        for (const user of users) this.#checkOrLog(user, 'answer')
+        for (const user of users) this.#checkOrLog(user, 'ack')
         after = users.at(-1) ?? null
         // A newer full scan supersedes this one.
         if (this.#scans !== scanId) return
@@ -207,17 +207,16 @@ export class CartAntiEntropy {
   #inBackground(work: Promise<void>): void {
     const { clock, logger } = this.#context
     work.catch((error: unknown) => {
-      if (!clock.isStopped)
-        logger.error({ reason: String(error) }, 'the carts on disk could not be looked at')
+      if (!clock.isStopped) logger.error({ reason: String(error) }, 'failed to scan the stored carts')
     })
   }
 
-  #checkOrLog(user: UserId, event: 'chance' | 'answer'): void {
+  #checkOrLog(user: UserId, event: 'reachable' | 'ack'): void {
     try {
       this.check(user, event)
     } catch (error) {
       if (!isSoukError(error)) throw error
-      this.#context.logger.error({ code: error.code, reason: error.message }, 'a stored cart can not be read')
+      this.#context.logger.error({ code: error.code, reason: error.message }, 'failed to read a stored cart')
     }
   }
 
@@ -254,13 +253,13 @@ export class CartAntiEntropy {
   async #finishAttempt(user: UserId): Promise<void> {
     const before = this.backlog.get(user)
     if (before !== undefined) before.needsProbe = false
-    this.check(user, 'answer')
+    this.check(user, 'ack')
     const cart = this.#store.get(user)
     const waiting = this.backlog.get(user)
     if (cart === null || waiting === undefined) return
     if (this.#plan(cart) === 'forget') {
       if (await this.#store.discard(user, cart.hash)) await this.#homes.assignments.forget(user)
-      this.check(user, 'answer')
+      this.check(user, 'ack')
       return
     }
     const { nodeConfig, random, clock } = this.#context

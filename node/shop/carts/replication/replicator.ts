@@ -193,7 +193,7 @@ export class CartReplicator {
     } catch (error) {
       if (!isSoukError(error)) throw error
       counters.add('cart_updates_refused_total')
-      logger.debug({ from, code: error.code, reason: error.message }, 'a cart was refused')
+      logger.debug({ from, code: error.code, reason: error.message }, 'rejected a cart from a peer')
       return null
     }
   }
@@ -231,7 +231,7 @@ export class CartReplicator {
       this.#homes.serverSet(user).includes(from) || this.#homes.record(user)?.home === from
     if (!isAllowed()) await this.#context.members.learn(membersVersion, from)
     if (!isAllowed()) {
-      throw new SoukError('conflict', 'the asker is not in the user’s server set', {
+      throw new SoukError('conflict', 'the caller is not in the user’s server set', {
         membersVersion: this.#context.members.version(),
       })
     }

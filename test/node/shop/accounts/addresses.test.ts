@@ -1,6 +1,6 @@
 /** Saved addresses, and the orders of linked guests. */
 import { describe, expect, test } from 'vitest'
-import type { Address } from '../../../../node/shop/accounts/account.ts'
+import type { Address } from '../../../../node/util/postal-address.ts'
 import { addressesMax } from '../../../../node/shop/accounts/account.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import type { Host } from '../../../sim/machines/host.ts'

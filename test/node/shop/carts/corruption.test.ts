@@ -9,7 +9,7 @@ const broken = Buffer.from('damaged')
 
 async function newCluster(): Promise<SimulatedCluster> {
   const cluster = await stockedCluster(3)
-  cluster.mayLog = /a stored cart is damaged/
+  cluster.mayLog = /a stored cart is corrupt/
   return cluster
 }
 

@@ -12,30 +12,30 @@ function entry(number: number, stage: OutboxEntry['stage'], more: Partial<Outbox
 
 describe('planOutbox', () => {
   test('nothing to do', () => {
-    expect(planOutbox([], nowMs)).toEqual({ send: [], settle: [], wakeAtMs: null })
+    expect(planOutbox([], nowMs)).toEqual({ send: [], complete: [], wakeAtMs: null })
   })
 
   test('proposes due orders, finishes committed ones, and skips the rest', () => {
     const plan = planOutbox(
       [
         entry(2, 'open'),
-        entry(3, 'under-way'),
-        entry(4, 'decided'),
-        entry(5, 'settling'),
+        entry(3, 'proposing'),
+        entry(4, 'committed'),
+        entry(5, 'completing'),
         entry(6, 'open', { dueAtMs: nowMs }),
       ],
       nowMs,
     )
-    expect(plan).toEqual({ send: [orderId(2), orderId(6)], settle: [orderId(4)], wakeAtMs: null })
+    expect(plan).toEqual({ send: [orderId(2), orderId(6)], complete: [orderId(4)], wakeAtMs: null })
   })
 
   test('wakes at the earliest due time', () => {
     const waiting = [
       entry(1, 'open', { dueAtMs: nowMs + 500 }),
-      entry(2, 'decided', { dueAtMs: nowMs + 200 }),
-      entry(3, 'under-way', { dueAtMs: nowMs + 1 }),
+      entry(2, 'committed', { dueAtMs: nowMs + 200 }),
+      entry(3, 'proposing', { dueAtMs: nowMs + 1 }),
     ]
-    expect(planOutbox(waiting, nowMs)).toEqual({ send: [], settle: [], wakeAtMs: nowMs + 200 })
+    expect(planOutbox(waiting, nowMs)).toEqual({ send: [], complete: [], wakeAtMs: nowMs + 200 })
   })
 
   test('urgent orders go before older ones', () => {
@@ -44,10 +44,10 @@ describe('planOutbox', () => {
   })
 
   test('limits the proposals in flight', () => {
-    const underWay = Array.from({ length: sendsInFlightMax - 2 }, (_, index) => entry(index, 'under-way'))
+    const underWay = Array.from({ length: sendsInFlightMax - 2 }, (_, index) => entry(index, 'proposing'))
     const open = Array.from({ length: 5 }, (_, index) => entry(1_000 + index, 'open'))
     expect(planOutbox([...underWay, ...open], nowMs).send).toHaveLength(2)
-    const full = Array.from({ length: sendsInFlightMax }, (_, index) => entry(index, 'under-way'))
+    const full = Array.from({ length: sendsInFlightMax }, (_, index) => entry(index, 'proposing'))
     expect(planOutbox([...full, ...open], nowMs).send).toEqual([])
   })
 })

@@ -97,7 +97,7 @@ test('the outcomes of many large orders are split into messages that fit a frame
 
 test('a corrupt cart does not block the outcomes of other orders', async () => {
   const cluster = await stockedCluster(3)
-  cluster.mayLog = /a stored cart is damaged/
+  cluster.mayLog = /a stored cart is corrupt/
   const customer = await withLamp(cluster)
   const member = cluster.hosts.find((host) => host !== cluster.primary && host !== customer.home) as Host
   member.kill()

@@ -1,0 +1,21 @@
+import { z } from 'zod'
+import { text } from './id-schemas.ts'
+
+/** Longest `address` field, in characters. */
+export const addressLengthMax = 1_000
+/** Schema of a shipping address with its recipient. */
+export const addressSchema = z.object({
+  name: text().max(200).optional(),
+  /** Street and number, or the whole address if the client sends no other field. */
+  address: text().max(addressLengthMax).optional(),
+  postalCode: text().max(20).optional(),
+  city: text().max(200).optional(),
+  region: text().max(200).optional(),
+  /** ISO 3166-1 alpha-2 code. */
+  country: text()
+    .regex(/^[A-Z]{2}$/, 'two capital letters')
+    .optional(),
+  phone: text().max(40).optional(),
+})
+/** A shipping address with its recipient. */
+export type Address = z.infer<typeof addressSchema>

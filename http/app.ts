@@ -117,9 +117,9 @@ const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const
 function createUnknownRouteError({ app }: AppContext, context: Context): SoukError {
   const { path } = context.req
   const allow: string[] = methods.filter((method) => app.router.match(method, path)[0].length > 0)
-  if (allow.length === 0) return new SoukError('not-found', 'there is nothing at this address')
+  if (allow.length === 0) return new SoukError('not-found', 'there is nothing at this URL')
   if (allow.includes('GET')) allow.push('HEAD')
-  return new SoukError('method-not-allowed', `this address allows ${allow.join(', ')}`, { allow })
+  return new SoukError('method-not-allowed', `this URL allows ${allow.join(', ')}`, { allow })
 }
 
 /**
@@ -172,7 +172,7 @@ function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audienc
   const { timeouts = defaultTimeouts } = options
   const now = (): number => node.clusterTime.nowMs()
   const tokens = new SessionTokens(signer, now, () => node.users.cluster())
-  const keys = new ApiKeys(node.settings, { signer, now, logger })
+  const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
   const { paymentUrl = null } = options
   const addresses = paymentUrl === null || publicUrl === null ? null : { page: paymentUrl, shop: publicUrl }
   const metrics = new RequestMetrics(node, version)
@@ -191,14 +191,14 @@ function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audienc
     now: options.now,
     publicUrl,
     tokens,
-    apiKeys: keys,
+    apiKeys,
     payments: new Payments(signer, addresses, now),
     clientIps,
     cors: new Cors(options.corsOrigins, storeApiPaths),
     responses: new ResponseFactory(node),
     branding,
     assets: new Assets(branding),
-    auth: new Authenticator(node, tokens, { adminToken, keys, clientIps, publicUrl, now, logger }),
+    auth: new Authenticator({ node, tokens, apiKeys, clientIps, publicUrl, logger }, adminToken),
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
     channels: new ChannelRegistry(() => performance.now()),

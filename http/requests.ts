@@ -18,10 +18,7 @@ export function logResponse(
   const { status, durationMs, trace, home } = response
   const rounded = Math.round(durationMs * 10) / 10
   const traceId = trace && getTraceId(trace)
-  logger.debug(
-    { method, route: path, status, durationMs: rounded, trace: traceId, home },
-    'answered a request',
-  )
+  logger.debug({ method, route: path, status, durationMs: rounded, trace: traceId, home }, 'served a request')
 }
 
 /** Returns the app's entry point, which adds tracing, metrics, logging and compression to every request. */

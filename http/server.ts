@@ -46,7 +46,7 @@ const socketOptions = {
 
 /** Responds to input that Node's HTTP parser rejects. */
 function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socket: Socket): void {
-  shop.logger.debug({ code: error.code }, 'closed a connection that sent something other than a request')
+  shop.logger.debug({ code: error.code }, 'closed a connection after a malformed request')
   // After a timeout, send nothing: the client would take it for the response to its next request.
   if (!socket.writable || socket.destroyed || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') {
     socket.destroy()
@@ -76,7 +76,7 @@ function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): voi
 function handleAdapterError({ responses, logger }: AppContext, error: unknown): Response {
   const isTarget = error instanceof RequestError
   const reported = isTarget
-    ? new SoukError('invalid-request', 'the address is not a path', {}, { cause: error })
+    ? new SoukError('invalid-request', 'the request target is not a valid path', {}, { cause: error })
     : error
   return responses.problem(toProblemOrInternal(logger, reported, {}))
 }
@@ -121,7 +121,7 @@ function build(shop: AppContext): { server: Server; closing: GracefulShutdown } 
   )
   // By default, Node closes the connection without a response.
   server.on('connect', (_request: IncomingMessage, socket: Duplex) =>
-    rejectSocket(shop, socket, 'CONNECT is for proxies'),
+    rejectSocket(shop, socket, 'CONNECT is not supported'),
   )
   // Ignore an unknown Expect header (RFC 9110, section 10.1.1), because Node's own 417 has no problem details.
   server.on('checkExpectation', (request: IncomingMessage, response: ServerResponse) =>
@@ -131,8 +131,8 @@ function build(shop: AppContext): { server: Server; closing: GracefulShutdown } 
 }
 
 const badHost = new StaticError(
-  new SoukError('invalid-request', 'the Host header is missing or broken'),
-  'Use the address of the shop.',
+  new SoukError('invalid-request', 'the Host header is missing or invalid'),
+  'Use the shop’s URL.',
 )
 
 /**

@@ -88,7 +88,7 @@ export class SharedPort {
     listener.on('error', (error) => logger.warn({ reason: error.message }, 'could not accept a connection'))
     this.#listener = listener
     this.#hasLoggedFailure = false
-    logger.info({ shop: formatAddress(address) }, 'serving the shop’s address')
+    logger.info({ shop: formatAddress(address) }, 'listening on the shared port')
   }
 
   /** Logs once why this node cannot listen on the shared port. */
@@ -102,14 +102,14 @@ export class SharedPort {
     if (holder !== null)
       logger.info(
         { shop, node: holder },
-        'another node serves the shop’s address; this one takes over when it ends',
+        'another node holds the shared port; this node takes over when it stops',
       )
     else if (code === 'EADDRINUSE')
       logger.warn(
         { shop },
-        'another program uses the shop’s address, so shoppers can’t reach this node there; end that program, or give all nodes another --shop',
+        'another process holds the shared port, so shoppers cannot reach this node there; stop it, or give all nodes another --shop',
       )
-    else logger.warn({ shop, code }, 'can’t listen at the shop’s address; correct --shop, or the system')
+    else logger.warn({ shop, code }, 'cannot listen on the shared port; check --shop')
   }
 }
 

@@ -4,14 +4,52 @@ import { z } from '@hono/zod-openapi'
 import type { ErrorCode } from '../../node/util/errors.ts'
 import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
 import { sessionCookie } from '../security/auth.ts'
-import {
-  responseHeaders,
-  problemResponse,
-  requestHeaders,
-  shopperResponseHeaders,
-} from '../common/response-schemas.ts'
 import { problemKinds } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
+import { errorCodes } from '../../node/util/errors.ts'
+import { moneyResponse, cartResponse, orderResponse } from '../common/response-schemas.ts'
+
+const problemResponse = z
+  .looseObject({
+    type: z.enum(errorCodes.map((code) => `/problems/${code}` as const)),
+    title: z.string(),
+    status: z.int(),
+    detail: z.string(),
+    errors: z
+      .array(z.object({ path: z.string(), message: z.string() }))
+      .optional()
+      .describe('invalid-request: the errors by field'),
+    changes: z
+      .array(z.object({ sku: z.string(), old: moneyResponse.nullable(), new: moneyResponse.nullable() }))
+      .optional()
+      .describe('price-changed, not-for-sale'),
+    cart: cartResponse.optional().describe('cart-changed: the current cart'),
+    order: z
+      .union([z.string(), orderResponse])
+      .optional()
+      .describe('already-sold: the id of the order with these items; conflict: the order'),
+  })
+  .openapi('Problem')
+
+const responseHeaders = z.object({
+  'Souk-Node': z.string().describe('The node that responded'),
+  'Souk-Catalog-Version': z.int().describe('The node’s catalog version'),
+})
+
+const shopperResponseHeaders = responseHeaders.extend({
+  'Souk-Home': z.string().optional().openapi({
+    description: 'The name and URL of the user’s home server',
+    example: 'n2 http://10.0.0.2:8080',
+  }),
+})
+
+const requestHeaders = z.object({
+  'Souk-Catalog-Version': z
+    .string()
+    .regex(/^\d+$/)
+    .optional()
+    .describe('Wait for this catalog version, or respond with 503 `behind`'),
+})
 
 type EndpointMetadata = Omit<Endpoint, 'respond'>
 
@@ -127,7 +165,7 @@ function registerPage(shop: AppContext, path: string, summary: string): void {
 }
 
 const description =
-  'A shop that runs on many servers. Any of them answers any request. Every answer names the server that gave it in `Souk-Node`, and carries `Souk-Catalog-Version`; a request may carry `Souk-Catalog-Version: n` to be answered from that version or a later one. Answers to a shopper name the shopper’s home in `Souk-Home`, with its URL: a client that can reach it may talk to it directly and save a hop between two servers. A change may be repeated with its `Idempotency-Key` at any server: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem documents.'
+  'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. Responses to a shopper name the home server in `Souk-Home`, which a client may call directly to save a hop. Retry a write at any node with the same `Idempotency-Key`: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem details.'
 
 /** Caches the document, which is built on first use. */
 const documents = new WeakMap<AppContext, object>()
@@ -145,17 +183,16 @@ function build(shop: AppContext): object {
   registry.registerComponent('securitySchemes', 'session', { ...bearer, description: 'A session token' })
   registry.registerComponent('securitySchemes', 'administrator', {
     ...bearer,
-    description:
-      'A key with one of the roles that the operation names, or the administrator token, which may do everything',
+    description: 'An API key with one of the listed roles, or the admin token',
   })
   registry.registerComponent('securitySchemes', 'cookie', {
     type: 'apiKey',
     in: 'cookie',
     name: sessionCookie,
-    description: 'Set with every new session. For changes it counts only from pages of the same origin',
+    description: 'Set with every new session. Writes accept it only from the same origin',
   })
-  registerPage(shop, '/docs', 'This document as a page')
-  registerPage(shop, '/problems/{name}', 'The meaning of a problem, and its remedy')
+  registerPage(shop, '/docs', 'Show this document as a page')
+  registerPage(shop, '/problems/{name}', 'Explain a problem type')
   return shop.app.getOpenAPI31Document({
     openapi: '3.1.0',
     info: { title: 'Souk', version: shop.version, description },

@@ -32,14 +32,12 @@ export const brandFormSizeBytesMax = 16 * 1024 * 1024
 function defineBrand(object: typeof z.object) {
   return object({
     name: text(60).min(1),
-    description: text(300).openapi({ description: 'One or two sentences for search engines' }),
+    description: text(300).describe('One or two sentences for search engines'),
     locale: text(35)
       .refine(isLocale, 'expected a locale such as en, en-GB or de-AT')
-      .openapi({ description: 'Language of the texts, and how money and dates are written: `de-AT`' }),
-    accent: hexColor.openapi({
-      description: 'Of buttons and links. Shades that can be read are made from it',
-    }),
-    paper: hexColor.openapi({ description: 'Behind everything, where people prefer light pages' }),
+      .describe('The locale of texts, money and dates, such as `de-AT`'),
+    accent: hexColor.describe('The color of buttons and links. Readable shades are derived from it'),
+    paper: hexColor.describe('The page background in light mode'),
     logo: object({ type: z.enum(logoTypes), base64: z.base64().max(Math.ceil(logoSizeBytesMax / 3) * 4) }),
     footer: object({
       text: text(1_000).optional(),
@@ -56,9 +54,9 @@ function defineBrand(object: typeof z.object) {
         .max(20)
         .default([]),
     }),
-    texts: z.record(text(60), text(2_000)).openapi({
-      description: 'Texts in the place of Souk’s own, by their names in `http/i18n/en.json`',
-    }),
+    texts: z
+      .record(text(60), text(2_000))
+      .describe('Overrides of the built-in texts, by their keys in `http/i18n/en.json`'),
   }).partial()
 }
 

@@ -14,13 +14,9 @@ const contentPageSchema = z.strictObject({
   name: z
     .string()
     .regex(/^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u, 'expected letters, digits and hyphens')
-    .openapi({ description: 'In its address: `/pages/imprint`', example: 'imprint' }),
+    .openapi({ description: 'The last segment of its URL: `/pages/imprint`', example: 'imprint' }),
   title: z.string().trim().min(1).max(titleLengthMax).refine(isCleanText, 'contains invalid characters'),
-  text: z
-    .string()
-    .max(contentLengthMax)
-    .refine(isCleanText, 'contains invalid characters')
-    .openapi({ description: 'HTML' }),
+  text: z.string().max(contentLengthMax).refine(isCleanText, 'contains invalid characters').describe('HTML'),
 })
 /** A merchant-written page. `name` is its URL slug and `text` is HTML. */
 export type ContentPage = z.output<typeof contentPageSchema>

@@ -110,7 +110,7 @@ export type StreamClient = {
 type Slot = { readonly places: ConcurrencyLimiter; readonly key: string; readonly full: SoukError }
 
 const tooMany = new SoukError('overloaded', 'too many event streams')
-const tooManyPerIp = new SoukError('too-many-requests', 'too many event streams from this address')
+const tooManyPerIp = new SoukError('too-many-requests', 'too many event streams from this IP address')
 const tooManyPerUser = new SoukError(
   'too-many-requests',
   `a user may have ${streamsPerUserMax} event streams`,

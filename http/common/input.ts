@@ -59,7 +59,7 @@ export function checkForm<S extends z.ZodObject>(schema: S, fields: object): z.o
 
 /** Checks a body field that repeats a path parameter. @throws `invalid-request` if the two differ. */
 export function requireSameAsPath(field: string, inPath: string, inBody: string | undefined): void {
-  if (inBody !== undefined && inBody !== inPath) throw invalidField(field, 'not that of the address')
+  if (inBody !== undefined && inBody !== inPath) throw invalidField(field, 'does not match the path')
 }
 
 /** @throws `invalid-request` if the query repeats a parameter, or has one that is not in `known`. */
@@ -120,7 +120,7 @@ export function requireType<T extends string>(context: Context, accepted: readon
   const type = accepted.find((candidate) => candidate === given)
   if (type !== undefined) return type
   const said = given === '' ? 'no content type' : given
-  throw new SoukError('unsupported-type', `this address reads ${accepted.join(' or ')}, not ${said}`, {
+  throw new SoukError('unsupported-type', `this endpoint accepts ${accepted.join(' or ')}, not ${said}`, {
     accepts: accepted,
   })
 }
@@ -129,7 +129,7 @@ export function requireType<T extends string>(context: Context, accepted: readon
 function refuseEncoded(context: Context): void {
   const encoding = context.req.header('content-encoding')?.trim().toLowerCase()
   if (encoding === undefined || encoding === '' || encoding === 'identity') return
-  throw new SoukError('unsupported-type', `this address reads bodies as they are, not ${encoding}`, {
+  throw new SoukError('unsupported-type', `this endpoint accepts only uncompressed bodies, not ${encoding}`, {
     acceptsEncodings: ['identity'],
   })
 }
@@ -228,11 +228,11 @@ function findForbidden(value: unknown, path: string, depth: number): FieldError 
   if (depth > jsonDepthMax) return { path, message: `deeper than ${jsonDepthMax} levels` }
   if (typeof value === 'string') return isCleanText(value) ? null : { path, message: 'not a text' }
   if (typeof value === 'number')
-    return Number.isFinite(value) ? null : { path, message: 'too large a number' }
+    return Number.isFinite(value) ? null : { path, message: 'the number is too large' }
   if (typeof value !== 'object' || value === null) return null
   for (const [name, member] of Object.entries(value)) {
     const inner = path === '' ? name : `${path}.${name}`
-    if (forbiddenNames.has(name) || !isCleanText(name)) return { path, message: 'a name that is not allowed' }
+    if (forbiddenNames.has(name) || !isCleanText(name)) return { path, message: 'a key that is not allowed' }
     const wrong = findForbidden(member, inner, depth + 1)
     if (wrong !== null) return wrong
   }
@@ -292,7 +292,7 @@ export function idempotencyKey(context: Context): string | undefined {
   const key = context.req.header('idempotency-key')
   if (key === undefined || keyPattern.test(key)) return key
   throw invalidRequest(`Idempotency-Key: 1 to ${idempotencyKeyLengthMax} printable characters`, [
-    { path: 'Idempotency-Key', message: 'not a key' },
+    { path: 'Idempotency-Key', message: 'not a valid idempotency key' },
   ])
 }
 

@@ -104,13 +104,13 @@ export class RequestMetrics {
       {
         type: 'histogram',
         name: 'souk_http_request_duration_seconds',
-        help: 'From the arrival of a request until its answer begins, by route.',
+        help: 'Time from the arrival of a request until its response begins, by route.',
         samples: this.#routes.flatMap((route) => route.samples()),
       },
       {
         type: 'counter',
         name: 'souk_http_problems_total',
-        help: 'Requests answered with a problem document, by name.',
+        help: 'Error responses, by problem type.',
         samples: problems,
       },
     ]

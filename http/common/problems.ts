@@ -4,23 +4,7 @@ import { isSoukError } from '../../node/util/errors.ts'
 import type { SoukError, ErrorCode, ErrorData } from '../../node/util/errors.ts'
 
 type ProblemKind = {
-  readonly status:
-    | 400
-    | 401
-    | 403
-    | 404
-    | 405
-    | 408
-    | 409
-    | 410
-    | 412
-    | 413
-    | 415
-    | 422
-    | 429
-    | 500
-    | 503
-    | 504
+  readonly status: number
   readonly title: string
   readonly meaning: string
   /** Advice for the client. */
@@ -34,45 +18,45 @@ export const problemKinds = {
   'invalid-request': {
     status: 400,
     title: 'Invalid request',
-    meaning: 'The request does not have the required form. Nothing was changed.',
-    remedy: 'Correct what `detail` and `errors` name, and send it again.',
+    meaning: 'The request is malformed or fails validation. Nothing was changed.',
+    remedy: 'Correct the fields listed in `detail` and `errors`, and retry.',
   },
   unauthorized: {
     status: 401,
     title: 'Not authorized',
-    meaning: 'The request has no valid token: it is missing, has expired, or was logged off.',
+    meaning: 'The token is missing, expired or revoked.',
     remedy: 'Get a session (POST /api/guests, /api/accounts or /api/session) and send its token.',
   },
   forbidden: {
     status: 403,
     title: 'Forbidden',
     meaning:
-      'The token is valid, but not here: shoppers can’t administer, a key allows what its role does, an administrator has no cart, and cookies are not accepted from other sites.',
-    remedy: 'Send the token or key for this path in the Authorization header.',
+      'The credentials are valid but lack permission: a shopper on an admin route, an API key without the required role, staff on a shopper’s route, or a cookie in a cross-site request.',
+    remedy: 'Send a token or API key with the required permission in the Authorization header.',
   },
   'not-found': {
     status: 404,
     title: 'Not found',
-    meaning: 'Nothing has this name, or it belongs to somebody else.',
-    remedy: 'Check the address; lists show what exists.',
+    meaning: 'The resource does not exist, or belongs to another user.',
+    remedy: 'Check the URL.',
   },
   'method-not-allowed': {
     status: 405,
     title: 'Method not allowed',
-    meaning: 'The address exists, but not with this method.',
+    meaning: 'The URL exists, but does not support this method.',
     remedy: 'Use one of the methods in the Allow header.',
   },
   'precondition-failed': {
     status: 412,
     title: 'Precondition failed',
-    meaning: 'It has changed since you read it (If-Match), or exists already (If-None-Match).',
-    remedy: 'Read it again, change the new state, and send its ETag.',
+    meaning: 'The resource has changed since you read it (If-Match), or already exists (If-None-Match).',
+    remedy: 'Read it again, reapply your change, and send the new ETag.',
   },
   'too-old': {
     status: 410,
-    title: 'Too old',
-    meaning: 'The feed of events no longer goes back so far.',
-    remedy: 'Take the exports that `exports` names, then go on after `latest`.',
+    title: 'Cursor too old',
+    meaning: 'The event feed no longer retains events this old.',
+    remedy: 'Resynchronize from the URLs in `exports`, then resume after `latest`.',
   },
   'other-timeline': {
     status: 410,
@@ -84,26 +68,26 @@ export const problemKinds = {
   },
   'too-slow': {
     status: 408,
-    title: 'Too slow',
+    title: 'Request timeout',
     meaning: 'The body of the request did not arrive in time. Nothing was changed.',
-    remedy: 'Send it again over a better connection.',
+    remedy: 'Retry over a faster connection.',
   },
   'too-large': {
     status: 413,
-    title: 'Too large',
-    meaning: 'The body is larger than this address allows. Nothing was changed.',
-    remedy: 'Send less at a time.',
+    title: 'Content too large',
+    meaning: 'The body exceeds the size limit of this endpoint. Nothing was changed.',
+    remedy: 'Send a smaller body.',
   },
   'unsupported-type': {
     status: 415,
     title: 'Unsupported media type',
-    meaning: 'This address does not read bodies with this content type or compression.',
-    remedy: 'Send a content type of the Accept header, without compression.',
+    meaning: 'This endpoint does not accept the content type or encoding of the body.',
+    remedy: 'Send an uncompressed body with a type from the Accept header.',
   },
   'key-reused': {
     status: 422,
     title: 'Idempotency-Key reused',
-    meaning: 'This Idempotency-Key was used before with another body. Nothing was done this time.',
+    meaning: 'This Idempotency-Key was already used with a different body. Nothing was changed.',
     remedy: 'Use a new key for each new operation. Repeat a key only with the same body.',
   },
   'too-many-requests': {
@@ -111,102 +95,102 @@ export const problemKinds = {
     title: 'Too many requests',
     meaning:
       'This IP address, shopper or account has made more requests or attempts than its limit allows. Nothing was done.',
-    remedy: 'Wait as long as Retry-After says.',
+    remedy: 'Retry after the time in Retry-After.',
     retryAfterSeconds: 60,
   },
   'price-changed': {
     status: 409,
     title: 'Price changed',
     meaning:
-      'A price is not the one that the shopper agreed to. The order was refused, and the cart is unchanged.',
+      'A price differs from the one that the shopper agreed to. The order was refused, and the cart is unchanged.',
     remedy: 'Show `changes`, read the cart again, and order with its new hash and a new key.',
   },
   'not-for-sale': {
     status: 409,
     title: 'Not for sale',
-    meaning: 'The product is not for sale, or no longer.',
-    remedy: 'Remove what `changes` names from the cart, and order with a new key.',
+    meaning: 'A product is not available for sale.',
+    remedy: 'Remove the items in `changes` from the cart, and order with a new key.',
   },
   'cart-changed': {
     status: 409,
     title: 'Cart changed',
-    meaning: 'The cart is not the one whose hash was sent. The order was refused.',
+    meaning: 'The cart no longer matches the hash that was sent. The order was refused.',
     remedy: 'Show `cart`, and order with its hash and a new key.',
   },
   'already-sold': {
     status: 409,
     title: 'Already sold',
-    meaning: 'Another order of the same user has taken entries of the cart.',
-    remedy: 'Look at the order that `order` names.',
+    meaning: 'Another order of the same user already contains items from this cart.',
+    remedy: 'Show the order in `order`.',
   },
   'empty-cart': {
     status: 409,
     title: 'Empty cart',
-    meaning: 'There was nothing to order.',
-    remedy: 'Add something, and order with a new key.',
+    meaning: 'The cart has no items.',
+    remedy: 'Add an item, and order with a new key.',
   },
   conflict: {
     status: 409,
     title: 'Conflict',
-    meaning: 'The current state does not allow it.',
-    remedy: 'Read the current state; `detail` says what prevents it.',
+    meaning: 'The request conflicts with the current state.',
+    remedy: 'Read the current state. `detail` explains the conflict.',
   },
   'needs-confirmation': {
     status: 409,
     title: 'Confirmation needed',
-    meaning: 'The change removes a protection, and `detail` says which. Nothing was changed.',
+    meaning: 'The change reduces safety, as `detail` explains. Nothing was changed.',
     remedy: 'To do it anyway, send the request again with `?confirm=` and the value of `confirm`.',
   },
   'email-taken': {
     status: 409,
-    title: 'E-mail address taken',
-    meaning: 'An account with this e-mail address exists.',
-    remedy: 'Log on instead, or use another address.',
+    title: 'Email already registered',
+    meaning: 'An account with this email already exists.',
+    remedy: 'Log in instead, or use another email.',
   },
   internal: {
     status: 500,
     title: 'Internal error',
-    meaning: 'The server met a bug. It is unknown whether anything was changed.',
-    remedy: 'Repeat the request with the same Idempotency-Key, and tell the operator the `requestId`.',
+    meaning: 'The server failed unexpectedly. The outcome is unknown.',
+    remedy: 'Retry with the same Idempotency-Key, and report the `requestId` to the operator.',
   },
   'outcome-unknown': {
     status: 504,
     title: 'Outcome unknown',
-    meaning: 'The change was sent on, but no answer came in time. It may have happened.',
-    remedy: 'Repeat the request with the same Idempotency-Key, at any server.',
+    meaning: 'The change was forwarded, but timed out. It may have been applied.',
+    remedy: 'Retry with the same Idempotency-Key, at any server.',
   },
   'no-primary': {
     status: 503,
     title: 'No primary',
-    meaning: 'There is no primary right now, so nothing can be decided. The change did not happen.',
+    meaning: 'The cluster has no primary, so it cannot commit writes. The change was not applied.',
     remedy: 'Try again after Retry-After; an election takes a second or two.',
     retryAfterSeconds: 1,
   },
   'no-home': {
     status: 503,
-    title: 'No home',
-    meaning: 'This server can’t reach any server that keeps this user’s cart. The change did not happen.',
+    title: 'No home server',
+    meaning: 'This server cannot reach any server that stores the user’s cart. The change was not applied.',
     remedy: 'Try again after Retry-After, or at another server.',
     retryAfterSeconds: 2,
   },
   behind: {
     status: 503,
     title: 'Behind',
-    meaning: 'This server has not reached the catalog version that you asked for, or is not ready yet.',
+    meaning: 'This server has not reached the requested catalog version, or is not ready yet.',
     remedy: 'Try again after Retry-After, or at another server.',
     retryAfterSeconds: 1,
   },
   overloaded: {
     status: 503,
     title: 'Overloaded',
-    meaning: 'The server has more to do than it can handle. Nothing was done.',
+    meaning: 'The server is overloaded and rejected the request. Nothing was changed.',
     remedy: 'Try again after Retry-After, or at another server.',
     retryAfterSeconds: 2,
   },
   'disk-full': {
     status: 503,
     title: 'Disk full',
-    meaning: 'The server can’t store anything right now. The change did not happen.',
+    meaning: 'The server’s disk is full. The change was not applied.',
     remedy: 'Try another server. The operator must free disk space.',
     retryAfterSeconds: 10,
   },
@@ -222,7 +206,7 @@ export const problemKinds = {
 /** An error response in the form of RFC 9457 problem details. */
 export type Problem = {
   readonly code: ErrorCode
-  readonly status: ProblemKind['status']
+  readonly status: (typeof problemKinds)[ErrorCode]['status']
   readonly body: { readonly detail: string; readonly [name: string]: unknown }
   readonly headers: { readonly [name: string]: string }
 }
@@ -252,7 +236,7 @@ function problem(code: ErrorCode, detail: string, data: ErrorData, retryAfterSec
 /** Converts a SoukError to a problem. */
 export function toProblem({ code, message, data, retryAfterSeconds }: SoukError): Problem {
   if (code !== 'needs-confirmation') return problem(code, message, data, retryAfterSeconds)
-  const how = `if you want that, send the request again with ?confirm=${String(data['confirm'])}`
+  const how = `to proceed, send the request again with ?confirm=${String(data['confirm'])}`
   return problem(code, `${message}; ${how}`, { ...data, consequence: message })
 }
 
@@ -264,5 +248,5 @@ export function toProblemOrInternal(logger: Logger, error: unknown, about: objec
   if (isSoukError(error) && error.code !== 'internal') return toProblem(error)
   const requestId = randomUUID()
   logger.error({ requestId, ...about, err: error }, 'a request failed unexpectedly')
-  return problem('internal', 'The server met an unexpected error.', { requestId })
+  return problem('internal', 'The server failed unexpectedly.', { requestId })
 }

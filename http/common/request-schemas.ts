@@ -12,20 +12,20 @@ import {
   referenceLengthMax,
 } from '../../node/shop/orders/order.ts'
 import { productFieldsSchema, productStatusSchema } from '../../node/shop/catalog/product.ts'
-import { quantityMax, shownCartLengthMax } from '../../node/shop/carts/cart.ts'
+import { shownCartLengthMax } from '../../node/shop/carts/cart.ts'
 import type { Handle, Sku } from '../../node/util/ids.ts'
-import { parseHandle, parseNodeName, parseSku, parseUserId } from '../../node/util/ids.ts'
+import { parseHandle, parseSku, parseUserId } from '../../node/util/ids.ts'
 import { cursorLengthMax, listLimitDefault, listLimitMax, queryTextLengthMax } from './limits.ts'
 
 const text = { type: 'string' } as const
 /** The length limit of category, vendor, tag and option names. */
 const nameLengthMax = 255
-/** The node's id schemas cannot be reused: only schemas created after the OpenAPI extension has loaded have `.openapi`. */
-const skuField = idSchema<Sku>(parseSku).openapi({ ...text, description: 'Stock keeping unit' })
+/** A SKU. The node's id schemas lack `.openapi`, because they are created before the OpenAPI extension loads. */
+export const skuField = idSchema<Sku>(parseSku).openapi({ ...text, description: 'Stock keeping unit' })
 /** The handle of a product in a request body. */
 export const handleField = idSchema<Handle>(parseHandle).openapi({
   ...text,
-  description: 'Name of a product in addresses',
+  description: 'The product’s name in URLs',
 })
 
 /** An idempotency key in a form. */
@@ -35,29 +35,37 @@ export const keyHeader = z.object({ 'Idempotency-Key': z.string().min(1).max(200
 /** The request headers of a catalog change. */
 export const changeHeaders = z
   .object({
-    'Souk-Admin': z.string().min(1).max(60).optional().openapi({
-      description:
-        'With the administrator token: your name for the history (percent-encoded UTF-8); default `admin`. Any other key has its own name',
-    }),
+    'Souk-Admin': z
+      .string()
+      .min(1)
+      .max(60)
+      .optional()
+      .describe(
+        'With the admin token: your name for the history (percent-encoded UTF-8), `admin` by default',
+      ),
   })
   .extend(keyHeader.shape)
 
-const flagSchema = z
+/** A boolean query parameter. A name without a value counts as true. */
+export const flagSchema = z
   .enum(['true', 'false', '1', '0', ''])
   .transform((value) => value === 'true' || value === '1' || value === '')
   .openapi({ type: 'boolean' })
 
-const limitSchema = z
-  .string()
-  .regex(/^\d{1,4}$/, `a whole number from 1 to ${listLimitMax}`)
-  .transform(Number)
-  .pipe(z.int().min(1).max(listLimitMax))
-  .default(listLimitDefault)
-  .openapi({ type: 'integer', minimum: 1, maximum: listLimitMax, default: listLimitDefault })
+/** Returns the schema of a `limit` query parameter. */
+export function createLimitSchema(max: number, fallback: number) {
+  return z
+    .string()
+    .regex(/^\d{1,4}$/, `a whole number from 1 to ${max}`)
+    .transform(Number)
+    .pipe(z.int().min(1).max(max))
+    .default(fallback)
+    .openapi({ type: 'integer', minimum: 1, maximum: max, default: fallback })
+}
 
 /** The query parameters for cursor pagination. */
 export const pageQuery = z.object({
-  limit: limitSchema,
+  limit: createLimitSchema(listLimitMax, listLimitDefault),
   cursor: z.string().min(1).max(cursorLengthMax).optional(),
 })
 
@@ -78,76 +86,69 @@ export const filterText = z.string().max(queryTextLengthMax).optional()
 export const filterName = z.string().max(nameLengthMax).optional()
 /** The query of the product list: search, filters, facets and sorting. */
 export const productsQuery = pageQuery.extend({
-  q: filterText.openapi({
-    description:
-      'Words to search for: all must occur. Accents, case and endings don’t matter, and words of three letters may be beginnings. ' +
-      'A handle, a SKU or its beginning finds its product, too',
-  }),
-  nearest: flagSchema.optional().openapi({
-    description:
-      'When no product has all words of `q`: finds what comes nearest, such as another spelling, and adds `nearest`',
-  }),
+  q: filterText.describe(
+    'Search terms, which must all match. Ignores accents, case and word endings, and matches prefixes of three or more letters. ' +
+      'Also matches a handle, a SKU or a SKU prefix',
+  ),
+  nearest: flagSchema
+    .optional()
+    .describe(
+      'If `q` has no results, search for the nearest match, such as another spelling, and add `nearest`',
+    ),
   category: filterName,
   tag: filterName,
   vendor: filterName,
-  minPrice: priceQuery('Minor units; the price of the cheapest variant is this or more'),
-  maxPrice: priceQuery('Minor units; the price of the cheapest variant is this or less'),
-  facets: flagSchema.optional().openapi({
-    description:
+  minPrice: priceQuery('The minimum price of the cheapest variant, in minor units'),
+  maxPrice: priceQuery('The maximum price of the cheapest variant, in minor units'),
+  facets: flagSchema
+    .optional()
+    .describe(
       'Adds `facets`: categories, vendors, tags and price bands to choose from, each with the `total` that this query ' +
-      'would have with that choice',
-  }),
+        'would have with that choice',
+    ),
   sort: z
     .enum(['relevance', 'title', 'price', '-price', 'newest'])
     .optional()
-    .openapi({ description: 'Default: relevance with `q`, else title. Prices: the lowest variant' }),
+    .describe('Default: `relevance` with `q`, otherwise `title`. `price` uses the cheapest variant'),
 })
 /** The query for search suggestions. */
 export const suggestionsQuery = z.object({
-  q: z.string().max(queryTextLengthMax).openapi({ description: 'The text typed so far' }),
+  q: z.string().max(queryTextLengthMax).describe('The text typed so far'),
 })
 /** The query of the admin's product list, which can also filter by status. */
 export const adminProductsQuery = productsQuery.extend({ status: productStatusSchema.optional() })
 /** The query of a shopper's order list. */
 export const ordersQuery = pageQuery.extend({ status: orderStatusSchema.optional() })
 /** A date (midnight UTC) or a timestamp, normalized to the ISO format that the log stores. */
-const timestampSchema = z
+export const timestampSchema = z
   .union([z.iso.date(), z.iso.datetime({ offset: true })])
   .transform((text) => new Date(text).toISOString())
-  .openapi({ type: 'string', description: 'RFC 3339: a day (UTC) or a moment with its offset' })
-/** Parses an RFC 3339 date or timestamp to an ISO string in UTC. Returns undefined if it is invalid. */
-export function parseTimestamp(text: string | undefined): string | undefined {
-  return timestampSchema.safeParse(text).data
-}
-/** The query of the cluster event list. */
-export const clusterEventsQuery = z.object({
-  after: timestampSchema.optional().openapi({ description: 'The `at` of an event: only what came after it' }),
-  limit: limitSchema,
-})
+  .openapi({ type: 'string', description: 'An RFC 3339 date (UTC) or timestamp' })
 /** The filters for orders. An order must match all that are given. */
 export const orderFilterQuery = z.object({
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),
-  open: openOrdersSchema.optional().openapi({
-    description:
-      'Neither shipped nor cancelled: `any`, `unpaid`, or `paid`, to which those belong that cost nothing',
-  }),
+  open: openOrdersSchema
+    .optional()
+    .describe('Only orders that are neither shipped nor canceled. `paid` includes free orders'),
   user: idSchema(parseUserId).optional().openapi(text),
-  number: z.string().min(1).max(40).optional().openapi({ description: 'The readable number, exactly' }),
-  q: z.string().min(1).max(queryTextLengthMax).optional().openapi({
-    description:
-      'Part of number, title, SKU, contact or note. A page looks at 5,000 orders, so it may hold fewer than `limit` and still have a `next`',
-  }),
+  number: z.string().min(1).max(40).optional().describe('The exact order number'),
+  q: z
+    .string()
+    .min(1)
+    .max(queryTextLengthMax)
+    .optional()
+    .describe(
+      'A substring of number, title, SKU, contact or note. A page scans 5,000 orders, so a short page may still have a `next`',
+    ),
   from: timestampSchema.optional(),
   to: timestampSchema.optional(),
-  sort: z.enum(['newest', 'oldest']).optional().openapi({ description: 'Default: newest' }),
+  sort: z.enum(['newest', 'oldest']).optional().describe('Default: newest'),
 })
 /** The query of the admin's order list. */
 export const adminOrdersQuery = pageQuery
   .extend(orderFilterQuery.shape)
   .extend({ local: flagSchema.optional() })
-/** The `local` flag, which reads this node's copy instead of making a linearizable read. */
-export const localQuery = z.object({ local: flagSchema.optional() })
 /** The query of the catalog's history. */
 export const historyQuery = pageQuery.extend({
   handle: idSchema(parseHandle)
@@ -169,19 +170,16 @@ export const orderExportQuery = orderFilterQuery.extend(exportQuery.shape)
 export const readOnlyField = z
   .unknown()
   .optional()
-  .openapi({ description: 'Read-only. Accepted so that a response can be sent back; it changes nothing' })
+  .describe('Read-only. Accepted and ignored, so that a response can be sent back')
 /** A field of a response that repeats the last segment of the path. Handlers check it with `requireSameAsPath`. */
-export const pathField = z
-  .string()
-  .optional()
-  .openapi({ description: 'If present, it must be the one in the path' })
+export const pathField = z.string().optional().describe('If present, it must match the path')
 
 /** A validated e-mail in a request body. */
 export const emailField = z
   .string()
   .trim()
   .max(254)
-  .pipe(z.email('not an e-mail address'))
+  .pipe(z.email('not a valid email address'))
   .openapi({ type: 'string', format: 'email' })
 
 /** The body of a registration. */
@@ -211,17 +209,6 @@ export const resetBody = z
   .openapi('ResetPassword')
 /** The body that confirms the deletion of an account. */
 export const deleteAccountBody = z.strictObject({ password: knownPassword }).openapi('DeleteAccount')
-/** The query of a logout. */
-export const logoutQuery = z.strictObject({
-  everywhere: flagSchema.optional().openapi({ description: 'All sessions of this user, on every device' }),
-})
-
-/** The body that adds an item to the cart. */
-export const addItemBody = z
-  .strictObject({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })
-  .openapi('AddItem')
-/** The body that sets the quantity of a cart item. */
-export const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
 
 const { address, region, country } = addressSchema.shape
 const addressShape = {
@@ -241,11 +228,11 @@ export const orderBody = z
       .string()
       .min(1)
       .max(shownCartLengthMax)
-      .openapi({ description: 'The `hash` of the cart answer agreed to, as it is, or `*`' }),
+      .describe('The `hash` of the cart that the shopper agreed to, or `*` for any'),
     ...orderDetailsSchema.shape,
-    contact: contact.optional().openapi({
-      description: 'The order’s recipient. The shop’s own checkout requires name, e-mail and address',
-    }),
+    contact: contact
+      .optional()
+      .describe('The recipient. The built-in checkout requires name, email and address'),
   })
   .openapi('NewOrder')
 
@@ -254,10 +241,6 @@ const parcelText = z.string().trim().min(1).max(100)
 export const shipmentFields = z
   .strictObject({ carrier: parcelText.optional(), tracking: parcelText.optional() })
   .openapi('Shipment')
-/** The request headers of an order change. */
-export const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).extend({
-  'If-Match': z.string().optional().openapi({ description: 'The `ETag` of the order that you read' }),
-})
 /**
  * The body that changes an order's status. It accepts every status, and the order state machine rejects invalid transitions
  * with `conflict`.
@@ -265,43 +248,24 @@ export const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }
 export const orderStatusBody = z
   .strictObject({
     status: orderStatusSchema,
-    reference: z.string().trim().min(1).max(referenceLengthMax).optional().openapi({
-      description:
-        'Your own id of this change. `paid` and `refunded` need that of the payment or refund. Repeated, it is one change. `refunded` stands for a whole payment; there are no partial refunds',
-    }),
-    shipment: shipmentFields
+    reference: z
+      .string()
+      .trim()
+      .min(1)
+      .max(referenceLengthMax)
       .optional()
-      .openapi({ description: 'With `shipped`; also for an order that is shipped' }),
+      .describe(
+        'Your id for this change, which makes it idempotent. `paid` and `refunded` require the id of the payment or refund. Refunds are always in full',
+      ),
+    shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
   })
   .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
     path: ['shipment'],
     message: 'only with the status shipped',
   })
   .openapi('OrderStatus')
-/** The body of a primary transfer. */
-export const primaryTransferBody = z
-  .strictObject({
-    node: idSchema(parseNodeName)
-      .optional()
-      .openapi({ ...text, minLength: 1, maxLength: 63 }),
-  })
-  .openapi('HandOver')
 /** The body that sets a log level. */
 export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
-/** The body that changes a cluster member. */
-export const memberBody = z
-  .strictObject({
-    eligible: z.boolean().optional(),
-    draining: z.boolean().optional(),
-    capacity: z.number().min(0).max(1_000).optional(),
-    replaceable: z.boolean().optional().openapi({
-      description:
-        'Its disk is lost: the next node that joins under its name takes its place. Only while it is down',
-    }),
-  })
-  .refine((patch) => Object.keys(patch).length > 0, 'eligible, draining, capacity or replaceable')
-  .openapi('MemberPatch')
-
 /** Trimmed like CSV fields, so that an export round-trips. */
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
@@ -313,10 +277,7 @@ const variantBody = z.strictObject({
   price: z.strictObject({
     amount: z.int().min(0).max(priceAmountMax),
     currency: currencySchema,
-    digits: z
-      .int()
-      .optional()
-      .openapi({ description: 'If present, it must equal the `digits` of the shop’s amounts' }),
+    digits: z.int().optional().describe('If present, it must equal the `digits` of the shop’s amounts'),
   }),
 })
 /** CSV separates tags by commas. */

@@ -1,9 +1,7 @@
 import { z } from 'zod'
 import type { Currency } from '../../node/util/currencies.ts'
 import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/orders/order.ts'
-import type { HomeLocation } from '../../node/core/homes/homes.ts'
 import type { CartView } from '../../node/shop/carts/cart.ts'
-import type { UserInfo } from '../../node/shop/accounts/account.ts'
 import type { AppContext } from '../context.ts'
 import { formatRevision } from './versions.ts'
 import { trackingUrl } from './carriers.ts'
@@ -141,10 +139,4 @@ export function serializeCartErrorChanges(raw: unknown, sku: string, currency: C
   const parsed = z.array(refusedChange).safeParse(raw)
   const changes = parsed.success ? parsed.data : [{ sku, old: null, new: null }]
   return changes.map((change) => serializeChange(change, currency))
-}
-
-/** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
-export function serializeSession(token: string | null, user: UserInfo, assignment: HomeLocation): object {
-  const { home, epoch, serverSet } = assignment
-  return { ...(token === null ? {} : { token }), user, home, epoch, serverSet }
 }

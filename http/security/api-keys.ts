@@ -125,8 +125,11 @@ export class ApiKeys {
     } catch (error) {
       // The key's next use retries the write.
       if (isSoukError(error))
-        this.#logger.debug({ reason: error.message }, 'the last use of a key was not written')
-      else this.#logger.error({ err: error }, 'the last use of a key can’t be written')
+        this.#logger.debug(
+          { reason: error.message },
+          'failed to record the use of an API key; retrying at its next use',
+        )
+      else this.#logger.error({ err: error }, 'failed to record the use of an API key')
     } finally {
       this.#isWriting = false
     }
@@ -145,7 +148,7 @@ export class ApiKeys {
     { requestKey = randomUUID(), isNew = false }: { requestKey?: string | undefined; isNew?: boolean } = {},
   ): Promise<PutKeyResult> {
     requireExpiryWithin(creator, ends)
-    if (this.isExpired({ ends })) throw new SoukError('invalid-request', 'the key would expire at once')
+    if (this.isExpired({ ends })) throw new SoukError('invalid-request', 'the expiry is in the past')
     const id = randomUUID()
     const createdAt = new Date(this.#now()).toISOString()
     const hash = hashSecret(this.#deriveSecrets(id, requestKey)[0] ?? '')
@@ -187,5 +190,5 @@ export class ApiKeys {
  */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || (ends !== null && Date.parse(ends) <= Date.parse(last))) return
-  throw new SoukError('forbidden', `your own key ends at ${last}, and this one has to end by then`)
+  throw new SoukError('forbidden', `your own key expires at ${last}, and this key must not outlive it`)
 }

@@ -25,12 +25,12 @@ export class AttemptLimiter {
   readonly #attempts = new WindowCounter(loginWindowMs)
   readonly #accounts = new WindowCounter(loginWindowMs)
   readonly #addresses = new WindowCounter(loginWindowMs)
-  /** Failed order lookups per IP address. */
-  readonly #orderNumbers = new WindowCounter(hourMs)
-  /** Password reset requests per IP address. */
-  readonly #passwordLinks = new WindowCounter(hourMs)
-  readonly #registrations = new WindowCounter(hourMs)
-  readonly #guests = new WindowCounter(hourMs)
+  readonly #hourly = {
+    orderNumbersPerHour: new WindowCounter(hourMs),
+    passwordLinksPerHour: new WindowCounter(hourMs),
+    registrationsPerHour: new WindowCounter(hourMs),
+    guestsPerHour: new WindowCounter(hourMs),
+  }
 
   constructor(limits: IpLimits) {
     this.#limits = limits
@@ -58,50 +58,38 @@ export class AttemptLimiter {
       [this.#accounts, owner],
       [this.#addresses, address],
     ] as const
-    // Count the attempt as failed until it succeeds, or concurrent attempts would bypass the limit.
-    for (const [counter, key] of counts) counter.increment(key)
-    try {
-      const value = await run()
-      for (const [counter, key] of counts) counter.decrement(key)
-      this.#attempts.reset(attempt)
-      return value
-    } catch (error) {
-      if (!isSoukError(error) || error.code !== failureCode)
-        for (const [counter, key] of counts) counter.decrement(key)
-      throw error
-    }
+    const value = await countFailure(counts, failureCode, run)
+    this.#attempts.reset(attempt)
+    return value
   }
 
   /** Runs an order lookup, and counts a failure if it throws `not-found`. @throws `too-many-requests` at the limit. */
   async withOrderNumber<T>(address: string, run: () => Promise<T>): Promise<T> {
-    this.#orderNumbers.requireBelow(address, this.#limits.orderNumbersPerHour)
-    // Count the lookup as failed until it succeeds, or concurrent lookups would bypass the limit.
-    this.#orderNumbers.increment(address)
-    try {
-      const value = await run()
-      this.#orderNumbers.decrement(address)
-      return value
-    } catch (error) {
-      if (!isSoukError(error) || error.code !== 'not-found') this.#orderNumbers.decrement(address)
-      throw error
-    }
+    this.#hourly.orderNumbersPerHour.requireBelow(address, this.#limits.orderNumbersPerHour)
+    return await countFailure([[this.#hourly.orderNumbersPerHour, address]], 'not-found', run)
   }
 
-  /** Counts a registration. @throws `too-many-requests` at the hourly limit. */
-  beforeRegistration(address: string): void {
-    this.#registrations.requireBelow(address, this.#limits.registrationsPerHour)
-    this.#registrations.increment(address)
+  /** Counts a request against an hourly limit of its IP address. @throws `too-many-requests` at the limit. */
+  count(limit: keyof IpLimits & `${string}PerHour`, address: string): void {
+    this.#hourly[limit].requireBelow(address, this.#limits[limit])
+    this.#hourly[limit].increment(address)
   }
+}
 
-  /** Counts a password reset request. @throws `too-many-requests` at the hourly limit. */
-  beforePasswordLink(address: string): void {
-    this.#passwordLinks.requireBelow(address, this.#limits.passwordLinksPerHour)
-    this.#passwordLinks.increment(address)
-  }
-
-  /** Counts a new guest. @throws `too-many-requests` at the hourly limit. */
-  beforeGuest(address: string): void {
-    this.#guests.requireBelow(address, this.#limits.guestsPerHour)
-    this.#guests.increment(address)
+/** Counts `run` as failed unless it ends without `failureCode`. Counting first keeps concurrent attempts within the limit. */
+async function countFailure<T>(
+  counts: readonly (readonly [WindowCounter, key: string])[],
+  failureCode: ErrorCode,
+  run: () => Promise<T>,
+): Promise<T> {
+  let hasFailed = false
+  for (const [counter, key] of counts) counter.increment(key)
+  try {
+    return await run()
+  } catch (error) {
+    hasFailed = isSoukError(error) && error.code === failureCode
+    throw error
+  } finally {
+    if (!hasFailed) for (const [counter, key] of counts) counter.decrement(key)
   }
 }

@@ -3,18 +3,15 @@ import type { Context } from 'hono'
 import { generateCookie, getCookie } from 'hono/cookie'
 import type { CookieOptions } from 'hono/utils/cookie'
 import { SoukError } from '../../node/util/errors.ts'
-import type { Logger } from '../../node/util/clock.ts'
-import type { NodeApi } from '../../node/api.ts'
 import { WindowCounter } from './window-counter.ts'
-import type { ClientIpResolver } from './client-ip.ts'
 import { ThrottledLog } from './throttled-log.ts'
 import { adminGuessWindowMs, adminGuessesMax } from '../common/limits.ts'
-import type { ApiKeys } from './api-keys.ts'
 import type { Role, Staff } from './roles.ts'
 import { parseStaffName, defaultAdminName } from './roles.ts'
 import { isSessionToken } from './tokens.ts'
-import type { SessionClaims, SessionTokens } from './tokens.ts'
+import type { SessionClaims } from './tokens.ts'
 import { getIncoming } from '../common/input.ts'
+import type { AppContext } from '../context.ts'
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
@@ -57,7 +54,7 @@ export function requireRole(staff: Staff, allowed: readonly Role[]): Staff {
   if (allowed.includes(staff.role)) return staff
   throw new SoukError(
     'forbidden',
-    `this needs a key with the role ${allowed.join(' or ')}; yours is ${staff.role}`,
+    `this requires an API key with the role ${allowed.join(' or ')}; yours is ${staff.role}`,
   )
 }
 
@@ -65,38 +62,21 @@ function sha256(text: string): Buffer {
   return createHash('sha256').update(text).digest()
 }
 
+type Dependencies = Pick<AppContext, 'node' | 'tokens' | 'apiKeys' | 'clientIps' | 'publicUrl' | 'logger'>
+
 /** Authenticates requests as a shopper or as staff, checks for CSRF, and creates session cookies. */
 export class Authenticator {
-  readonly #node: NodeApi
-  readonly #tokens: SessionTokens
-  readonly #keys: ApiKeys
+  readonly #deps: Dependencies
   #adminHash: Buffer
-  readonly #clientIps: ClientIpResolver
   readonly #publicHost: string | null
-  readonly #now: () => number
   readonly #guesses = new WindowCounter(adminGuessWindowMs)
   readonly #guessLog: ThrottledLog
 
-  constructor(
-    node: NodeApi,
-    tokens: SessionTokens,
-    options: {
-      adminToken: string
-      keys: ApiKeys
-      clientIps: ClientIpResolver
-      publicUrl: string | null
-      now: () => number
-      logger: Logger
-    },
-  ) {
-    this.#node = node
-    this.#tokens = tokens
-    this.#keys = options.keys
-    this.#adminHash = sha256(options.adminToken)
-    this.#clientIps = options.clientIps
-    this.#publicHost = options.publicUrl === null ? null : new URL(options.publicUrl).host
-    this.#now = options.now
-    this.#guessLog = new ThrottledLog(options.logger, 'somebody sends wrong keys for the back office')
+  constructor(deps: Dependencies, adminToken: string) {
+    this.#deps = deps
+    this.#adminHash = sha256(adminToken)
+    this.#publicHost = deps.publicUrl === null ? null : new URL(deps.publicUrl).host
+    this.#guessLog = new ThrottledLog(deps.logger, 'received invalid API keys or admin tokens')
   }
 
   /** Replaces the admin token. The previous token stops working immediately. */
@@ -112,19 +92,19 @@ export class Authenticator {
    * this node may have missed the key's revocation.
    */
   authenticateStaff(context: Context, token: string, name: () => string | null): Staff | null {
-    const address = this.#clientIps.resolve(getIncoming(context))
+    const address = this.#deps.clientIps.resolve(getIncoming(context))
     this.#guesses.requireBelow(address, adminGuessesMax)
     if (this.#isAdminToken(token)) return { name: name() ?? defaultAdminName, role: 'operator', ends: null }
-    const key = this.#keys.find(token)
+    const key = this.#deps.apiKeys.find(token)
     if (key !== null) {
-      if (!this.#keys.isCurrent())
+      if (!this.#deps.apiKeys.isCurrent())
         throw new SoukError(
           'behind',
-          'this node is out of touch with the primary, so it accepts no API keys; use another node, or the administrator token',
+          'this node cannot reach the primary, so it rejects API keys; use another node or the admin token',
           {},
           { retryAfterSeconds: 1 },
         )
-      this.#keys.recordUse(key)
+      this.#deps.apiKeys.recordUse(key)
       return { name: key.name, role: key.role, ends: key.ends }
     }
     const guess = `${address} ${sha256(token).toString('base64url')}`
@@ -142,16 +122,20 @@ export class Authenticator {
   /** Returns a function that checks whether the request's key is still valid with the same role, for long-lived streams. */
   createKeyCheck(context: Context): () => boolean {
     const token = readBearerToken(context) ?? ''
-    const role = this.#keys.find(token)?.role
+    const role = this.#deps.apiKeys.find(token)?.role
     return () =>
       this.#isAdminToken(token) ||
-      (role !== undefined && this.#keys.isCurrent() && this.#keys.find(token)?.role === role)
+      (role !== undefined && this.#deps.apiKeys.isCurrent() && this.#deps.apiKeys.find(token)?.role === role)
   }
 
   /** Returns whether the session is neither expired nor revoked. */
   isSessionValid(claims: SessionClaims): boolean {
-    const { users } = this.#node
-    return claims.expiresAtMs > this.#now() && !users.isRevoked(claims) && !users.isExpired(claims.user)
+    const { users } = this.#deps.node
+    return (
+      claims.expiresAtMs > this.#deps.node.clusterTime.nowMs() &&
+      !users.isRevoked(claims) &&
+      !users.isExpired(claims.user)
+    )
   }
 
   /**
@@ -174,7 +158,7 @@ export class Authenticator {
   }
 
   #authenticateSession(token: string, byCookie: boolean): Credentials {
-    const claims = this.#tokens.read(token)
+    const claims = this.#deps.tokens.read(token)
     if (claims === null || !this.isSessionValid(claims)) return { kind: 'invalid' }
     return { kind: 'session', byCookie, token, claims }
   }
@@ -191,7 +175,7 @@ export class Authenticator {
     if (site === 'same-origin' || site === 'none') return
     const origin = context.req.header('origin')
     if (site === undefined && (origin === undefined || this.#isOwnOrigin(context, origin))) return
-    throw new SoukError('forbidden', 'a cookie is not taken from a page of another site; send a bearer token')
+    throw new SoukError('forbidden', 'cookies are not accepted in cross-site requests; send a bearer token')
   }
 
   #isOwnOrigin(context: Context, origin: string): boolean {
@@ -206,11 +190,11 @@ export class Authenticator {
     const credentials = this.authenticate(context)
     if (credentials.kind === 'session') return credentials
     if (credentials.kind === 'staff')
-      throw new SoukError('forbidden', 'a key of the staff has no cart and no orders; send a session token')
+      throw new SoukError('forbidden', 'an API key has no cart or orders; send a session token')
     const isMissing = credentials.kind === 'none'
     throw new SoukError(
       'unauthorized',
-      isMissing ? 'this needs a session token' : 'the token is no longer valid',
+      isMissing ? 'this requires a session token' : 'the token is no longer valid',
     )
   }
 
@@ -222,10 +206,10 @@ export class Authenticator {
   requireStaff(context: Context, allowed: readonly Role[]): Staff {
     const credentials = this.authenticate(context)
     if (credentials.kind === 'staff') return requireRole(credentials.staff, allowed)
-    if (credentials.kind === 'session') throw new SoukError('forbidden', 'this is for administrators')
+    if (credentials.kind === 'session') throw new SoukError('forbidden', 'this requires staff credentials')
     const isMissing = credentials.kind === 'none'
     const why = isMissing
-      ? 'this needs a key, or the administrator token'
+      ? 'this requires an API key or the admin token'
       : 'this key is unknown, revoked or expired'
     throw new SoukError('unauthorized', why)
   }
@@ -241,7 +225,7 @@ export class Authenticator {
 
   /** Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie. */
   createSessionCookie(context: Context, shopper: Shopper | null): string {
-    const restMs = shopper === null ? 0 : shopper.claims.expiresAtMs - this.#now()
+    const restMs = shopper === null ? 0 : shopper.claims.expiresAtMs - this.#deps.node.clusterTime.nowMs()
     const maxAge = Math.max(0, Math.floor(restMs / 1_000))
     return this.#setCookie(context, sessionCookie, shopper?.token ?? '', {
       sameSite: 'Lax',
@@ -260,7 +244,7 @@ export class Authenticator {
   }
 
   #setCookie(context: Context, name: string, value: string, options: CookieOptions): string {
-    const secure = this.#clientIps.isSecure(getIncoming(context))
+    const secure = this.#deps.clientIps.isSecure(getIncoming(context))
     return generateCookie(name, value, { httpOnly: true, secure, ...options })
   }
 }

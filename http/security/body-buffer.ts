@@ -27,7 +27,7 @@ type PendingBody = {
 const importPath = /^\/(api\/)?admin\/(import|pictures|products|new)([/?]|$)/
 
 const tooMany = new StaticError(
-  new SoukError('too-many-requests', 'too many requests from this address are still arriving'),
+  new SoukError('too-many-requests', 'too many unfinished requests from this IP address'),
   'Try again in a moment.',
 )
 const tooSlow = new StaticError(
@@ -70,7 +70,7 @@ export class BodyBuffer {
     this.#clientIps = context.clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#slowLog = new ThrottledLog(context.logger, 'gave up requests whose bodies arrived too slowly')
+    this.#slowLog = new ThrottledLog(context.logger, 'aborted requests whose bodies arrived too slowly')
   }
 
   get size(): number {

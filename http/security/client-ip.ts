@@ -110,7 +110,7 @@ export class ClientIpResolver {
     this.#hasWarned = true
     this.#logger.warn(
       { address: direct },
-      'requests come through a proxy that --trusted-proxy does not name; all its clients count as one address',
+      'requests arrive through a proxy that is not in --trusted-proxy; all its clients count as one IP address',
     )
   }
 }

@@ -36,11 +36,11 @@ export class ConnectionLimiter {
     this.#clientIps = clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#refusedLog = new ThrottledLog(
+    this.#refusedLog = new ThrottledLog(logger, 'rejected connections: their IP address is at its limit')
+    this.#stalledLog = new ThrottledLog(
       logger,
-      'refused connections: their address has as many as it may have',
+      'closed connections: their clients did not read the responses',
     )
-    this.#stalledLog = new ThrottledLog(logger, 'closed connections: their clients did not read the answers')
   }
 
   get size(): number {

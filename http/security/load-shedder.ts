@@ -13,7 +13,7 @@ const exemptPaths =
   /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login))(\?|$)/
 
 const overloaded = new StaticError(
-  new SoukError('overloaded', 'this server has more to do than it can handle; nothing was done'),
+  new SoukError('overloaded', 'this server is overloaded; nothing was changed'),
   'Try again in a moment.',
 )
 
@@ -35,7 +35,7 @@ export class LoadShedder {
     nowMs: () => number = () => performance.now(),
   ) {
     this.#context = { node, metrics }
-    const message = 'more requests arrive than this node can serve; the rest are refused (503 overloaded)'
+    const message = 'shedding load: more requests arrive than this node can serve (503 overloaded)'
     this.#log = new ThrottledLog(logger, message, nowMs)
     this.#nowMs = nowMs
   }

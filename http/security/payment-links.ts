@@ -54,7 +54,7 @@ export class Payments {
   resolveReference(reference: string): OrderId {
     const { success, data } = referenceSchema.safeParse(verifyToken(this.#signer, 'payment', reference))
     if (success && data.e > this.#now()) return data.o
-    throw new SoukError('not-found', 'this is no reference to an order, or it is too old')
+    throw new SoukError('not-found', 'this payment reference is invalid or has expired')
   }
 
   /** Returns the URL of the storefront order page, to which the payment page sends the shopper back. */

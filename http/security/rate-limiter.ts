@@ -37,7 +37,7 @@ export class RateLimiter {
         },
       ]),
     )
-    this.#log = new ThrottledLog(logger, 'a client has used up a budget (429 too-many-requests)', nowMs)
+    this.#log = new ThrottledLog(logger, 'rate-limited a client (429 too-many-requests)', nowMs)
     this.#nowMs = nowMs
   }
 
@@ -57,7 +57,7 @@ export class RateLimiter {
     const retryAfterSeconds = Math.ceil(waitMs / 1_000)
     throw new SoukError(
       'too-many-requests',
-      `the budget "${budget}" is used up; please wait`,
+      `the rate limit "${budget}" is exceeded; please wait`,
       {},
       { retryAfterSeconds },
     )

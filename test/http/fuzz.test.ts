@@ -142,7 +142,7 @@ const nonsense = fc.oneof(
 )
 
 /** The only expected log line, caused by the bearer token "x". */
-const guessed = 'somebody sends wrong keys for the back office'
+const guessed = 'received invalid API keys or admin tokens'
 
 test('no input causes a 500', async () => {
   const { apps, logged } = await stockedShop({ nodes: 2 })

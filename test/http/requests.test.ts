@@ -15,7 +15,7 @@ async function debug(app: TestNode): Promise<void> {
 }
 
 const findLines = ({ logged }: TestShop): object[] =>
-  logged.filter(({ message }) => message === 'answered a request').map(({ data }) => data)
+  logged.filter(({ message }) => message === 'served a request').map(({ data }) => data)
 
 test('at level debug, each request is logged with its trace id and without personal data', async () => {
   const shop = await stockedShop({ nodes: 2 })

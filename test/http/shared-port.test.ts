@@ -120,7 +120,7 @@ describe('without SO_REUSEPORT', () => {
     )
     await once(stranger, 'listening')
     const own = await share(apps[0] as TestNode)
-    const warnings = (): object[] => shop.logged.filter(({ message }) => message.includes('another program'))
+    const warnings = (): object[] => shop.logged.filter(({ message }) => message.includes('another process'))
     await until('it is named', () => warnings().length > 0)
     expect(await probe(own)).toBe('n1')
     stranger.close()

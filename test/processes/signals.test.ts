@@ -83,7 +83,7 @@ test('SIGHUP reloads the secret, the token and the log level; an invalid file ch
   expect([await statusFor('an-administrator-token'), await statusFor('another-administrator-token')]).toEqual(
     [401, 200],
   )
-  expect(linesWith('answered a request')).toBeGreaterThan(0)
+  expect(linesWith('served a request')).toBeGreaterThan(0)
   writeFileSync(token, 'a-third-administrator-token')
   writeFileSync(secret, 'no secret')
   await hangUp()

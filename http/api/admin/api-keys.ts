@@ -9,30 +9,30 @@ import { createListSchema } from '../../common/response-schemas.ts'
 import { idempotencyKey, invalidRequest, requireSameAsPath } from '../../common/input.ts'
 import { keyHeader, pathField, readOnlyField } from '../../common/request-schemas.ts'
 
-const role = z.enum(roles).openapi({
-  description:
-    '`catalog`: products, pictures, imports, synonyms and the look of the shop. `orders`: orders and carts; it reads the catalog, too. `reader`: reads what these two may. `operator`: everything, also keys and the cluster',
-})
-const ends = z.iso
-  .datetime({ offset: true })
-  .nullable()
-  .openapi({ description: 'The key is valid until then; null: until it is revoked' })
+const role = z
+  .enum(roles)
+  .describe(
+    '`catalog`: manages products, images, imports, synonyms and branding. `orders`: manages orders and reads the catalog. `reader`: reads both. `operator`: everything, including API keys and the cluster',
+  )
+const ends = z.iso.datetime({ offset: true }).nullable().describe('When the key expires; null for never')
 const keyFields = {
-  name: z.string().openapi({ description: 'Histories show it' }),
+  name: z.string().describe('Shown in change histories'),
   role,
   ends,
   createdAt: z.iso.datetime(),
-  by: z.string().openapi({ description: 'The name of its creator' }),
-  lastUsedOn: z.iso.date().nullable().openapi({ description: 'The day in UTC; null: never' }),
+  by: z.string().describe('Who created the key'),
+  lastUsedOn: z.iso.date().nullable().describe('The UTC day of the last use; null if never used'),
 }
 const apiKeySchema = z.object(keyFields).openapi('Key')
 const createdApiKeySchema = z
   .object({
     ...keyFields,
-    key: z.string().optional().openapi({
-      description:
-        'The key itself, for the Authorization header. Only when it is made, and for a day in answers to the same request with the same Idempotency-Key. No server keeps it',
-    }),
+    key: z
+      .string()
+      .optional()
+      .describe(
+        'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry with the same Idempotency-Key. It is never stored',
+      ),
   })
   .openapi('KeyMade')
 /** The request body that creates or updates an API key. */
@@ -63,7 +63,7 @@ export function parseNewKeyName(raw: string | undefined): string {
     name === null
       ? "1 to 60 letters, digits, spaces and .,'_@-, the first a letter or digit"
       : reservedNames.includes(name.toLowerCase())
-        ? 'histories use this word for somebody else'
+        ? 'this name is reserved'
         : null
   if (name !== null && message === null) return name
   throw invalidRequest(`name: ${message}`, [{ path: 'name', message: message ?? '' }])
@@ -71,21 +71,20 @@ export function parseNewKeyName(raw: string | undefined): string {
 
 function keyName(context: Context): string {
   const name = parseStaffName(context.req.param('name'))
-  if (name === null) throw new SoukError('not-found', 'no key can have this name')
+  if (name === null) throw new SoukError('not-found', 'there is no such API key')
   return name
 }
 
 /** The endpoints that list, create, update and revoke API keys. */
 export const keyRoutes: readonly Endpoint[] = [
   administrator('system').get('/api/admin/keys', {
-    summary: 'Keys of people and programs, without the keys themselves',
+    summary: 'List API keys, without their secrets',
     responses: { 200: createListSchema(apiKeySchema) },
     handler: ({ shop: { responses, apiKeys } }) =>
       responses.json({ items: apiKeys.list().map((key) => serializeApiKey(apiKeys, key)), next: null }),
   }),
   administrator('system').put('/api/admin/keys/{name}', {
-    summary:
-      'Makes a key, and shows it once; or changes role and end of the one with this name, which stays the same',
+    summary: 'Create an API key, or update the role and expiry of an existing one',
     headers: keyHeader,
     body: keyBody,
     responses: { 200: createdApiKeySchema, 201: createdApiKeySchema },
@@ -103,8 +102,8 @@ export const keyRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('system').delete('/api/admin/keys/{name}', {
-    summary: 'Revokes a key: the asked node refuses it from now on, all connected ones within a second',
-    responses: { 204: 'Revoked, or not there' },
+    summary: 'Revoke an API key: at once on this node, and within a second on all connected nodes',
+    responses: { 204: 'Revoked, or did not exist' },
     problems: ['no-primary', 'outcome-unknown'],
     handler: async ({ shop: { responses, apiKeys }, context }) => {
       await apiKeys.revoke(keyName(context))

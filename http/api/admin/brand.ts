@@ -13,12 +13,12 @@ function brandResponse({ responses, node }: AppContext): Response {
 /** The endpoints that read and replace the branding. */
 export const brandRoutes: readonly Endpoint[] = [
   administrator('catalog:read').get('/api/admin/shop', {
-    summary: 'Name, logo, colours, footer, texts and language of the shop, as the merchant has set them',
+    summary: 'Get the branding: name, logo, colors, footer, text overrides and locale',
     responses: { 200: brandSchema },
     handler: ({ shop }) => brandResponse(shop),
   }),
   administrator('catalog:write').put('/api/admin/shop', {
-    summary: 'Replaces them. Every server shows the change within a second',
+    summary: 'Replace the branding. Every node applies it within a second',
     headers: z.object({ 'If-Match': z.string().optional() }),
     body: brandBody,
     bodySizeBytesMax: brandSizeBytesMax,

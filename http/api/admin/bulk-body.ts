@@ -8,10 +8,7 @@ const percent = z
   .number()
   .min(-100)
   .max(1_000)
-  .refine(
-    (value) => Math.abs(value * 100 - Math.round(value * 100)) < 1e-6,
-    'at most two digits after the point',
-  )
+  .refine((value) => Math.abs(value * 100 - Math.round(value * 100)) < 1e-6, 'at most two decimal places')
 const signedAmount = z.int().min(-priceAmountMax).max(priceAmountMax)
 
 /** The request body of a bulk change: which products (handles or a filter), and the status or price change. */
@@ -29,25 +26,26 @@ export const bulkBody = z
         status: productStatusSchema.optional(),
       })
       .optional()
-      .openapi({ description: 'As in the list of products; `{}` finds all' }),
+      .describe('The filters of the product list; `{}` matches all products'),
     change: z.discriminatedUnion('kind', [
       z.strictObject({ kind: z.literal('status'), status: productStatusSchema }),
       z.strictObject({
         kind: z.literal('price-percent'),
-        percent: percent.openapi({
-          description: 'Of every variant’s price, rounded half up to a whole minor unit',
-        }),
+        percent: percent.describe('Applied to every variant’s price, rounded half up to a minor unit'),
       }),
       z.strictObject({
         kind: z.literal('price-add'),
-        amount: signedAmount.openapi({ description: 'Minor units' }),
+        amount: signedAmount.describe('Minor units'),
       }),
       z.strictObject({ kind: z.literal('price-set'), amount: z.int().min(0).max(priceAmountMax) }),
     ]),
-    catalogVersion: z.int().min(0).optional().openapi({
-      description:
-        'The version that was looked at: a product that was changed since is left as it is. Required for prices, except in a dry run',
-    }),
+    catalogVersion: z
+      .int()
+      .min(0)
+      .optional()
+      .describe(
+        'The catalog version that you reviewed. Products changed since then are skipped. Required for price changes, except in a dry run',
+      ),
   })
   .refine(
     ({ handles, filter }) => (handles === undefined) !== (filter === undefined),

@@ -102,7 +102,7 @@ export async function applyBulkChange(
   const { catalog } = shop.node
   const { change, catalogVersion: seen = catalog.version() } = body
   if (body.catalogVersion === undefined && change.kind !== 'status' && !options.dryRun)
-    throw invalidRequest('catalogVersion: name the version you looked at (a dry run tells it)', [
+    throw invalidRequest('catalogVersion: required; send the version that a dry run returned', [
       { path: 'catalogVersion', message: 'missing' },
     ])
   await requireVersion(shop, seen)
@@ -130,8 +130,7 @@ export async function applyBulkChange(
 /** The endpoint for bulk product changes. */
 export const bulkRoutes: readonly Endpoint[] = [
   administrator('catalog:write').post('/api/admin/products/bulk', {
-    summary:
-      'Publishes, archives or prices many products, each only as it was at `catalogVersion`; dryRun=true tells what it would do, and that version',
+    summary: 'Change the status or prices of many products. With `dryRun=true`, preview the changes',
     query: importQuery,
     headers: changeHeaders,
     body: bulkBody,

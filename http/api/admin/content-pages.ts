@@ -7,17 +7,14 @@ import { contentPagesSetting, contentPagesSchema } from '../../brand/content-pag
 const pagesBodySchema = z
   .strictObject({
     pages: contentPagesSchema,
-    revision: z
-      .int()
-      .min(0)
-      .openapi({ description: 'The one that was read last; 0 when nobody has set any' }),
+    revision: z.int().min(0).describe('The revision that you last read; initially 0'),
   })
   .openapi('OwnPages')
 
 /** The endpoints that read and replace all content pages. */
 export const contentPageRoutes: readonly Endpoint[] = [
   administrator('catalog:read').get('/api/admin/pages', {
-    summary: 'The merchant’s own pages, such as an imprint',
+    summary: 'List the content pages, such as a legal notice',
     responses: { 200: pagesBodySchema },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(contentPagesSetting)
@@ -25,7 +22,7 @@ export const contentPageRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('catalog:write').put('/api/admin/pages', {
-    summary: 'Replaces them all. They stand in the footer in this order',
+    summary: 'Replace all content pages. The footer lists them in this order',
     body: pagesBodySchema,
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: pagesBodySchema },

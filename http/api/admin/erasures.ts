@@ -14,12 +14,12 @@ export const erasureBody = z
 
 const erasureReportSchema = z
   .object({
-    account: z.string().nullable().openapi({ description: 'The id of the account with this address' }),
-    closedOrders: z.int().openapi({ description: 'Orders that lose contact, note and shipment at once' }),
-    openOrders: z.int().openapi({ description: 'Orders that lose them when they are closed' }),
+    account: z.string().nullable().describe('The id of the account with this email'),
+    closedOrders: z.int().describe('Orders whose personal data is erased immediately'),
+    openOrders: z.int().describe('Orders whose personal data is erased when they close'),
     pending: z
       .array(z.object({ id: z.string(), number: z.string().nullable() }))
-      .openapi({ description: `The oldest ${openOrdersListedMax} open orders` }),
+      .describe(`The oldest ${openOrdersListedMax} open orders`),
   })
   .openapi('Erasure')
 
@@ -36,14 +36,14 @@ export async function erasePerson(shop: AppContext, staff: Staff, email: string)
 /** The endpoints that preview and perform an erasure. Operators only. */
 export const erasureRoutes: readonly Endpoint[] = [
   administrator('system').post('/api/admin/erasures/preview', {
-    summary: 'What erasing the person with this e-mail address would erase; changes nothing',
+    summary: 'Preview an erasure, without changing anything',
     body: erasureBody,
     responses: { 200: erasureReportSchema },
     problems: ['conflict', 'no-primary'],
     handler: async ({ shop, body }) => shop.responses.json(await shop.node.erasures.preview(body.email)),
   }),
   administrator('system').post('/api/admin/erasures', {
-    summary: 'Erase the account and the personal data of all orders with this e-mail address; safe to repeat',
+    summary: 'Erase the account and the personal data in all orders for an email. Idempotent',
     body: erasureBody,
     responses: { 200: erasureReportSchema },
     problems: ['conflict', 'no-primary', 'outcome-unknown'],

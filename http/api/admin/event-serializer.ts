@@ -28,31 +28,31 @@ export function parseFeedCursor(text: string): number | 'latest' | null {
 /** The schema of an event, as the feed and webhooks deliver it. */
 export const eventResponse = z
   .object({
-    id: z
-      .string()
-      .openapi({ description: 'Never used twice. Send it as `after` to go on behind this event' }),
-    type: z
-      .string()
-      .openapi({ description: `One of ${eventTypes.join(', ')}. Later releases may add others` }),
+    id: z.string().describe('Unique. Pass it as `after` to resume after this event'),
+    type: z.string().describe(`One of ${eventTypes.join(', ')}. Later releases may add others`),
     timestamp: z.iso.datetime(),
     data: z.object({
-      order: orderResponse.optional().openapi({ description: 'With the status that it had then' }),
+      order: orderResponse.optional().describe('With its status at the time of the event'),
       account: z
         .object({ id: z.string(), email: z.string().optional(), name: z.string().optional() })
         .optional()
-        .openapi({ description: 'Without `email`: the account was deleted since' }),
-      reset: z.object({ url: z.string(), expiresAt: z.iso.datetime() }).optional().openapi({
-        description:
-          'With `account.password-forgotten`: the page where the shopper sets a new password. Mail it to nobody but the address of the account. Absent when it was used or is too old, and for keys that are not an operator’s',
-      }),
+        .describe('Has no `email` if the account has been deleted'),
+      reset: z
+        .object({ url: z.string(), expiresAt: z.iso.datetime() })
+        .optional()
+        .describe(
+          'For `account.password-forgotten`: the password reset link. Send it only to the account’s email. Absent once used or expired, and for roles other than `operator`',
+        ),
       product: z
         .object({ handle: z.string(), now: productResponse.nullable() })
         .optional()
-        .openapi({ description: '`now`: the product as it is now; null when it was deleted' }),
-      fork: z.string().optional().openapi({
-        description:
-          'With `shop.restored`: the `id` of the last event that was kept. Later events that you got before this one are lost',
-      }),
+        .describe('`now` is the current product, or null if it was deleted'),
+      fork: z
+        .string()
+        .optional()
+        .describe(
+          'For `shop.restored`: the `id` of the last surviving event. Later events that you received before this one are lost',
+        ),
     }),
   })
   .openapi('ShopEvent')

@@ -16,12 +16,14 @@ import {
   eventTypeFilter,
 } from './event-serializer.ts'
 import { openStream, streamEndpoint } from '../streams.ts'
+import { createLimitSchema } from '../../common/request-schemas.ts'
 
 const feedQuery = z.object({
-  after: feedCursorSchema.default('oldest').openapi({
-    description:
-      'The `id` of an event, or `next` of a page: only what came after it. `latest`: nothing but the place where the feed ends now',
-  }),
+  after: feedCursorSchema
+    .default('oldest')
+    .describe(
+      'An event `id` or a page’s `next`, to resume after it. `latest` returns only the cursor of the feed’s end',
+    ),
   types: z
     .string()
     .max(500)
@@ -30,15 +32,9 @@ const feedQuery = z.object({
     .default([])
     .openapi({
       type: 'string',
-      description: 'Like `order.placed,product`: only these types, or all of a subject',
+      description: 'Comma-separated event types or subjects, such as `order.placed,product`',
     }),
-  limit: z
-    .string()
-    .regex(/^\d{1,4}$/)
-    .transform(Number)
-    .pipe(z.int().min(1).max(eventsPageMax))
-    .default(eventsPageDefault)
-    .openapi({ type: 'integer', minimum: 1, maximum: eventsPageMax, default: eventsPageDefault }),
+  limit: createLimitSchema(eventsPageMax, eventsPageDefault),
 })
 
 /** Export URLs from which a client resynchronizes when its cursor is no longer valid. */
@@ -90,7 +86,7 @@ class FeedStreamer {
         // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the error when it
         // reconnects.
         if (!isSoukError(error) || error.code !== 'no-primary') this.#stream.close()
-        if (!isSoukError(error)) this.#shop.logger.error({ err: error }, 'a stream of the feed failed')
+        if (!isSoukError(error)) this.#shop.logger.error({ err: error }, 'an event feed stream failed')
       })
       .finally(() => {
         this.#isSending = false
@@ -125,15 +121,15 @@ class FeedStreamer {
 export const feedRoutes: readonly Endpoint[] = [
   administrator('orders:read').get('/api/admin/events', {
     summary:
-      'The events of orders, accounts and products, each once and in order. With `Accept: text/event-stream` as server-sent events that go on',
+      'Read the event feed of orders, accounts and products, in order. Streams with `Accept: text/event-stream`',
     query: feedQuery,
     headers: streamEndpoint.headers,
     responses: {
       200: {
         'application/json': z.object({
           items: z.array(eventResponse),
-          next: z.string().openapi({ description: 'For `after`, also when `items` is empty' }),
-          more: z.boolean().openapi({ description: 'There is more already' }),
+          next: z.string().describe('The next `after`, also if `items` is empty'),
+          more: z.boolean().describe('Whether more events are available now'),
         }),
         ...streamEndpoint.responses[200],
       },

@@ -14,14 +14,14 @@ const historyEndpoint = {
 export const historyRoutes: readonly Endpoint[] = [
   administrator('catalog:read').get('/api/admin/history', {
     ...historyEndpoint,
-    summary: 'Changes of the catalog, the newest first (the last 200,000 are kept)',
+    summary: 'List catalog changes, newest first. The last 200,000 are retained',
     query: historyQuery,
     handler: async ({ shop, query }) =>
       shop.responses.json(await shop.node.catalog.history(omitUndefined(query))),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}/history', {
     ...historyEndpoint,
-    summary: 'Changes of one product, the newest first; also of one that is deleted',
+    summary: 'List the changes of a product, even a deleted one, newest first',
     query: pageQuery,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, query }) => {

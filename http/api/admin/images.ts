@@ -7,19 +7,20 @@ import { imageTypes } from '../../images/types.ts'
 
 const uploadedImageSchema = z
   .object({
-    src: z.string().openapi({
-      description:
-        'For the `images` of a product. Relative to the shop’s address. With `WIDTH.webp` in the place of its last part it is the same picture in that width, or the next larger one there is',
-    }),
+    src: z
+      .string()
+      .describe(
+        'The URL for a product’s `images`, relative to the shop. Replace its last segment with `WIDTH.webp` for that width or the next larger one',
+      ),
     width: z.int(),
     height: z.int(),
-    acks: z.int().openapi({ description: 'Disks that have the picture' }),
-    wanted: z.int().openapi({ description: 'Disks that should have it before the answer' }),
+    acks: z.int().describe('Replicas that have stored the image'),
+    wanted: z.int().describe('Replicas that should store it before the response'),
   })
   .openapi('Picture')
 
 const upload = administrator('catalog:write').post('/api/admin/images', {
-  summary: 'Takes a picture for products. The same picture gets the same address again',
+  summary: 'Upload a product image. The same image always gets the same URL',
   body: z.string().openapi({ format: 'binary' }),
   bodyTypes: imageTypes,
   isUpload: true,

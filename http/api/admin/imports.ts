@@ -22,13 +22,13 @@ function wantsAsync(context: Context): boolean {
 export const importRoutes: readonly Endpoint[] = [
   administrator('catalog:write').post('/api/admin/import', {
     summary:
-      'Imports products: Shopify CSV, or one JSON product a line. A repeat with the same Idempotency-Key goes on where the first stopped',
+      'Import products from Shopify CSV or JSON Lines. A retry with the same Idempotency-Key resumes the import',
     query: importQuery,
     headers: changeHeaders.extend({
-      Prefer: z.string().optional().openapi({
-        description:
-          '`respond-async`: 202 as soon as the file is here, with the import’s address in Location',
-      }),
+      Prefer: z
+        .string()
+        .optional()
+        .describe('`respond-async`: respond with 202 and Location after the upload'),
     }),
     body: z.string(),
     bodyTypes: importTypes,
@@ -49,12 +49,12 @@ export const importRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('catalog:read').get('/api/admin/imports', {
-    summary: 'Imports that run or ran lately, the newest first, without single lines and differences',
+    summary: 'List recent imports, newest first, without rejected lines and diffs',
     responses: { 200: createListSchema(importJobResponse) },
     handler: async ({ shop }) => shop.responses.json({ items: await shop.imports.newestFirst(), next: null }),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}', {
-    summary: 'How far an import is; its answer or problem once it is over',
+    summary: 'Get an import’s progress, and its result or problem once it has finished',
     responses: { 200: importJobResponse },
     problems: ['not-found'],
     handler: async ({ shop, context }) =>
@@ -62,7 +62,7 @@ export const importRoutes: readonly Endpoint[] = [
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}/events', {
     ...streamEndpoint,
-    summary: 'Server-sent events of an import: progress. The first is the import as it is',
+    summary: 'Stream an import’s `progress` events, starting with its current state',
     problems: ['not-found', 'overloaded'],
     handler: async ({ shop, context }) => {
       const { imports } = shop
@@ -78,7 +78,7 @@ export const importRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('catalog:read').get('/api/admin/export', {
-    summary: 'The whole catalog, streamed',
+    summary: 'Export the catalog',
     query: exportQuery,
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     handler: ({ shop, context, query }) => exportCatalog(shop, context, query.format),

@@ -18,10 +18,9 @@ import {
 import { invalidRequest, pathId, pathOrder } from '../../common/input.ts'
 import {
   adminOrdersQuery,
-  localQuery,
-  orderChangeHeaders,
   orderExportQuery,
   orderStatusBody,
+  changeHeaders,
 } from '../../common/request-schemas.ts'
 import { readIfMatch, parseRevision } from '../../common/versions.ts'
 import {
@@ -33,6 +32,10 @@ import {
 } from '../../common/serializers.ts'
 import { exportOrders } from '../../import-export/order-export.ts'
 import { toOrderQuery } from '../../import-export/order-query.ts'
+
+const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).extend({
+  'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
+})
 
 type Body = z.output<typeof orderStatusBody>
 
@@ -62,7 +65,7 @@ async function implicitRevision(
 /** The admin endpoints for the orders and shopping carts of all users. */
 export const adminOrderRoutes: readonly Endpoint[] = [
   administrator('orders:read').get('/api/admin/orders', {
-    summary: 'Orders of all users; local=true: the rows of this node',
+    summary: 'List the orders of all users. With `local=true`, read this node’s replica',
     query: adminOrdersQuery,
     responses: { 200: orderListResponse },
     responseHeaders: staleHeader,
@@ -77,7 +80,7 @@ export const adminOrderRoutes: readonly Endpoint[] = [
   }),
   // Must precede `/api/admin/orders/{id}`, which would also match.
   administrator('orders:read').get('/api/admin/orders/export', {
-    summary: 'Orders as CSV (a row for each line) or JSON Lines, streamed, newest first',
+    summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',
     query: orderExportQuery,
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     responseHeaders: staleHeader,
@@ -85,7 +88,7 @@ export const adminOrderRoutes: readonly Endpoint[] = [
     handler: ({ shop, context, query }) => exportOrders(shop, context, query),
   }),
   administrator('orders:read').get('/api/admin/orders/{id}', {
-    summary: 'One order, with an ETag that counts its changes',
+    summary: 'Get an order. Its ETag is its revision',
     responses: { 200: orderReadResponse },
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary'],
@@ -93,8 +96,7 @@ export const adminOrderRoutes: readonly Endpoint[] = [
       toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
   }),
   administrator('orders:write').patch('/api/admin/orders/{id}', {
-    summary:
-      'An order becomes paid, shipped, cancelled or refunded; a shipped one gets another tracking number',
+    summary: 'Mark an order as paid, shipped, canceled or refunded, or correct its tracking number',
     headers: orderChangeHeaders,
     body: orderStatusBody,
     responses: { 200: orderResponse },
@@ -122,15 +124,15 @@ export const adminOrderRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('orders:read').get('/api/admin/carts/{user}', {
-    summary: 'A cart as its home has it; local=true: as this node has it',
-    query: localQuery,
+    summary: 'Get a cart from its home server. With `local=true`, read this node’s replica',
+    query: adminOrdersQuery.pick({ local: true }),
     responses: { 200: cartResponse },
     problems: ['not-found', 'no-home'],
     handler: async ({ shop, context, query }) => {
       const user = pathId(context, 'user', parseUserId, 'user')
       const { carts } = shop.node
       const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'look')
-      if (cart === null) throw new SoukError('not-found', 'this node holds no cart of the user')
+      if (cart === null) throw new SoukError('not-found', 'this node has no replica of the cart')
       return shop.responses.json(serializeCart(cart, shop.node.catalog.currency()))
     },
   }),

@@ -48,7 +48,7 @@ function parsePrecondition(
   const ifMatch = context.req.header('if-match')?.trim()
   const ifNoneMatch = context.req.header('if-none-match')?.trim()
   if (ifNoneMatch !== undefined && (ifNoneMatch !== '*' || ifMatch !== undefined))
-    throw invalidField('If-None-Match', 'a change takes only *, and not together with If-Match')
+    throw invalidField('If-None-Match', 'a write accepts only *, and not together with If-Match')
   if (ifMatch === undefined) return ifNoneMatch === undefined ? {} : { ifMatch: 'none' }
   if (ifMatch === '*') return { ifMatch }
   const tags = ifMatch.split(',').map((tag) => tag.trim())
@@ -99,7 +99,10 @@ function changedProductResponse(
   const { catalog } = shop.node
   const text = catalog.productAt(handle, version) ?? catalog.productJson(handle)
   if (text === null || catalog.version() < version)
-    throw new SoukError('outcome-unknown', `changed in version ${version}, which this node can not show`)
+    throw new SoukError(
+      'outcome-unknown',
+      `changed in catalog version ${version}, which this node cannot return`,
+    )
   return toProductResponse(shop, context, text)
 }
 
@@ -128,15 +131,15 @@ const changeEndpoint = {
 /** The admin endpoints that list, read and change products of any status. */
 export const productRoutes: readonly Endpoint[] = [
   administrator('catalog:read').get('/api/admin/products', {
-    summary: 'Products of every status',
+    summary: 'List products of any status',
     query: adminProductsQuery,
     responses: { 200: productList },
     handler: ({ shop, query }) =>
       shop.responses.jsonText(serializeProductList(shop.node.catalog, query, query.status)),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}', {
-    summary: 'One product of any status',
-    responses: { 200: productResponse, 304: 'Not changed' },
+    summary: 'Get a product of any status',
+    responses: { 200: productResponse, 304: 'Not modified' },
     problems: ['not-found'],
     handler: ({ shop, context }) => {
       const text = shop.node.catalog.productJson(pathHandle(context))
@@ -146,7 +149,7 @@ export const productRoutes: readonly Endpoint[] = [
   }),
   administrator('catalog:write').put('/api/admin/products/{handle}', {
     ...changeEndpoint,
-    summary: 'Creates or replaces a product',
+    summary: 'Create or replace a product',
     body: productBody,
     handler: async (request) => {
       const handle = parseHandle(request.context.req.param('handle'))
@@ -163,7 +166,7 @@ export const productRoutes: readonly Endpoint[] = [
   }),
   administrator('catalog:write').patch('/api/admin/products/{handle}', {
     ...changeEndpoint,
-    summary: 'Changes a product (JSON Merge Patch, RFC 7396)',
+    summary: 'Update a product (JSON Merge Patch, RFC 7396)',
     body: productPatchBody,
     bodyTypes: ['application/merge-patch+json', 'application/json'],
     handler: async (request) => {
@@ -183,7 +186,7 @@ export const productRoutes: readonly Endpoint[] = [
   }),
   administrator('catalog:write').delete('/api/admin/products/{handle}', {
     ...changeEndpoint,
-    summary: 'Deletes a product',
+    summary: 'Delete a product',
     responses: { 204: 'Deleted' },
     handler: async (request) => {
       const handle = pathHandle(request.context)

@@ -15,20 +15,17 @@ const synonymsBodySchema = z
       .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
       .max(synonymGroupsMax)
       .openapi({
-        description: 'In each group all texts mean the same',
+        description: 'Groups of equivalent search terms',
         example: [['sofa', 'couch', 'settee']],
       }),
-    revision: z
-      .int()
-      .min(0)
-      .openapi({ description: 'The one that was read last; 0 when nobody has set any' }),
+    revision: z.int().min(0).describe('The revision that you last read; initially 0'),
   })
   .openapi('Synonyms')
 
 /** The endpoints that read and replace the search synonyms. */
 export const synonymRoutes: readonly Endpoint[] = [
   administrator('catalog:read').get('/api/admin/synonyms', {
-    summary: 'Words that mean the same in searches',
+    summary: 'List the search synonyms',
     responses: { 200: synonymsBodySchema },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(synonyms)
@@ -36,7 +33,7 @@ export const synonymRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('catalog:write').put('/api/admin/synonyms', {
-    summary: 'Replace them all',
+    summary: 'Replace all search synonyms',
     body: synonymsBodySchema,
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: synonymsBodySchema },

@@ -31,10 +31,10 @@ export const webhookBody = z
       .default([])
       .openapi({
         description:
-          'Like `order.placed`, or `product` for all of a subject. Empty: everything, also what later releases add',
+          'Event types (`order.placed`) or subjects (`product`). Empty means all, including future types',
         example: ['order'],
       }),
-    enabled: z.boolean().default(true).openapi({ description: 'Once on again, it goes on where it was' }),
+    enabled: z.boolean().default(true).describe('When re-enabled, delivery resumes where it stopped'),
     name: pathField,
     disabled: readOnlyField,
     state: readOnlyField,
@@ -53,42 +53,42 @@ const webhookResponseSchema = z
     disabled: z
       .object({
         at: timestamp,
-        why: z.string().nullable().openapi({ description: 'Null when an operator wanted it' }),
+        why: z.string().nullable().describe('Null if an operator disabled it'),
       })
       .nullable(),
     state: z
       .object({
-        waiting: z.int().openapi({ description: 'Events that were begun and not accepted yet' }),
-        oldestAt: timestamp.nullable().openapi({ description: 'When the oldest of them happened' }),
-        failingSince: timestamp.nullable().openapi({ description: 'Nothing was accepted since then' }),
+        waiting: z.int().describe('Events that were sent but not yet accepted'),
+        oldestAt: timestamp.nullable().describe('The time of the oldest waiting event'),
+        failingSince: timestamp.nullable().describe('When deliveries started to fail'),
         givenUp: z
           .array(z.object({ event: z.string(), at: timestamp }))
-          .openapi({ description: 'The last events that were refused for three days' }),
+          .describe('The latest events that were dropped after three days of retries'),
       })
       .nullable()
-      .openapi({ description: 'Null while the primary can’t be asked' }),
+      .describe('Null while the primary is unreachable'),
   })
   .openapi('Webhook')
 
 const deliveryResponseSchema = z
   .object({
     at: timestamp,
-    event: z.string().nullable().openapi({ description: 'The `id` of the event; null for a test' }),
+    event: z.string().nullable().describe('The `id` of the event; null for a test'),
     type: z.string(),
-    subject: z.string().openapi({ description: 'The order, the account, or the handle of the product' }),
-    status: z.int().nullable().openapi({ description: 'Null when no answer came' }),
+    subject: z.string().describe('The order, the account, or the handle of the product'),
+    status: z.int().nullable().describe('Null if there was no response'),
     durationMs: z.number(),
-    answer: z.string().openapi({ description: 'How the answer begins, or why there was none' }),
+    answer: z.string().describe('The start of the response body, or the error'),
   })
   .openapi('WebhookDelivery')
 
 const secretResponseSchema = z
-  .object({ secret: z.string().openapi({ description: 'Checks signatures. It is not shown again' }) })
+  .object({ secret: z.string().describe('The signing secret. It is returned only once') })
   .openapi('WebhookSecret')
 
 const replayBody = z
   .strictObject({
-    after: feedCursorSchema.openapi({ description: 'The `id` of an event. `latest` skips all that waits' }),
+    after: feedCursorSchema.describe('An event `id` or `oldest`. `latest` skips the backlog'),
   })
   .openapi('WebhookReplay')
 
@@ -122,13 +122,13 @@ const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
 /** The endpoints that manage, test and replay webhooks. */
 export const webhookRoutes: readonly Endpoint[] = [
   administrator('system').get('/api/admin/webhooks', {
-    summary: 'Programs elsewhere that the shop tells what happens, and how far each is',
+    summary: 'List webhooks with their delivery state',
     responses: { 200: z.object({ items: z.array(webhookResponseSchema) }) },
     handler: async ({ shop }) =>
       shop.responses.json({ items: (await shop.node.webhooks.list()).map(serializeWebhook) }),
   }),
   administrator('system').get('/api/admin/webhooks/{name}', {
-    summary: 'One of them, with its last deliveries and their answers',
+    summary: 'Get a webhook with its recent deliveries',
     responses: { 200: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }) },
     problems: ['not-found'],
     handler: async ({ shop, context }) => {
@@ -141,8 +141,7 @@ export const webhookRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('system').put('/api/admin/webhooks/{name}', {
-    summary:
-      'Makes a webhook, which hears of everything from now on, or changes one. Its name has small letters, digits and dashes',
+    summary: 'Create or update a webhook. Names use lowercase letters, digits and dashes',
     body: webhookBody,
     responses: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
     problems: ['not-found', ...writeProblems],
@@ -161,7 +160,7 @@ export const webhookRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('system').delete('/api/admin/webhooks/{name}', {
-    summary: 'Deletes a webhook, also when it is not there',
+    summary: 'Delete a webhook. Idempotent',
     responses: { 204: 'Deleted' },
     problems: writeProblems,
     handler: async ({ shop, context }) => {
@@ -170,16 +169,16 @@ export const webhookRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('system').post('/api/admin/webhooks/{name}/secret', {
-    summary: 'Makes another secret. For a day the old one signs, too',
+    summary: 'Rotate the signing secret. The old secret also signs for 24 hours',
     responses: { 200: secretResponseSchema },
     problems: ['not-found', ...writeProblems],
     handler: async ({ shop, context }) =>
       shop.responses.json({ secret: await shop.node.webhooks.rotateSecret(webhookName(context)) }),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/replay', {
-    summary: 'Sends everything after an event once more, under the same ids',
+    summary: 'Redeliver all events after a cursor, with their original ids',
     body: replayBody,
-    responses: { 204: 'It begins' },
+    responses: { 204: 'The replay has started' },
     problems: ['not-found', 'too-old', 'other-timeline', ...writeProblems],
     handler: async ({ shop, context, body: { after } }) => {
       await shop.node.webhooks.replay(webhookName(context), parseFeedCursor(after))
@@ -187,7 +186,7 @@ export const webhookRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('system').post('/api/admin/webhooks/{name}/test', {
-    summary: 'Sends an event `webhook.test` from this node, and waits up to 15 seconds for the answer',
+    summary: 'Send a `webhook.test` event, and wait up to 15 seconds for the response',
     responses: { 200: deliveryResponseSchema },
     problems: ['not-found'],
     handler: async ({ shop, context }) =>

@@ -1,10 +1,16 @@
+import { z } from '@hono/zod-openapi'
 import type { ClusterEvent } from '../../../node/shop/monitoring/event.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { anybody } from '../endpoint.ts'
 import { clusterEventsResponse } from './response-schemas.ts'
 import type { ServerSentEvent } from '../../common/event-streams.ts'
-import { parseTimestamp, clusterEventsQuery } from '../../common/request-schemas.ts'
 import { openStream, streamEndpoint } from '../streams.ts'
+import { timestampSchema, pageQuery } from '../../common/request-schemas.ts'
+
+const clusterEventsQuery = z.object({
+  after: timestampSchema.optional().describe('Only events after this `at`'),
+  limit: pageQuery.shape.limit,
+})
 
 /** Uses the timestamp as the event id, so that a client can resume the stream at any node. */
 function toServerSentEvent(event: ClusterEvent): ServerSentEvent {
@@ -13,8 +19,7 @@ function toServerSentEvent(event: ClusterEvent): ServerSentEvent {
 
 /** The endpoint for recent cluster events, as JSON or as server-sent events. */
 export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
-  summary:
-    'Recent cluster events with their causes, the newest last. With `Accept: text/event-stream` as server-sent events that go on',
+  summary: 'List recent cluster events, newest last. Streams with `Accept: text/event-stream`',
   query: clusterEventsQuery,
   headers: streamEndpoint.headers,
   responses: { 200: { 'application/json': clusterEventsResponse, ...streamEndpoint.responses[200] } },
@@ -22,7 +27,8 @@ export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
   handler: ({ shop, context, query: { after, limit } }) => {
     const { clusterEvents: events } = shop.node
     const isStream = (context.req.header('accept') ?? '').includes('text/event-stream')
-    const since = (isStream ? parseTimestamp(context.req.header('last-event-id')) : undefined) ?? after
+    const since =
+      (isStream ? timestampSchema.safeParse(context.req.header('last-event-id')).data : undefined) ?? after
     const known = events.after(since)
     // Without a cursor, return the newest events.
     const items = since === undefined ? known.slice(-limit) : known.slice(0, limit)

@@ -2,22 +2,18 @@ import { z } from '@hono/zod-openapi'
 import { nodeResponse, timeField } from '../../common/response-schemas.ts'
 
 const healthProblemSchema = z.object({
-  kind: z.string().openapi({ description: 'For programs, like `no-majority`, `dead` or `disk-full`' }),
-  nodes: z.array(z.string()).openapi({ description: 'Those that it is about, or that must be started' }),
+  kind: z.string().describe('A stable code, such as `no-majority`, `dead` or `disk-full`'),
+  nodes: z.array(z.string()).describe('The nodes that are affected or must be started'),
   sentence: z.string(),
   remedy: z.string().nullable(),
 })
 
 const backlogSchema = z.object({
-  kind: z.string().openapi({ description: 'The kind of data, like `images`, `carts` or `log`' }),
-  pending: z
-    .int()
-    .openapi({ description: 'Items or log entries that the member lacks or has yet to hand over' }),
+  kind: z.string().describe('The kind of data, such as `images`, `carts` or `log`'),
+  pending: z.int().describe('Items or log entries that the member has yet to fetch or hand off'),
   total: z.int().optional(),
-  unavailable: z.int().optional().openapi({ description: 'Items that no member within its reach has' }),
-  isBehind: z
-    .boolean()
-    .openapi({ description: 'More than recent writes is pending, or the data is not compared yet' }),
+  unavailable: z.int().optional().describe('Items that no reachable member has'),
+  isBehind: z.boolean().describe('Whether it lags by more than recent writes, or is not compared yet'),
 })
 
 /** The response schema of a cluster member. */
@@ -30,13 +26,12 @@ export const memberResponse = z
     voter: z.boolean(),
     alive: z.boolean(),
     primary: z.boolean(),
-    draining: z.boolean().openapi({
-      description:
-        'Gives its users away: an administrator asked for it, its disk is full, or its catalog is behind',
-    }),
-    replaceable: z.boolean().openapi({
-      description: 'An administrator allowed a new node to take over its name and its place',
-    }),
+    draining: z
+      .boolean()
+      .describe(
+        'Its users are moving to other nodes: on request, or because its disk is full or its catalog is behind',
+      ),
+    replaceable: z.boolean().describe('Whether a new node may take over its name and membership'),
     capacity: z.number(),
     capacityInUse: z.number(),
     zone: z.string().nullable(),
@@ -57,23 +52,23 @@ export const memberResponse = z
 
 const healthSchema = z
   .object({
-    state: z.enum(['well', 'troubled', 'waiting']).openapi({
-      description: '`waiting`: no order can be decided now. `troubled`: orders go on, but something is wrong',
-    }),
+    state: z
+      .enum(['well', 'troubled', 'waiting'])
+      .describe('`waiting`: orders cannot be committed. `troubled`: degraded, but orders are committed'),
     sentence: z.string().openapi({ example: 'Orders are waiting: 1 of 3 voters is alive. Start n2 or n3.' }),
-    remedy: z.string().nullable().openapi({ description: 'The action to take, if there is one' }),
-    troubles: z.array(healthProblemSchema).openapi({ description: 'All that is wrong, the worst first' }),
+    remedy: z.string().nullable().describe('The action to take, if there is one'),
+    troubles: z.array(healthProblemSchema).describe('All health problems, worst first'),
   })
-  .openapi('Condition', { description: 'How the cluster is, as this node knows it' })
+  .openapi('Condition', { description: 'The health of the cluster, as this node sees it' })
 
 /** The response schema of `GET /api/cluster/events`. */
 export const clusterEventsResponse = z.object({
   items: z.array(
     z
       .object({
-        at: timeField.openapi({ description: 'Also its id: no two events of a node have the same' }),
-        kind: z.string().openapi({ description: 'For programs, like `primary`, `dead` or `joined`' }),
-        node: z.string().nullable().openapi({ description: 'The member that it is about' }),
+        at: timeField.describe('Also the event’s id, unique per node'),
+        kind: z.string().describe('A stable code, such as `primary`, `dead` or `joined`'),
+        node: z.string().nullable().describe('The affected member'),
         sentence: z.string().openapi({ example: 'n2 is the primary: n1 was killed or crashed.' }),
       })
       .openapi('ClusterEvent'),
@@ -85,19 +80,19 @@ const series = z.array(z.number().nullable())
 export const clusterHistoryResponse = z
   .object({
     intervalMs: z.int(),
-    orders: series.openapi({ description: 'New orders of the whole shop in each interval' }),
+    orders: series.describe('New orders per interval, across the cluster'),
     members: z.array(
       z.object({
         node: z.string(),
-        slowMs: series.openapi({ description: '95 of 100 answers to shoppers came faster' }),
-        failures: series.openapi({ description: 'Requests of shoppers that failed (5xx)' }),
+        slowMs: series.describe('p95 latency of shoppers’ requests'),
+        failures: series.describe('Shoppers’ requests that failed (5xx)'),
         loadPercent: series,
-        diskPercent: series.openapi({ description: 'How full the disk is' }),
+        diskPercent: series.describe('Disk usage'),
       }),
     ),
   })
   .openapi('ClusterHistory', {
-    description: 'One value for each interval, the newest last; null while nothing was heard',
+    description: 'One value per interval, newest last; null where no heartbeat arrived',
   })
 
 /** The response schema of `GET /api/cluster`. */
@@ -112,12 +107,10 @@ export const clusterResponse = z
     appliedIndex: z.int(),
     catalog: z.object({ version: z.int(), digest: z.string() }),
     orders: z.object({ count: z.int(), digest: z.string() }).nullable(),
-    settled: z
-      .boolean()
-      .openapi({ description: 'This node lacks nothing that it can get, and has nothing to hand over' }),
+    settled: z.boolean().describe('Whether this node has nothing left to fetch or hand off'),
     fetching: z
       .array(z.string())
-      .openapi({ description: 'Members that are still fetching data which may be on only one other member' }),
+      .describe('Members that are still fetching data that may have only one replica'),
     homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
     halted: z.string().nullable(),
     members: z.array(memberResponse),

@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { omitUndefined, idSchema } from '../../../node/util/id-schemas.ts'
 import { parseNodeName } from '../../../node/util/ids.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator, anybody } from '../endpoint.ts'
@@ -10,15 +10,36 @@ import {
   memberResponse,
 } from './response-schemas.ts'
 import { pathId } from '../../common/input.ts'
-import { primaryTransferBody, logLevelBody, memberBody } from '../../common/request-schemas.ts'
+import { logLevelBody } from '../../common/request-schemas.ts'
 import { clusterEvents } from './events.ts'
+
+const primaryTransferBody = z
+  .strictObject({
+    node: idSchema(parseNodeName).optional().openapi({ type: 'string', minLength: 1, maxLength: 63 }),
+  })
+  .openapi('HandOver')
+
+const memberBody = z
+  .strictObject({
+    eligible: z.boolean().optional(),
+    draining: z.boolean().optional(),
+    capacity: z.number().min(0).max(1_000).optional(),
+    replaceable: z
+      .boolean()
+      .optional()
+      .describe('Let the next node that joins under this name replace the member. Only while it is down'),
+  })
+  .refine((patch) => Object.keys(patch).length > 0, 'eligible, draining, capacity or replaceable')
+  .openapi('MemberPatch')
 
 const memberChangeSpec = {
   query: z.object({
-    confirm: z.enum(['one-disk', 'data-loss']).optional().openapi({
-      description:
-        'The value that `needs-confirmation` named: `one-disk` when orders may be on one disk from then on, `data-loss` when a member that is down may have the only copies of some images',
-    }),
+    confirm: z
+      .enum(['one-disk', 'data-loss'])
+      .optional()
+      .describe(
+        'The value from `needs-confirmation`: `one-disk` if orders may be left with one replica, `data-loss` if a member that is down may have the only replicas of some images',
+      ),
   }),
   problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
 } as const
@@ -26,13 +47,12 @@ const memberChangeSpec = {
 /** The endpoints for cluster status, membership changes and backups. */
 export const clusterRoutes: readonly Endpoint[] = [
   anybody.get('/api/cluster', {
-    summary: 'The cluster as this node sees it',
+    summary: 'Get the cluster status, as this node sees it',
     responses: { 200: clusterResponse },
     handler: ({ shop }) => shop.responses.json(shop.node.cluster.view()),
   }),
   administrator('system').get('/api/admin/backup', {
-    summary:
-      'The whole shop as one file, streamed: catalog, pictures, orders, accounts and carts. `souk restore` begins a shop with it',
+    summary: 'Download a backup of the whole shop, for `souk restore`',
     responses: { 200: { 'application/octet-stream': z.string() } },
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, context }) =>
@@ -42,12 +62,12 @@ export const clusterRoutes: readonly Endpoint[] = [
   }),
   clusterEvents,
   anybody.get('/api/cluster/history', {
-    summary: 'How all members fared in the last hour, as this node heard it',
+    summary: 'Get the statistics of all members for the last hour',
     responses: { 200: clusterHistoryResponse },
     handler: ({ shop }) => shop.responses.json(shop.node.statsHistory.read()),
   }),
   administrator('system').post('/api/admin/cluster/primary', {
-    summary: 'Hands the lease over, to the node named or the best one',
+    summary: 'Transfer the primary role to the given voter, or to the best candidate',
     body: primaryTransferBody,
     isBodyOptional: true,
     responses: { 200: primaryTransferResponse },
@@ -57,7 +77,7 @@ export const clusterRoutes: readonly Endpoint[] = [
   }),
   administrator('system').patch('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
-    summary: 'Changes a member',
+    summary: 'Update a member',
     body: memberBody,
     responses: { 200: memberResponse },
     handler: async ({ shop, context, query, body }) => {
@@ -74,7 +94,7 @@ export const clusterRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('system').put('/api/admin/cluster/members/{node}/log-level', {
-    summary: 'Changes the log level of a member, until it ends or reads its files again',
+    summary: 'Set a member’s log level until it restarts or reloads its configuration',
     body: logLevelBody,
     responses: { 200: logLevelBody },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
@@ -86,7 +106,7 @@ export const clusterRoutes: readonly Endpoint[] = [
   administrator('system').delete('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary:
-      'Removes a member for good. While other members still copy its data, the answer is `conflict` with `awaitedBy`',
+      'Remove a member permanently. Returns `conflict` with `awaitedBy` while others still copy its data',
     responses: { 204: 'Removed' },
     handler: async ({ shop, context, query }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')

@@ -9,9 +9,7 @@ import { openApiDocument } from '../openapi.ts'
 import type { AppContext } from '../../context.ts'
 
 const readyQuery = z.object({
-  orders: z.string().optional().openapi({
-    description: 'If given, with or without a value: 200 only while orders can be decided',
-  }),
+  orders: z.string().optional().describe('If present, also require that orders can be committed'),
 })
 
 /** Returns the metrics for connections, streams and logged errors. */
@@ -24,25 +22,25 @@ function collectHttpMetrics({
 }: AppContext): Metric[] {
   const { receivedBytes, sentBytes } = connections.traffic
   return [
-    counter('http_received_bytes_total', 'Bytes that clients sent.', receivedBytes),
+    counter('http_received_bytes_total', 'Bytes received from clients.', receivedBytes),
     counter('http_sent_bytes_total', 'Bytes sent to clients.', sentBytes),
     gauge('http_connections', 'Open connections.', connections.size),
     gauge('http_bodies_coming', 'Requests whose body is still arriving.', bodies.size),
     gauge('http_event_streams', 'Open event streams.', streams.size),
-    gauge('http_requests_in_flight', 'Requests without an answer.', load.inFlight),
-    counter('logged_errors_total', 'Lines of level error in the log of this node.', logger.errorCount),
+    gauge('http_requests_in_flight', 'Requests whose response has not begun.', load.inFlight),
+    counter('logged_errors_total', 'Log lines at level error.', logger.errorCount),
   ]
 }
 
 /** The endpoints for health checks, metrics, the log level and the OpenAPI document. */
 export const systemRoutes: readonly Endpoint[] = [
   anybody.get('/healthz', {
-    summary: 'The process answers',
+    summary: 'Liveness probe',
     responses: { 200: z.object({ status: z.literal('ok') }) },
     handler: ({ shop }) => shop.responses.json({ status: 'ok' }),
   }),
   anybody.get('/readyz', {
-    summary: 'A balancer may send requests to this node: it is a member, up to date, and not being stopped',
+    summary: 'Readiness probe: the node is a member, up to date, and not shutting down',
     query: readyQuery,
     responses: { 200: z.object({ status: z.literal('ready') }) },
     problems: ['no-primary'],
@@ -57,7 +55,7 @@ export const systemRoutes: readonly Endpoint[] = [
     },
   }),
   anybody.get('/metrics', {
-    summary: 'Metrics in the Prometheus text format',
+    summary: 'Get metrics in the Prometheus text format',
     responses: { 200: { 'text/plain': z.string() } },
     handler: async ({ shop }) => {
       const { text, contentType } = await shop.metrics.text(collectHttpMetrics(shop))
@@ -65,12 +63,12 @@ export const systemRoutes: readonly Endpoint[] = [
     },
   }),
   administrator('system').get('/api/admin/log-level', {
-    summary: 'The log level of this node',
+    summary: 'Get this node’s log level',
     responses: { 200: logLevelBody },
     handler: ({ shop }) => shop.responses.json({ level: shop.logger.level }),
   }),
   administrator('system').put('/api/admin/log-level', {
-    summary: 'Changes the log level of this node, until it ends or reads its files again',
+    summary: 'Set this node’s log level until it restarts or reloads its configuration',
     body: logLevelBody,
     responses: { 200: logLevelBody },
     handler: ({ shop, body: { level } }) => {
@@ -79,7 +77,7 @@ export const systemRoutes: readonly Endpoint[] = [
     },
   }),
   anybody.get('/openapi.json', {
-    summary: 'This document',
+    summary: 'Get this document',
     responses: { 200: z.looseObject({ openapi: z.string() }) },
     handler: ({ shop }) => shop.responses.json(openApiDocument(shop)),
   }),

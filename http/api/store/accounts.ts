@@ -2,7 +2,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
+import type { AuthenticatedUser, UserInfo } from '../../../node/shop/accounts/account.ts'
 import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { isGuest } from '../../../node/util/ids.ts'
@@ -11,21 +11,52 @@ import { anybody, shopper } from '../endpoint.ts'
 import type { Shopper } from '../../security/auth.ts'
 import { withHomeHeader } from '../../security/home-header.ts'
 import type { SessionClaims } from '../../security/tokens.ts'
-import { currentSessionResponse, sessionResponse } from '../../common/response-schemas.ts'
 import { computeCommandId, idempotencyKey, getIncoming } from '../../common/input.ts'
 import {
   accountBody,
   deleteAccountBody,
   resetRequestBody,
   keyHeader,
-  logoutQuery,
   loginBody,
   passwordBody,
   resetBody,
+  flagSchema,
 } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
-import { serializeSession } from '../../common/serializers.ts'
 import { addressRoutes } from './addresses.ts'
+import { nodeResponse } from '../../common/response-schemas.ts'
+import type { HomeLocation } from '../../../node/core/homes/homes.ts'
+
+/** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
+function serializeSession(token: string | null, user: UserInfo, assignment: HomeLocation): object {
+  const { home, epoch, serverSet } = assignment
+  return { ...(token === null ? {} : { token }), user, home, epoch, serverSet }
+}
+
+const sessionResponse = z
+  .object({
+    token: z.string(),
+    user: z.object({
+      id: z.string(),
+      kind: z.enum(['guest', 'account']),
+      email: z.string().optional(),
+      name: z.string().optional(),
+    }),
+    home: nodeResponse,
+    epoch: z.int(),
+    serverSet: z.array(nodeResponse),
+  })
+  .openapi('Session')
+
+const currentSessionResponse = sessionResponse
+  .extend({
+    token: z.string().optional().describe('Absent if the request used the cookie'),
+  })
+  .openapi('KnownSession')
+
+const logoutQuery = z.strictObject({
+  everywhere: flagSchema.optional().describe('Revoke all sessions of the user'),
+})
 
 /**
  * Runs a login, registration or password reset with the guest whose session came with the request, and then revokes that session.
@@ -55,7 +86,7 @@ function clientIp(shop: AppContext, context: Context): string {
 
 /** Creates a guest. @throws `no-home`, `too-many-requests` */
 export async function createGuest(shop: AppContext, context: Context): Promise<AuthenticatedUser> {
-  shop.attempts.beforeGuest(clientIp(shop, context))
+  shop.attempts.count('guestsPerHour', clientIp(shop, context))
   return await shop.node.users.createGuest()
 }
 
@@ -69,7 +100,7 @@ export async function register(
   account: z.output<typeof accountBody>,
   key?: string,
 ): Promise<AuthenticatedUser> {
-  shop.attempts.beforeRegistration(clientIp(shop, context))
+  shop.attempts.count('registrationsPerHour', clientIp(shop, context))
   // The command id covers the password, so replaying a guessed idempotency key does not yield a session.
   const content = [key, account.email.toLowerCase(), account.password]
   const id = key === undefined ? undefined : computeCommandId('account', content)
@@ -88,7 +119,7 @@ export async function requestPasswordReset(
   { email }: z.output<typeof resetRequestBody>,
   key?: string,
 ): Promise<void> {
-  shop.attempts.beforePasswordLink(clientIp(shop, context))
+  shop.attempts.count('passwordLinksPerHour', clientIp(shop, context))
   const id = key === undefined ? undefined : computeCommandId('forgotten', [key, email.toLowerCase()])
   await shop.node.users.requestPasswordReset(omitUndefined({ email, id }))
 }
@@ -103,7 +134,7 @@ export async function resetPassword(
   { token, password }: z.output<typeof resetBody>,
 ): Promise<AuthenticatedUser> {
   const claims = shop.passwordLinks.verify(token)
-  if (claims === null) throw new SoukError('forbidden', 'this link is not good, or no longer')
+  if (claims === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
   return await shop.attempts.withPassword(claims.user, clientIp(shop, context), 'forbidden', () =>
     replacingGuest(shop, context, (guest) =>
       shop.node.users.resetPassword(omitUndefined({ ...claims, password, guest })),
@@ -158,7 +189,7 @@ export async function deleteAccount(
 }
 
 /** Issues a session token and returns it both in the body and as a cookie. */
-function sessionAnswer(
+function respondWithSession(
   shop: AppContext,
   context: Context,
   status: 200 | 201,
@@ -182,33 +213,33 @@ const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome
 /** The endpoints for guests, registration, sessions, passwords and addresses. */
 export const accountRoutes: readonly Endpoint[] = [
   anybody.post('/api/guests', {
-    summary: 'A new guest with a session',
+    summary: 'Create a guest session',
     responses: { 201: sessionResponse },
     problems: ['no-home', 'overloaded', 'too-many-requests'],
-    handler: async ({ shop, context }) => sessionAnswer(shop, context, 201, await createGuest(shop, context)),
+    handler: async ({ shop, context }) =>
+      respondWithSession(shop, context, 201, await createGuest(shop, context)),
   }),
   anybody.post('/api/accounts', {
-    summary: 'A new account with a session; the cart of a guest is merged, and the guest’s token ends',
+    summary: 'Register. Merges the guest’s cart and revokes the guest’s token',
     body: accountBody,
     responses: { 201: sessionResponse },
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
-      sessionAnswer(shop, context, 201, await register(shop, context, body, idempotencyKey(context))),
+      respondWithSession(shop, context, 201, await register(shop, context, body, idempotencyKey(context))),
   }),
   anybody.post('/api/session', {
-    summary: 'Log on; the cart of a guest is merged, and the guest’s token ends',
+    summary: 'Log in. Merges the guest’s cart and revokes the guest’s token',
     body: loginBody,
     responses: { 200: sessionResponse },
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
-      sessionAnswer(shop, context, 200, await logIn(shop, context, body)),
+      respondWithSession(shop, context, 200, await logIn(shop, context, body)),
   }),
   anybody.post('/api/password-resets', {
-    summary:
-      'For a shopper who forgot the password: the feed tells `account.password-forgotten` with a link to mail. The answer doesn’t say whether there is such an account',
+    summary: 'Request a password reset. The event `account.password-forgotten` has the link to email',
     headers: keyHeader,
     body: resetRequestBody,
-    responses: { 204: 'If there is such an account, and it didn’t ask too often, the feed tells it' },
+    responses: { 204: 'Accepted. The response does not reveal whether the account exists' },
     problems: ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) => {
       await requestPasswordReset(shop, context, body, idempotencyKey(context))
@@ -216,15 +247,15 @@ export const accountRoutes: readonly Endpoint[] = [
     },
   }),
   anybody.post('/api/password-resets/finish', {
-    summary: 'A new password, with the `token` of the mailed link; all sessions end, the answer is a new one',
+    summary: 'Reset the password with the link’s `token`. Revokes all sessions and returns a new one',
     body: resetBody,
     responses: { 200: sessionResponse },
     problems: ['forbidden', 'unauthorized', ...accountProblems],
     handler: async ({ shop, context, body }) =>
-      sessionAnswer(shop, context, 200, await resetPassword(shop, context, body)),
+      respondWithSession(shop, context, 200, await resetPassword(shop, context, body)),
   }),
   shopper.get('/api/session', {
-    summary: 'The session: user, home, server set',
+    summary: 'Get the session: user, home server and server set',
     responses: { 200: currentSessionResponse },
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
@@ -233,9 +264,9 @@ export const accountRoutes: readonly Endpoint[] = [
     },
   }),
   shopper.delete('/api/session', {
-    summary: 'Log off: the token, or all of the user, is refused everywhere from now on',
+    summary: 'Log out: revoke this session, or all sessions of the user',
     query: logoutQuery,
-    responses: { 204: 'Logged off' },
+    responses: { 204: 'Logged out' },
     problems: ['no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, query, session: { claims } }) => {
       if (query.everywhere === true) await logOutEverywhere(shop, claims)
@@ -244,7 +275,7 @@ export const accountRoutes: readonly Endpoint[] = [
     },
   }),
   shopper.put('/api/account/password', {
-    summary: 'Another password; all other sessions of the account end, the answer is a new one',
+    summary: 'Change the password. Revokes all sessions and returns a new one',
     body: passwordBody,
     responses: { 200: currentSessionResponse },
     problems: accountProblems,
@@ -260,8 +291,7 @@ export const accountRoutes: readonly Endpoint[] = [
     },
   }),
   shopper.delete('/api/account', {
-    summary:
-      'Erase the account with its personal data; its orders stay, and lose contact, note and shipment once they are closed',
+    summary: 'Delete the account. Its orders remain, and lose their personal data once they are closed',
     body: deleteAccountBody,
     responses: { 204: 'Erased' },
     problems: accountProblems,

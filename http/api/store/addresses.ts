@@ -1,11 +1,14 @@
+import { z } from '@hono/zod-openapi'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
-import { addressResponse, addressListResponse } from '../../common/response-schemas.ts'
+import { addressResponse } from '../../common/response-schemas.ts'
 import { requireSameAsPath } from '../../common/input.ts'
 import { addressBody } from '../../common/request-schemas.ts'
+
+const addressListResponse = z.object({ items: z.array(addressResponse) })
 
 const writeProblems = ['no-primary', 'outcome-unknown'] as const
 
@@ -19,13 +22,13 @@ function parseAddressId(raw: string | undefined): string {
 /** The JSON API of an account's address book. */
 export const addressRoutes: readonly Endpoint[] = [
   shopper.get('/api/account/addresses', {
-    summary: 'The address book of the account; empty for a guest',
+    summary: 'List the account’s saved addresses; empty for a guest',
     responses: { 200: addressListResponse },
     problems: ['no-primary'],
     handler: async ({ shop, user }) => shop.responses.json({ items: await shop.node.addresses.list(user) }),
   }),
   shopper.put('/api/account/addresses/{id}', {
-    summary: 'Saves an address under an id that the client chooses; an account has up to 20',
+    summary: 'Save an address under a client-chosen id, up to 20 per account',
     body: addressBody,
     responses: { 200: addressResponse },
     problems: ['not-found', 'conflict', ...writeProblems],
@@ -37,7 +40,7 @@ export const addressRoutes: readonly Endpoint[] = [
     },
   }),
   shopper.delete('/api/account/addresses/{id}', {
-    summary: 'Deletes an address, also when it is not there',
+    summary: 'Delete a saved address. Idempotent',
     responses: { 204: 'Deleted' },
     problems: writeProblems,
     handler: async ({ shop, context, user }) => {

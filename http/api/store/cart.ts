@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Context } from 'hono'
+import { z } from '@hono/zod-openapi'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { Sku, UserId } from '../../../node/util/ids.ts'
 import { parseSku } from '../../../node/util/ids.ts'
@@ -8,9 +9,16 @@ import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
 import { cartResponse } from '../../common/response-schemas.ts'
 import { idempotencyKey } from '../../common/input.ts'
-import { addItemBody, keyHeader, setItemBody } from '../../common/request-schemas.ts'
+import { keyHeader, skuField } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { serializeCart, serializeCartErrorChanges } from '../../common/serializers.ts'
+import { quantityMax } from '../../../node/shop/carts/cart.ts'
+
+const addItemBody = z
+  .strictObject({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })
+  .openapi('AddItem')
+
+const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
 
 /** Returns the change that sets a SKU's quantity. Zero removes the SKU. */
 export function quantityChange(sku: Sku, quantity: number): CartChange {
@@ -63,7 +71,7 @@ const addEndpoint = {
 /** The JSON API of the shopping cart. */
 export const cartRoutes: readonly Endpoint[] = [
   shopper.get('/api/cart', {
-    summary: 'The cart',
+    summary: 'Get the shopping cart',
     responses: { 200: cartResponse },
     problems: ['no-home'],
     handler: async ({ shop, user }) =>
@@ -71,13 +79,13 @@ export const cartRoutes: readonly Endpoint[] = [
   }),
   shopper.post('/api/cart/items', {
     ...addEndpoint,
-    summary: 'Adds to the cart',
+    summary: 'Add an item to the cart',
     body: addItemBody,
     handler: (request) => respondToChange(request, { kind: 'add', ...request.body }),
   }),
   shopper.put('/api/cart/items/{sku}', {
     ...addEndpoint,
-    summary: 'Sets the quantity of one SKU; 0 removes it',
+    summary: 'Set the quantity of an item; 0 removes it',
     body: setItemBody,
     handler: (request) => {
       const sku = parseSku(request.context.req.param('sku'))
@@ -86,13 +94,13 @@ export const cartRoutes: readonly Endpoint[] = [
   }),
   shopper.delete('/api/cart/items/{sku}', {
     ...changeEndpoint,
-    summary: 'Removes a SKU, also when it is not there',
+    summary: 'Remove an item. Idempotent',
     handler: (request) =>
       respondToChange(request, { kind: 'remove', sku: parseSku(request.context.req.param('sku')) }),
   }),
   shopper.delete('/api/cart', {
     ...changeEndpoint,
-    summary: 'Empties the cart',
+    summary: 'Empty the cart',
     handler: (request) => respondToChange(request, { kind: 'clear' }),
   }),
 ]

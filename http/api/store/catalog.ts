@@ -7,19 +7,56 @@ import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { anybody } from '../endpoint.ts'
-import {
-  categoriesResponse,
-  facetsResponse,
-  createListSchema,
-  productResponse,
-} from '../../common/response-schemas.ts'
-import { nearestSchema, suggestionsSchema } from './catalog-schemas.ts'
+import { createListSchema, productResponse, moneyResponse } from '../../common/response-schemas.ts'
 import { pathHandle } from '../../common/input.ts'
 import { productsQuery, suggestionsQuery } from '../../common/request-schemas.ts'
 import { serializeProduct } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
 import { suggest } from './suggestions.ts'
 import { isUnchanged } from '../../common/versions.ts'
+
+const facetSchema = z.array(z.object({ name: z.string(), count: z.int() }))
+const amount = z.int().describe('Minor units')
+const facetsResponse = z
+  .object({
+    category: facetSchema,
+    vendor: facetSchema,
+    tag: facetSchema,
+    price: z
+      .object({
+        min: amount,
+        max: amount,
+        bands: z.array(z.object({ minPrice: amount, maxPrice: amount, count: z.int() })),
+      })
+      .nullable(),
+  })
+  .openapi('Facets', { description: 'Only with `facets=true`' })
+
+const categoriesResponse = z.object({ items: facetSchema }).openapi('Categories')
+
+const nearestSchema = z
+  .object({
+    q: z.string().describe('The query that was used instead'),
+    fits: z.enum(['all', 'some']).describe('`some`: only some of its terms match'),
+  })
+  .openapi('Nearest', { description: 'Only with `nearest=true`; null if `q` itself has results' })
+
+const suggestionsSchema = z
+  .object({
+    products: z.array(
+      z.object({
+        handle: z.string(),
+        title: z.string(),
+        image: z.string().nullable(),
+        price: moneyResponse.describe('The price of the cheapest variant'),
+        hasOtherPrices: z.boolean(),
+      }),
+    ),
+    categories: facetSchema,
+    total: z.int().describe('The total of `GET /api/products?nearest=true`'),
+    nearest: nearestSchema.nullable(),
+  })
+  .openapi('Suggestions')
 
 /** Response schema of a page of products. */
 export const productList = createListSchema(productResponse, {
@@ -93,7 +130,7 @@ export function activeProduct(shop: AppContext, context: Context): string {
 /** The public endpoints for products, categories and search suggestions. */
 export const catalogRoutes: readonly Endpoint[] = [
   anybody.get('/api/products', {
-    summary: 'Active products: search, filter, sort',
+    summary: 'List, search and filter active products',
     query: productsQuery,
     responses: { 200: productList },
     handler: ({ shop, query }) =>
@@ -102,20 +139,20 @@ export const catalogRoutes: readonly Endpoint[] = [
       }),
   }),
   anybody.get('/api/products/{handle}', {
-    summary: 'One active product',
-    responses: { 200: productResponse, 304: 'Not changed since the ETag in If-None-Match' },
+    summary: 'Get an active product',
+    responses: { 200: productResponse, 304: 'Not modified since the ETag in If-None-Match' },
     problems: ['not-found'],
     handler: ({ shop, context }) => toProductResponse(shop, context, activeProduct(shop, context)),
   }),
   anybody.get('/api/suggestions', {
-    summary: 'A few products and categories that match while a shopper types',
+    summary: 'Suggest products and categories for a partial query',
     query: suggestionsQuery,
     responses: { 200: suggestionsSchema },
     handler: ({ shop, query }) =>
       shop.responses.json(suggest(shop.node.catalog, query.q), 200, { ...revalidate }),
   }),
   anybody.get('/api/categories', {
-    summary: 'Categories of active products, with their counts',
+    summary: 'List the categories of active products, with their counts',
     responses: { 200: categoriesResponse },
     handler: ({ shop }) =>
       shop.responses.json({ items: shop.node.catalog.categories() }, 200, { ...revalidate }),

@@ -15,7 +15,7 @@ function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
 export const eventRoutes: readonly Endpoint[] = [
   shopper.get('/api/events', {
     ...streamEndpoint,
-    summary: 'Server-sent events of the user: cart, order. The first is the cart as it is',
+    summary: 'Stream the user’s `cart` and `order` events, starting with the current cart',
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: ({ shop, context, user, session }) => {
       const { catalog, carts } = shop.node

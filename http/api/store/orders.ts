@@ -34,23 +34,23 @@ async function toRefusalError(
   const currency = shop.node.catalog.currency()
   switch (order.reason) {
     case 'price-changed':
-      return new SoukError('price-changed', 'prices are not those agreed to', {
+      return new SoukError('price-changed', 'prices have changed', {
         changes: serializeOrderChanges(order, currency),
       })
     case 'not-for-sale':
-      return new SoukError('not-for-sale', 'not everything is for sale', {
+      return new SoukError('not-for-sale', 'some items are not for sale', {
         changes: serializeOrderChanges(order, currency),
       })
     case 'cart-changed':
-      return new SoukError('cart-changed', 'the cart is not the one agreed to', {
+      return new SoukError('cart-changed', 'the cart has changed', {
         cart: serializeCart(cart ?? (await shop.node.carts.view(user)), currency),
       })
     case 'already-sold':
-      return new SoukError('already-sold', 'entries of the cart were taken by another order', {
+      return new SoukError('already-sold', 'another order already contains these items', {
         order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null,
       })
     case 'empty-cart':
-      return new SoukError('empty-cart', 'there was nothing to order')
+      return new SoukError('empty-cart', 'the cart is empty')
     case undefined:
       return new SoukError('conflict', 'the order was cancelled before it was placed', {
         order: serializeOrderForShopper(order, currency),
@@ -99,7 +99,7 @@ export async function requireOrder(
 /** The endpoints with which a shopper places, reads and cancels orders. */
 export const orderRoutes: readonly Endpoint[] = [
   shopper.post('/api/orders', {
-    summary: 'Orders the cart, once for each Idempotency-Key',
+    summary: 'Place an order for the cart, once per Idempotency-Key',
     headers: keyHeader.required(),
     body: orderBody,
     responses: { 201: orderResponse, 202: orderResponse },
@@ -134,7 +134,7 @@ export const orderRoutes: readonly Endpoint[] = [
     },
   }),
   shopper.get('/api/orders', {
-    summary: 'Orders of the user, newest first',
+    summary: 'List the user’s orders, newest first',
     query: ordersQuery,
     responses: { 200: orderListResponse },
     responseHeaders: staleHeader,
@@ -147,7 +147,7 @@ export const orderRoutes: readonly Endpoint[] = [
       ),
   }),
   shopperOrAdministrator('orders:read').get('/api/orders/{id}', {
-    summary: 'One order of the user; any for the administrator',
+    summary: 'Get an order of the user. Staff can get any order',
     responses: { 200: orderReadResponse },
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary', 'no-home'],
@@ -159,7 +159,7 @@ export const orderRoutes: readonly Endpoint[] = [
       ),
   }),
   shopper.post('/api/orders/{id}/cancel', {
-    summary: 'Cancels an order that is not shipped',
+    summary: 'Cancel an order that has not shipped',
     responses: { 200: orderResponse },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, user }) =>

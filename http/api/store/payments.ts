@@ -8,17 +8,17 @@ import { serializeOrder, serializeMoney } from '../../common/serializers.ts'
 const visibleOrderSchema = orderResponse.pick({ number: true, status: true, lines: true, total: true })
 const paymentResponseSchema = visibleOrderSchema
   .extend({
-    order: z.string().openapi({ description: 'Its id, by which a payment program says that it is paid' }),
-    due: moneyResponse.openapi({ description: 'The amount to pay now: the total, or 0' }),
-    paidUrl: z.string().openapi({ description: 'Where the shopper goes after a payment, heard of or not' }),
-    unpaidUrl: z.string().openapi({ description: 'Where the shopper goes without one' }),
+    order: z.string().describe('The order’s id, for reporting the payment'),
+    due: moneyResponse.describe('The amount to pay now: the total, or 0'),
+    paidUrl: z.string().describe('Where to redirect the shopper after a payment'),
+    unpaidUrl: z.string().describe('Where to redirect the shopper without a payment'),
   })
   .openapi('Payment')
 
 /** The endpoint with which the payment integration resolves a signed reference to the order and the amount due. */
 export const paymentRoutes: readonly Endpoint[] = [
   anybody.get('/api/payments/{reference}', {
-    summary: 'The payment behind the reference in the address of the payment page',
+    summary: 'Get the payment for the `reference` that the payment page received',
     responses: { 200: paymentResponseSchema },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => {

@@ -61,7 +61,7 @@ describe('routes', () => {
       const { status, headers, json } = await fetchFrom(app, fill(path), { method, token })
       const isForStaff =
         headers.get('location')?.startsWith('/admin/login') ??
-        (status === 403 && json['detail'] === 'this is for administrators')
+        (status === 403 && json['detail'] === 'this requires staff credentials')
       expect({ route, isForStaff }).toEqual({ route, isForStaff: true })
     }
   })

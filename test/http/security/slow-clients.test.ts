@@ -186,7 +186,7 @@ test('a client that never reads its responses is disconnected', async () => {
   const socket = connect(server.port, '127.0.0.1')
   sockets.push(socket)
   socket.write('GET /api/products/large-0 HTTP/1.1\r\nHost: shop.example\r\n\r\n'.repeat(120))
-  await vi.waitFor(() => expect(shop.logged.at(-1)?.message).toContain('did not read the answers'), 10_000)
+  await vi.waitFor(() => expect(shop.logged.at(-1)?.message).toContain('did not read the responses'), 10_000)
 })
 
 test('a slow reader gets the whole response, even if it is a single write', async () => {

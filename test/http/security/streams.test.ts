@@ -52,6 +52,6 @@ test.each([
   open(streams, kind, 'another')
   opened[0]?.close()
   open(streams, kind, 'one')
-  expect(refused).toThrow('too many event streams from this address')
+  expect(refused).toThrow('too many event streams from this IP address')
   streams.stop()
 })

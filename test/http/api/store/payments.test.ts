@@ -174,7 +174,7 @@ describe('a payment reference', () => {
     if (!old || !both || !fresh) throw new Error('three keyrings')
     expect(at(both, 1).resolveReference(referenceBy(old))).toBe(order.id)
     expect(at(fresh, paymentLinkLifetimeMs - 1).resolveReference(referenceBy(both))).toBe(order.id)
-    expect(() => at(fresh, 1).resolveReference(referenceBy(old))).toThrow('no reference')
+    expect(() => at(fresh, 1).resolveReference(referenceBy(old))).toThrow('reference is invalid')
     expect(() => at(both, paymentLinkLifetimeMs).resolveReference(referenceBy(both))).toThrow('too old')
   })
 

@@ -175,8 +175,7 @@ function createServices(options: HttpOptions): Omit<AppContext, 'app' | 'audienc
   const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
   const { paymentUrl = null } = options
   const addresses = paymentUrl === null || publicUrl === null ? null : { page: paymentUrl, shop: publicUrl }
-  const metrics = new RequestMetrics(node, version)
-  node.statsHistory.countsAnswers(metrics.toShoppers)
+  const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
   const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)

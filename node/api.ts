@@ -1,4 +1,3 @@
-import { MetricsService } from './metrics.ts'
 import type { SoukNode } from './node.ts'
 import type { ClusterTime } from './util/clock.ts'
 import type { UserId } from './util/ids.ts'
@@ -8,20 +7,10 @@ export type NodeApi = ReturnType<typeof createApi>
 
 /** Creates the API of a node. */
 export function createApi({ parts, services }: Pick<SoukNode, 'parts' | 'services'>) {
-  const { nodeConfig, stores, transport, diskSpace } = parts
-  const metrics = new MetricsService({
-    ...parts,
-    diskSpace,
-    databaseSizes: () => ({ log: stores.log.sizeBytes(), shop: stores.shop.sizeBytes() }),
-    gossip: () => transport.gossipTraffic(),
-    outbox: () => stores.local.outbox.summary().count,
-    carts: () => parts.carts.counts(),
-    webhooks: () => parts.webhooks.counts(),
-    backupAge: () => parts.backupScheduler.age(),
-  })
+  const { nodeConfig, stores } = parts
   return {
     ...services,
-    metrics,
+    metrics: parts.metrics,
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** The clock for everything that expires. It does not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,

@@ -11,7 +11,7 @@ import type { AppliedState } from '../../node/core/log/rows.ts'
 import { application } from '../../node/shop/modules.ts'
 import { readEntry } from '../../node/core/state/entries.ts'
 import type { ShopDatabase } from '../../node/core/state/shop.ts'
-import { Counters } from '../../node/util/counters.ts'
+import { Metrics } from '../../node/util/metrics.ts'
 import { Emitter } from '../../node/util/emitter.ts'
 import { parseFlags } from '../../node/process/flags.ts'
 import { createIncarnationId } from '../../node/util/ids.ts'
@@ -96,19 +96,19 @@ opened.shop.setApplied({ index: 0, term: 0, config })
 const stores = isBare ? { ...opened, shop: emptyShop(config.voters) } : opened
 const transport = createTransport({ ...base, identity, listen: p2p, keyring: new Keyring(secret) })
 transport.setHello(buildHello('bench'))
-const counters = new Counters()
+const metrics = new Metrics()
 const waiters = new Map<LogIndex, () => void>()
 let isPrimary = false
 
 const raftDriver = new RaftDriver({
   ...base,
-  applier: new Applier({ commands: application.commands, ...stores, ...base, counters }),
+  applier: new Applier({ commands: application.commands, ...stores, ...base, metrics }),
   nodeConfig: nodeConfig(),
   limits: productionLimits,
   selfId,
   transport,
   stores,
-  counters,
+  metrics,
   oldestRead: () => null,
   fatal: (error) => {
     throw error
@@ -138,10 +138,15 @@ async function commit(): Promise<void> {
   if (raftDriver.appliedIndex < index) await new Promise<void>((resolve) => waiters.set(index, resolve))
 }
 
+async function countFlushes(): Promise<number> {
+  const text = await metrics.scrape().metrics()
+  return Number(/^souk_log_flush_duration_seconds_count (\d+)/m.exec(text)?.[1])
+}
+
 async function run({ inFlight, seconds }: Workload): Promise<void> {
-  const flushesBefore = counters.durations('log_flush_duration_seconds').count
+  const flushesBefore = await countFlushes()
   const { tookMs, ...done } = await load(inFlight, { seconds }, commit)
-  const flushes = counters.durations('log_flush_duration_seconds').count - flushesBefore
+  const flushes = (await countFlushes()) - flushesBefore
   const answer: WorkloadResult = { ...done, p50Ms: median(tookMs), entriesPerFlush: tookMs.length / flushes }
   process.send?.(answer)
 }

@@ -6,6 +6,7 @@ import type { Core } from './wiring.ts'
 import type { Changes } from './cluster/changes.ts'
 import type { Fields } from './cluster/fields.ts'
 import type { AnyCommand } from './log/commands.ts'
+import type { CounterHelp } from '../util/metrics.ts'
 
 export { command } from './log/commands.ts'
 export { collectEffects, effect, failed, succeeded } from './log/outcome.ts'
@@ -54,6 +55,8 @@ type ModuleDefinition<
   readonly needs?: Needs
   /** The commands that change the module's rows. Each may use only the rows of the core, of `needs` and of this module. */
   readonly commands?: readonly AnyCommand[]
+  /** The counters that the module increments with `core.metrics.add`. It reports gauges with `core.metrics.collect`. */
+  readonly counters?: CounterHelp
   /** The RPCs that the module handles. A node does not start unless each has a handler. */
   readonly rpcs?: readonly Rpc[]
   /** The gossip topics that the module subscribes to. */

@@ -1,4 +1,4 @@
-import { Counters } from '../util/counters.ts'
+import { Metrics } from '../util/metrics.ts'
 import { NodeClock } from '../util/node-clock.ts'
 import { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
 import { RecoveryFence } from './cluster/incarnations/fencing.ts'
@@ -19,6 +19,7 @@ import type { Combined, Module } from './module.ts'
 import type { Core } from './wiring.ts'
 import { wireCore } from './wiring.ts'
 import { MessageFields } from './cluster/fields.ts'
+import { coreCollector, coreCounters } from './metrics.ts'
 
 /** The timeout of the primary transfer at shutdown. It is longer than an election, so the transfer rarely misses it. */
 const transferTimeoutMs = 2_500
@@ -49,7 +50,10 @@ export class ClusterNode<Modules extends readonly Module[]> {
   constructor(application: Application<Modules>, outer: CoreOptions & Combined<Modules, 'ports'>) {
     this.#clock = new NodeClock(outer.clock)
     const selfId = outer.stores.log.identity().memberId
-    const options = { ...(outer as CoreOptions), clock: this.#clock, selfId, counters: new Counters() }
+    const metrics = new Metrics(
+      Object.assign({}, coreCounters, ...application.modules.map(({ counters }) => counters)),
+    )
+    const options = { ...(outer as CoreOptions), clock: this.#clock, selfId, metrics }
     this.#options = outer
     const { stores, transport } = options
     prepareStores(stores)
@@ -67,6 +71,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
       fields: new MessageFields(application.fields),
       fatal: (error) => this.#fatal(error),
     })
+    metrics.collect(coreCollector(core))
     const services = createServices(application, core, outer)
     this.#protocol = application
     this.#rpc.checkComplete(application)

@@ -8,7 +8,7 @@ import type { Identity } from '../core/log/store.ts'
 import { formatOrderNumber } from '../shop/orders/orders-table.ts'
 import { Applier } from '../core/state/applier.ts'
 import { forkTimeline } from '../shop/backup/fork.ts'
-import { Counters } from '../util/counters.ts'
+import { Metrics } from '../util/metrics.ts'
 import type { LogStart, RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
 import type { Logger, Random } from '../util/clock.ts'
 import { application } from '../shop/modules.ts'
@@ -172,7 +172,7 @@ export function describeSurvivor(survivor: Survivor): string[] {
 }
 
 function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Logger): void {
-  const applier = new Applier({ commands: application.commands, log, shop, logger, counters: new Counters() })
+  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
   while (applier.applied.index < index) {
     if (applier.applyNext(index).length > 0) continue
     refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)

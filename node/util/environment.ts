@@ -1,5 +1,5 @@
 import type { Clock, Logger, Random } from './clock.ts'
-import type { Counters } from './counters.ts'
+import type { Metrics } from './metrics.ts'
 import type { MemberId } from './ids.ts'
 import type { NodeConfig } from './node-config.ts'
 
@@ -10,5 +10,5 @@ export type Environment = {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  readonly counters: Counters
+  readonly metrics: Metrics
 }

@@ -102,7 +102,7 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   SoukCatalogWrong: async ({ cluster }) => {
     const host = cluster.host('n1')
     corruptProduct(host)
-    await vi.waitFor(() => expect(host.parts.counters.value('catalog_repairs_total')).toBe(1), waitMs)
+    await vi.waitFor(() => expect(host.parts.metrics.value('catalog_repairs_total')).toBe(1), waitMs)
     await vi.waitFor(() => expect(host.api.cluster.view().halted).toBeNull(), waitMs)
     corruptProduct(host)
   },

@@ -48,7 +48,7 @@ test('the core names no order, cart, product, currency, account or webhook', () 
 test.each([
   ['const ordersIndex = 1', 1],
   ['function placeOrder() {}', 1],
-  ["counters.add('cart_merges_total')", 1],
+  ["metrics.add('cart_merges_total')", 1],
   ['// Waits for an order.', 1],
   ['// Applies the entries in log order.', 0],
   ["const sql = 'SELECT id FROM members ORDER BY id'", 0],

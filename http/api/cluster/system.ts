@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { SoukError } from '../../../node/util/errors.ts'
-import { counter, gauge } from '../../../node/util/metric.ts'
-import type { Metric } from '../../../node/util/metric.ts'
+import type { Collector } from '../../../node/util/metrics.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { administrator, anybody } from '../endpoint.ts'
 import { logLevelBody } from '../../common/request-schemas.ts'
@@ -12,24 +11,19 @@ const readyQuery = z.object({
   orders: z.string().optional().describe('If present, also require that orders can be committed'),
 })
 
-/** Returns the metrics for connections, streams and logged errors. */
-function collectHttpMetrics({
-  connections,
-  bodies,
-  streams,
-  loadShedder: load,
-  logger,
-}: AppContext): Metric[] {
-  const { receivedBytes, sentBytes } = connections.traffic
-  return [
-    counter('http_received_bytes_total', 'Bytes received from clients.', receivedBytes),
-    counter('http_sent_bytes_total', 'Bytes sent to clients.', sentBytes),
-    gauge('http_connections', 'Open connections.', connections.size),
-    gauge('http_bodies_coming', 'Requests whose body is still arriving.', bodies.size),
-    gauge('http_event_streams', 'Open event streams.', streams.size),
-    gauge('http_requests_in_flight', 'Requests whose response has not begun.', load.inFlight),
-    counter('logged_errors_total', 'Log lines at level error.', logger.errorCount),
-  ]
+/** Returns the collector for the version, connections, streams and logged errors. */
+function httpCollector(shop: AppContext): Collector {
+  const { connections, bodies, streams, loadShedder, logger, version, node } = shop
+  return ({ gauge, counter }) => {
+    gauge('build_info', 'The running version.', 1, { version, node: node.self.node })
+    counter('http_received_bytes_total', 'Bytes received from clients.', connections.traffic.receivedBytes)
+    counter('http_sent_bytes_total', 'Bytes sent to clients.', connections.traffic.sentBytes)
+    gauge('http_connections', 'Open connections.', connections.size)
+    gauge('http_bodies_coming', 'Requests whose body is still arriving.', bodies.size)
+    gauge('http_event_streams', 'Open event streams.', streams.size)
+    gauge('http_requests_in_flight', 'Requests without a response yet.', loadShedder.inFlight)
+    counter('logged_errors_total', 'Log lines of level error.', logger.errorCount)
+  }
 }
 
 /** The endpoints for health checks, metrics, the log level and the OpenAPI document. */
@@ -58,8 +52,9 @@ export const systemRoutes: readonly Endpoint[] = [
     summary: 'Get metrics in the Prometheus text format',
     responses: { 200: { 'text/plain': z.string() } },
     handler: async ({ shop }) => {
-      const { text, contentType } = await shop.metrics.text(collectHttpMetrics(shop))
-      return shop.responses.raw(text, 200, { 'Content-Type': contentType, 'Cache-Control': 'no-store' })
+      const registry = shop.metrics.scrape(httpCollector(shop))
+      const headers = { 'Content-Type': registry.contentType, 'Cache-Control': 'no-store' }
+      return shop.responses.raw(await registry.metrics(), 200, headers)
     },
   }),
   administrator('system').get('/api/admin/log-level', {

@@ -248,7 +248,7 @@ export class ClusterControlService {
   }
 
   async #handleTransfer(to: MemberId | null): Promise<{ primary: MemberId; term: Term }> {
-    const { clock, selfId, counters } = this.#options
+    const { clock, selfId, metrics } = this.#options
     const raftDriver = this.#options.raftDriver
     if (!raftDriver.isPrimary())
       throw new SoukError(
@@ -265,7 +265,7 @@ export class ClusterControlService {
       noPrimary('the primary transfer timed out'),
     )
     if (!done) throw noPrimary('the primary transfer failed; this node remains the primary')
-    counters.add('hand_overs_total')
+    metrics.add('hand_overs_total')
     return this.#waitForSuccessor(termBefore)
   }
 

@@ -83,7 +83,7 @@ export class HomeClient {
     for (let attempt = 0; attempt < attemptsMax && this.#remainingMs(state) > 0; attempt += 1) {
       const home = await this.#find(state)
       if (home === null) continue
-      if (state.isSent) this.#context.counters.add('requests_repeated_total')
+      if (state.isSent) this.#context.metrics.add('requests_repeated_total')
       state.isSent = true
       try {
         return (await this.#send(home, state)) as Response
@@ -128,11 +128,11 @@ export class HomeClient {
   }
 
   async #send(home: MemberId, state: RetryState): Promise<unknown> {
-    const { selfId, rpc, counters, random } = this.#context
+    const { selfId, rpc, metrics, random } = this.#context
     const { request } = state
     if (home === selfId)
       return await rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
-    counters.add('requests_passed_on_total')
+    metrics.add('requests_passed_on_total')
     // A forwarded write may have to be retried elsewhere, so it needs an idempotency key.
     if (state.change === 'unkeyed') {
       request.key = Buffer.from(random.bytes(16)).toString('base64url')

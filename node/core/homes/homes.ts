@@ -307,9 +307,9 @@ export class Homes {
 
   /** Makes `record.home` the home server. Returns the assignment under which it serves, or null if it does not. */
   async #assume(user: UserId, record: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
-    const { selfId, counters } = this.#context
+    const { selfId, metrics } = this.#context
     if (record.home === selfId) {
-      if (record.epoch > 1) counters.add('takeovers_total')
+      if (record.epoch > 1) metrics.add('takeovers_total')
       await this.adopt(user, record)
       if (isNew) this.data.activateNew(user)
       return this.record(user)?.home === selfId ? this.record(user) : null
@@ -340,7 +340,7 @@ export class Homes {
     record,
     isNew = false,
   }: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
-    const { selfId, members, counters } = this.#context
+    const { selfId, members, metrics } = this.#context
     if (record.home !== selfId)
       throw new SoukError('invalid-request', 'the assignment names another home server')
     if (!this.isInSet(user)) {
@@ -354,7 +354,7 @@ export class Homes {
       if (own === null) throw new SoukError('no-home', 'this node is draining', {}, { retryAfterSeconds: 1 })
       return { record: own, serving: this.isHome(user) }
     }
-    if (own !== null && own.home !== selfId && record.epoch > 1) counters.add('takeovers_total')
+    if (own !== null && own.home !== selfId && record.epoch > 1) metrics.add('takeovers_total')
     await this.adopt(user, record)
     if (isNew) this.data.activateNew(user)
     else this.#prefetch(user)

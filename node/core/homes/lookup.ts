@@ -111,7 +111,7 @@ export class HomeLookup {
 
   /** Counts and logs a failed RPC. */
   recordFailure(kind: string, member: MemberId, error: SoukError): void {
-    this.#context.counters.add('peer_requests_failed_total')
+    this.#context.metrics.add('peer_requests_failed_total')
     this.#context.logger.debug(
       { kind, member, code: error.code, reason: error.message },
       'a peer did not respond',

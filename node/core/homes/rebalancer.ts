@@ -139,7 +139,7 @@ export class Rebalancer {
 
   /** Sends the user's data to `target`, then appoints it at the next epoch. Returns false if either step fails. */
   async #move(row: AssignmentRow, target: MemberId): Promise<boolean> {
-    const { counters, selfId } = this.#context
+    const { metrics, selfId } = this.#context
     try {
       if (!(await this.#homes.data.transfer(row.user, target))) return false
     } catch (error) {
@@ -153,7 +153,7 @@ export class Rebalancer {
     if (response === null) return false
     await this.#homes.adopt(row.user, response.record)
     if (!response.serving) return false
-    counters.add('migrations_total')
+    metrics.add('migrations_total')
     return true
   }
 }

@@ -124,7 +124,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
         if (page.throughIndex > afterIndex) return page
       } catch (error) {
         if (!isSoukError(error)) throw error
-        this.#context.counters.add('peer_requests_failed_total')
+        this.#context.metrics.add('peer_requests_failed_total')
         const { kind } = this.#source
         this.#context.logger.debug({ kind, member, code: error.code }, 'failed to pull changes from a peer')
       }

@@ -183,7 +183,7 @@ export class LogClient {
     timeoutMs: number,
   ): Promise<{ result: CommandResult; index: LogIndex }> {
     if (primary === this.#options.selfId) return this.proposeLocally(id, body, timeoutMs)
-    this.#options.counters.add('commands_forwarded_total')
+    this.#options.metrics.add('commands_forwarded_total')
     const attemptMs = Math.max(1, Math.ceil(timeoutMs))
     const request = { id, body, timeoutMs: attemptMs }
     const response = this.#options.rpc.request(primary, proposeRpc, request, { timeoutMs: attemptMs })
@@ -254,8 +254,8 @@ export class LogClient {
     if (Buffer.byteLength(data) > commandSizeBytesMax) {
       return Promise.reject(new SoukError('too-large', 'the change is too large for one command'))
     }
-    const { counters, clock } = this.#options
-    counters.add('commands_proposed_total')
+    const { metrics, clock } = this.#options
+    metrics.add('commands_proposed_total')
     const startMs = clock.monotonicMs()
     const appended = this.#options.raftDriver
       .propose(data)
@@ -265,7 +265,7 @@ export class LogClient {
       this.#inFlight.delete(id)
     }
     const committed = (): void => {
-      counters.observe('log_commit_duration_seconds', clock.monotonicMs() - startMs)
+      metrics.observe('log_commit_duration_seconds', clock.monotonicMs() - startMs)
       forget()
     }
     appended.then(committed, forget)

@@ -302,7 +302,7 @@ export class RaftDriver {
 
   /** Writes and fsyncs a step. If it returns false, as on a full disk, the step's remaining messages must not be sent. */
   async #persist(effects: RaftEffects, sentThrough: LogIndex): Promise<boolean> {
-    const { counters, clock, stores } = this.#options
+    const { metrics, clock, stores } = this.#options
     const startMs = clock.monotonicMs()
     try {
       stores.log.persist(effects, { isFlushed: false })
@@ -314,7 +314,7 @@ export class RaftDriver {
     await stores.log.flushed()
     // Time spent in fsync must not count toward the election timeout: heartbeats may be waiting in the inbox.
     if (this.#raft.role !== 'primary') this.#ticks.discardElapsed()
-    counters.observe('log_flush_duration_seconds', clock.monotonicMs() - startMs)
+    metrics.observe('log_flush_duration_seconds', clock.monotonicMs() - startMs)
     this.#fullDisk.recordSuccess()
     const last = effects.append.at(-1)
     // A snapshot install may have reset the log during the fsync.
@@ -326,13 +326,13 @@ export class RaftDriver {
    * they may still commit on other nodes.
    */
   #rollBack(effects: RaftEffects, error: SoukError, sentThrough: LogIndex): void {
-    const { logger, transport, counters } = this.#options
+    const { logger, transport, metrics } = this.#options
     const former = this.#raft
     const successor = chooseSuccessor(former)
     this.#raft = this.#coreFromDisk()
     if (!this.#canLead) this.#enqueue({ kind: 'can-lead', can: false })
     if (this.#fullDisk.recordFailure(error)) {
-      counters.add('log_disk_full_total')
+      metrics.add('log_disk_full_total')
       logger.error({ role: former.role, successor }, 'the disk is full; the log waits for space')
     }
     // The old core's lease is already dropped, so the successor may campaign at once.
@@ -365,13 +365,13 @@ export class RaftDriver {
   #apply(): void {
     // In broadcast mode, applying an old log would apply the same catalog versions twice.
     if (this.#options.stores.shop.replicationMode() !== 'log') return
-    const { clock, counters } = this.#options
+    const { clock, metrics } = this.#options
     const startMs = clock.monotonicMs()
     const apply = (): AppliedEntry[] => this.#applier.applyNext(this.#raft.commitIndex)
     const batch = this.#fullDisk.tryApply(apply, () => this.#cycleTask.schedule()) ?? []
     this.#updateCanLead()
     if (batch.length === 0) return this.#compact()
-    counters.observe('apply_duration_seconds', clock.monotonicMs() - startMs)
+    metrics.observe('apply_duration_seconds', clock.monotonicMs() - startMs)
     this.applied.emit(batch)
     this.#compact()
     if (this.#applier.applied.index < this.#raft.commitIndex) this.#cycleTask.schedule()
@@ -392,7 +392,7 @@ export class RaftDriver {
 
   #emitIfChanged(): void {
     const raft = this.#raft
-    if (this.#isFollower && raft.role !== 'follower') this.#options.counters.add('elections_started_total')
+    if (this.#isFollower && raft.role !== 'follower') this.#options.metrics.add('elections_started_total')
     this.#isFollower = raft.role === 'follower'
     const status = `${raft.role} ${raft.term} ${raft.primary} ${raft.config.voters.join()} ${raft.config.learners.join()}`
     if (status === this.#lastStatus) return

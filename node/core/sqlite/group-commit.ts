@@ -1,5 +1,5 @@
 import type { CancelTimer, Clock } from '../../util/clock.ts'
-import type { Counters } from '../../util/counters.ts'
+import type { Metrics } from '../../util/metrics.ts'
 import type { Durability } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
@@ -18,7 +18,7 @@ type Database = {
 /** Batches the writes that arrive during an fsync into one transaction. */
 export class GroupCommit {
   readonly #clock: Clock
-  readonly #counters: Counters
+  readonly #metrics: Metrics
   readonly #local: Database
   readonly #onDiskFull: () => void
   #waiting: PendingWrite[] = []
@@ -28,12 +28,12 @@ export class GroupCommit {
   #failures = 0
 
   constructor(
-    { clock, counters }: { readonly clock: Clock; readonly counters: Counters },
+    { clock, metrics }: { readonly clock: Clock; readonly metrics: Metrics },
     local: Database,
     onDiskFull: () => void,
   ) {
     this.#clock = clock
-    this.#counters = counters
+    this.#metrics = metrics
     this.#local = local
     this.#onDiskFull = onDiskFull
   }
@@ -93,7 +93,7 @@ export class GroupCommit {
     this.#local.flushed().then(
       () => {
         this.#isFlushing = false
-        this.#counters.observe('local_flush_duration_seconds', this.#clock.monotonicMs() - startMs)
+        this.#metrics.observe('local_flush_duration_seconds', this.#clock.monotonicMs() - startMs)
         for (const { resolve } of later) resolve()
         for (const { resolve } of batch) resolve()
         this.#flush()

@@ -8,7 +8,7 @@ import type { AppliedState, LogRows } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
 import type { CommandTable } from './commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
-import type { Counters } from '../../util/counters.ts'
+import type { Metrics } from '../../util/metrics.ts'
 import type { Logger } from '../../util/clock.ts'
 
 /** Maximum entries per transaction, to avoid blocking the event loop. */
@@ -25,7 +25,7 @@ export class Applier implements StateMachine {
   readonly #log: LogStore
   readonly #shop: LogRows
   readonly #logger: Logger
-  readonly #counters: Counters
+  readonly #metrics: Metrics
   /** The applied index, term and Raft configuration, as stored in `shop.db`. */
   #applied: AppliedState
   /** Why applying has stopped (an unknown command or diverged state), or null. */
@@ -36,13 +36,13 @@ export class Applier implements StateMachine {
     log: LogStore
     shop: LogRows
     logger: Logger
-    counters: Counters
+    metrics: Metrics
   }) {
     this.#commands = options.commands
     this.#log = options.log
     this.#shop = options.shop
     this.#logger = options.logger
-    this.#counters = options.counters
+    this.#metrics = options.metrics
     this.#applied = this.#shop.applied()
     this.#halted = this.#shop.diverged()
   }
@@ -80,7 +80,7 @@ export class Applier implements StateMachine {
     if (parsed.length === 0) return []
     const applied = this.#applyAll(parsed)
     this.#applied = this.#shop.applied()
-    this.#counters.add('commands_applied_total', applied.length)
+    this.#metrics.add('commands_applied_total', applied.length)
     applied.forEach((one, position) => this.#logFailure(one, parsed[position]?.read ?? null))
     return applied
   }

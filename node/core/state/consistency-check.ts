@@ -47,10 +47,10 @@ export class ConsistencyChecker {
   }
 
   #propose(): void {
-    const { shop, log, logger, counters } = this.#options
+    const { shop, log, logger, metrics } = this.#options
     const raftDriver = this.#options.raftDriver
     if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm || !this.#isDue(raftDriver)) return
-    counters.add('state_checks_total')
+    metrics.add('state_checks_total')
     const claim = shop.stateDigests().at(-1) ?? null
     log.propose(checkState, log.freshCommandId(), { claim }).catch((error: unknown) => {
       logger.debug(
@@ -120,13 +120,13 @@ export class ConsistencyChecker {
   }
 
   #onDiverged(index: number): void {
-    const { logger, counters, clock } = this.#options
+    const { logger, metrics, clock } = this.#options
     const raftDriver = this.#options.raftDriver
     if (raftDriver.halted !== null) return
     const nowMs = clock.monotonicMs()
     const repair = nowMs - this.#repairedAtMs >= repairCooldownMs
     this.#repairedAtMs = nowMs
-    counters.add('state_divergences_total')
+    metrics.add('state_divergences_total')
     const reason = `the state at log index ${index} differs from the majority's`
     const next = repair
       ? 'a snapshot replaces it'

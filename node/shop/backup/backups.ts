@@ -83,7 +83,7 @@ export class BackupService {
   }
 
   async *#parts(): AsyncGenerator<Part> {
-    const { counters, stores, clusterTime, logger, snapshots } = this.#context
+    const { metrics, stores, clusterTime, logger, snapshots } = this.#context
     const cartExport = new CartExport(this.#context)
     for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
     const { voter, snapshot, sizeBytes, index, catalogVersion, contents } = await this.#openAtVoter()
@@ -102,7 +102,7 @@ export class BackupService {
     const unreached = cartExport.unreached()
     if (unreached.length > 0)
       logger.warn({ unreached }, 'a backup lacks the carts that only unreachable members have')
-    if (missingImages > 0 || unreached.length > 0) counters.add('backups_incomplete_total')
+    if (missingImages > 0 || unreached.length > 0) metrics.add('backups_incomplete_total')
     yield encodeSummaryPart({
       cluster: stores.local.clusterId() as ClusterId,
       members: this.#context.members.list().map(({ id, node, p2p }) => ({ id, node, p2p })),

@@ -17,11 +17,23 @@ export const backupModule = defineModule({
   tables: {},
   meta: {},
   digest: null,
+  counters: {
+    backups_taken_total: 'Scheduled backups (--backup-every) that this node took.',
+    backups_failed_total: 'Scheduled backups that failed.',
+    backups_incomplete_total: 'Backups that lack images, or the carts of an unresponsive member.',
+  },
   create: (core, services, { schedule = null }: { readonly schedule?: ScheduleSettings | null }) => {
     const backups = new BackupService({ ...core, ...services })
+    const backupScheduler = new BackupScheduler({ ...core, backups, schedule, erased: services.users.erased })
+    core.metrics.collect(({ gauge }) => {
+      const age = backupScheduler.age()
+      if (age === null) return
+      gauge('backup_age_seconds', 'Age of the newest scheduled backup of any member.', age.ageMs / 1_000)
+      gauge('backup_interval_seconds', 'Interval between scheduled backups.', age.everyMs / 1_000)
+    })
     return {
       backups,
-      backupScheduler: new BackupScheduler({ ...core, backups, schedule, erased: services.users.erased }),
+      backupScheduler,
       beacons: new BeaconExchange({ ...core, store: schedule?.place ?? null }),
     }
   },

@@ -111,7 +111,7 @@ export class BackupScheduler {
       .catch((error: unknown) => {
         // A missing primary is reported elsewhere and is no failure of this node, so retry without backoff.
         if (isSoukError(error) && error.code === 'no-primary') return
-        this.#context.counters.add('backups_failed_total')
+        this.#context.metrics.add('backups_failed_total')
         this.#failedUntilMs = this.#context.clock.monotonicMs() + failureBackoffMs
         this.#logError(error, 'a backup failed; another node takes over, or this node retries in ten minutes')
       })
@@ -121,13 +121,13 @@ export class BackupScheduler {
   }
 
   async #take(schedule: ScheduleSettings): Promise<void> {
-    const { backups, clusterTime, clock, counters, logger } = this.#context
+    const { backups, clusterTime, clock, metrics, logger } = this.#context
     const { place, keep } = schedule
     const beganMs = clock.monotonicMs()
     const atMs = clusterTime.nowMs()
     const sizeBytes = await place.write(atMs, await backups.take())
     this.#newestAtMs = atMs
-    counters.add('backups_taken_total')
+    metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
       for (const old of (await place.times()).slice(keep)) await place.delete(old)

@@ -95,7 +95,7 @@ export class CartActivation {
     this.#active.set(user, { complete, epoch })
     if (complete) this.#incomplete.delete(user)
     else {
-      if (!this.#incomplete.has(user)) this.#context.counters.add('takeovers_incomplete_total')
+      if (!this.#incomplete.has(user)) this.#context.metrics.add('takeovers_incomplete_total')
       this.#incomplete.add(user)
     }
     this.#onActivated(user)

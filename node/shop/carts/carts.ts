@@ -207,7 +207,7 @@ export class CartService {
 
   /** Applies a shopper's change on the home server, replicates it and returns the new cart. Idempotent per `key`. */
   async changeAtHome(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
-    const { counters, nodeConfig, stores } = this.#context
+    const { metrics, nodeConfig, stores } = this.#context
 
     using lock = await this.lock(user)
     using transaction = this.begin(user)
@@ -228,8 +228,8 @@ export class CartService {
 
     const wanted = nodeConfig.cartAcks
     const acks = await this.replicate(user, committed)
-    counters.add('cart_changes_total')
-    if (acks < wanted) counters.add('cart_changes_under_replicated_total')
+    metrics.add('cart_changes_total')
+    if (acks < wanted) metrics.add('cart_changes_under_replicated_total')
 
     // The change is applied, so don't throw `no-home` from here on: a 503 would claim that nothing happened.
     using _readLock = await this.#store.lock(user)
@@ -272,9 +272,9 @@ export class CartService {
     const value = edit(transaction.cart.document, transaction.cart.writer)
     const change = await transaction.commit()
     lock.release()
-    const { counters, nodeConfig } = this.#context
+    const { metrics, nodeConfig } = this.#context
     if ((await this.replicate(user, change)) < nodeConfig.cartAcks)
-      counters.add('cart_changes_under_replicated_total')
+      metrics.add('cart_changes_under_replicated_total')
     return value
   }
 
@@ -300,7 +300,7 @@ export class CartService {
     this.#antiEntropy.check(user, 'change')
     if (!this.#homes.isHome(user)) return
     if (merged !== undefined) {
-      this.#context.counters.add('cart_merges_total')
+      this.#context.metrics.add('cart_merges_total')
       // No notice during activation, when the whole cart arrives by merges.
       if (this.#activation.isActive(user)) this.#merged.add(user, merged)
     }

@@ -240,12 +240,12 @@ export class GuestMerger {
 
   /** Deletes the carts and home assignments of guests past the grace period. */
   async #sweep(): Promise<void> {
-    const { stores, clusterTime, nodeConfig, counters } = this.#context
+    const { stores, clusterTime, nodeConfig, metrics } = this.#context
     const day = firstRetainedDay(clusterTime.persistedMs(), nodeConfig.guestCartDays)
     const guests = stores.local.carts.guestsBefore(day, sweepBatchSize)
     await Promise.all(
       guests.flatMap((guest) => [this.#store.discard(guest), this.#homes.assignments.forget(guest)]),
     )
-    counters.add('guests_deleted_total', guests.length)
+    metrics.add('guests_deleted_total', guests.length)
   }
 }

@@ -27,8 +27,26 @@ export const cartsModule = defineModule({
   digest: null,
   eraseUser: ({ carts }, user) => carts.delete(user),
   forgetMembers: ({ carts }) => carts.clearDelivered(),
+  counters: {
+    cart_changes_total: 'Cart changes that this node acknowledged as home server.',
+    cart_changes_under_replicated_total: 'Cart changes acknowledged with fewer replicas than --cart-acks.',
+    cart_syncs_total: 'Anti-entropy batches sent to the primary.',
+    cart_merges_total: 'Times that a cart merged changes from another server.',
+    cart_updates_refused_total: 'Cart updates from peers that were rejected.',
+    guests_deleted_total: 'Expired guests whose cart and home assignment this node deleted.',
+    takeovers_incomplete_total: 'Takeovers that were served without a read quorum.',
+  },
   create: (core) => {
     const carts = new CartService(core, core.homes)
+    core.metrics.collect(({ gauge }) => {
+      const { held, undelivered, underReplicated, ...ages } = carts.counts()
+      gauge('carts_held', 'Carts that this node stores.', held)
+      gauge('carts_undelivered', 'Carts that a member of their server set lacks.', undelivered)
+      gauge('carts_under_replicated', 'Carts with fewer replicas than --cart-acks.', underReplicated)
+      const oldest = 'How long the oldest such cart has waited.'
+      gauge('carts_undelivered_oldest_seconds', oldest, ages.oldestUndeliveredMs / 1_000)
+      gauge('carts_under_replicated_oldest_seconds', oldest, ages.oldestUnderReplicatedMs / 1_000)
+    })
     return { carts, cartSubscriptions: new CartSubscriptions(core, core.homes, carts) }
   },
 })

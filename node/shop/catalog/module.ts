@@ -46,6 +46,15 @@ export const catalogModule = defineModule({
     return { products, history: new HistoryTable(connection), ...search }
   },
   digest: null,
+  counters: {
+    catalog_broadcasts_total: 'Catalog versions that this node broadcast.',
+    catalog_versions_applied_total: 'Catalog versions applied, from the log or a broadcast.',
+    catalog_pulls_total: 'Times that this node pulled missing catalog versions.',
+    catalog_divergences_total: 'Catalog digest mismatches.',
+    catalog_repairs_total: 'Times that this node replaced its diverged catalog with a snapshot.',
+    catalog_alarms_total:
+      'Times that the catalog diverged again after a repair. An operator must investigate.',
+  },
   create: (core, { settings }) => {
     const catalogReplicator = new CatalogReplicator(core)
     const catalog = new CatalogService({

@@ -139,10 +139,10 @@ export class CatalogReplicator {
     let changed = false
     for (const { record } of collectEffects(batch, versionCreated)) {
       changed = true
-      this.#options.counters.add('catalog_versions_applied_total')
+      this.#options.metrics.add('catalog_versions_applied_total')
       this.#checkPendingDigest(record.version, record.digest)
       if (this.#options.raftDriver.isPrimary()) {
-        this.#options.counters.add('catalog_broadcasts_total')
+        this.#options.metrics.add('catalog_broadcasts_total')
         this.#options.rpc.publish(catalogTopic, record)
         // A newly connected member may miss the broadcast. The announcement makes it pull.
         this.#options.announcer.soon()
@@ -158,7 +158,7 @@ export class CatalogReplicator {
   }
 
   #reportDivergence(version: CatalogVersion, against: string): void {
-    this.#options.counters.add('catalog_divergences_total')
+    this.#options.metrics.add('catalog_divergences_total')
     this.#options.logger.error({ version, against }, 'catalog digest mismatch')
   }
 
@@ -236,7 +236,7 @@ export class CatalogReplicator {
       }
       return false
     }
-    this.#options.counters.add('catalog_versions_applied_total')
+    this.#options.metrics.add('catalog_versions_applied_total')
     this.refresh()
     return true
   }
@@ -276,9 +276,9 @@ export class CatalogReplicator {
 
   /** Pulls until this node has caught up with `source`, using a snapshot if it is too far behind. */
   async #pullFrom(source: MemberId): Promise<void> {
-    const { rpc, counters } = this.#options
+    const { rpc, metrics } = this.#options
     for (;;) {
-      counters.add('catalog_pulls_total')
+      metrics.add('catalog_pulls_total')
       const afterVersion = this.#state.version
       const request = { afterVersion, sizeBytesMax: pullSizeBytesMax }
       const response = await rpc.request(source, catalogPullRpc, request, {

@@ -111,7 +111,7 @@ export class CatalogScrubber {
     this.#isDamaged = false
     if (this.#problem === null) return
     this.#repairedAtMs = this.#options.clock.monotonicMs()
-    this.#options.counters.add('catalog_repairs_total')
+    this.#options.metrics.add('catalog_repairs_total')
     this.#wasReplaced = true
     this.#schedule(0)
   }
@@ -163,7 +163,7 @@ export class CatalogScrubber {
   }
 
   async #evaluate(rows: Digest, wasSuspected: boolean): Promise<void> {
-    const { state, primaryTracker, logger, counters } = this.#options
+    const { state, primaryTracker, logger, metrics } = this.#options
     const { version, digest } = state()
     const isIntact = rows === digest && !this.#isDamaged
     this.#isSound = isIntact
@@ -171,7 +171,7 @@ export class CatalogScrubber {
     if (isIntact && (primaryTracker.followsLog() || (!wasSuspected && this.#problem === null)))
       return this.#markHealthy()
     if (!isIntact && this.#problem === null) {
-      counters.add('catalog_divergences_total')
+      metrics.add('catalog_divergences_total')
       this.#problem = `the products at catalog version ${version} do not match its digest`
       logger.error({ version, digest, rows }, this.#problem)
     }
@@ -203,12 +203,12 @@ export class CatalogScrubber {
   }
 
   async #repair(): Promise<void> {
-    const { clock, logger, counters, primaryTracker, raftDriver } = this.#options
+    const { clock, logger, metrics, primaryTracker, raftDriver } = this.#options
     const reason = this.#problem ?? 'the catalog is corrupt'
     const isAgain = clock.monotonicMs() - this.#repairedAtMs < repairMemoryMs
     if (isAgain) {
       this.#hasAlarm = true
-      counters.add('catalog_alarms_total')
+      metrics.add('catalog_alarms_total')
       this.#problem = `${reason}; it is corrupt again after a repair; restart the node to retry`
       logger.error({ alarm: true }, this.#problem)
       if (primaryTracker.followsLog()) raftDriver.haltDiverged(this.#problem, { repair: false })

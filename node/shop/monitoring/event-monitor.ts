@@ -74,8 +74,8 @@ export class EventMonitor {
   }
 
   #onPrimaryChanged(primary: Primary | null): void {
-    const { selfId, primaryTracker, counters, logger } = this.#options
-    if (primary?.id === selfId) counters.add('terms_won_total')
+    const { selfId, primaryTracker, metrics, logger } = this.#options
+    if (primary?.id === selfId) metrics.add('terms_won_total')
     if (primary !== null) this.#onNewPrimary(primary)
     else if (primaryTracker.newestTerm() > 0)
       logger.info({ term: primaryTracker.newestTerm() }, 'no primary is known')

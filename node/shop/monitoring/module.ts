@@ -8,6 +8,7 @@ import { reportHeartbeat, statsHeartbeat, clusterEventsRpc } from './messages.ts
 import { provideSelfReport } from './self-report.ts'
 import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
+import { statusCollector } from './metrics.ts'
 
 /** Returns the cluster's status and the operator's actions as one service. */
 function createClusterApi(status: StatusReporter, control: ClusterControlService) {
@@ -35,9 +36,13 @@ export const monitoringModule = defineModule({
   tables: {},
   meta: {},
   digest: null,
+  counters: {
+    terms_won_total: 'Times that this node became primary.',
+  },
   create: (core) => {
     provideSelfReport(core)
     const status = new StatusReporter(core)
+    core.metrics.collect(statusCollector(status))
     const clusterEvents = new ClusterEvents(core)
     const statsHistory = new StatsHistory(core)
     const eventMonitor = new EventMonitor({ ...core, clusterEvents, statsHistory })

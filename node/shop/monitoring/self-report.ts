@@ -19,7 +19,7 @@ export function readSelfReport(heartbeat: Heartbeat | null): SelfReport | null {
 
 /** Adds this node's self-report to its heartbeats, so that other members can explain events to operators. */
 export function provideSelfReport(core: Core): void {
-  const { counters, draining, failureDetector, raftDriver, scrubber } = core
+  const { metrics, draining, failureDetector, raftDriver, scrubber } = core
   const observed = { ...emptyReport }
   raftDriver.stoodStill.on((lastedMs) => {
     observed.standstills += 1
@@ -35,8 +35,8 @@ export function provideSelfReport(core: Core): void {
       ...observed,
       // A damaged node stays in service, because no other node can replace it.
       trouble: draining.ownTrouble() ?? (scrubber.hasUnrepairedDamage() ? 'damaged' : null),
-      repairs: counters.value('catalog_repairs_total'),
-      failedBackups: counters.value('backups_failed_total'),
+      repairs: metrics.value('catalog_repairs_total'),
+      failedBackups: metrics.value('backups_failed_total'),
     }
     return Object.values(report).every((value) => value === null || value === 0) ? {} : { report }
   })

@@ -1,4 +1,4 @@
-import { LatencyHistogram } from '../../util/metric.ts'
+import { createHistogram } from 'node:perf_hooks'
 import { every } from '../../util/timing.ts'
 import { measures, sampleIntervalMs, samplesMax } from './stats.ts'
 import type { Measure, Series, MemberStats, StatsSeries } from './stats.ts'
@@ -6,7 +6,7 @@ import type { Core } from '../../core/wiring.ts'
 import type { OrderTable } from '../orders/orders-table.ts'
 import { statsHeartbeat } from './messages.ts'
 
-const latencyQuantile = 0.95
+const latencyPercentile = 95
 
 /** A ring buffer of the newest samples of one metric, four bytes each. */
 class RingBuffer {
@@ -34,9 +34,6 @@ class RingBuffer {
 
 type Rings = { readonly [Name in Measure]: RingBuffer }
 
-/** Latencies and the 5xx count of shopper requests since the node started. */
-export type RequestStats = { readonly durations: LatencyHistogram; readonly failures: number }
-
 type StatsHistoryOptions = Core<{ readonly orders: OrderTable }>
 
 /** The last hour of all members' stats, sampled from their heartbeats, so it survives a member's death. */
@@ -48,8 +45,9 @@ export class StatsHistory {
   /** Each member's last failure count, for computing deltas. */
   readonly #failures = new Map<string, number>()
   #ordersCount: number | null = null
-  #requestStats: RequestStats = { durations: new LatencyHistogram(), failures: 0 }
-  #lastBucketCounts: readonly number[] = []
+  /** Latencies of shopper requests since the last sample, in microseconds. */
+  readonly #latencies = createHistogram({ figures: 2 })
+  #failureCount = 0
   #own: MemberStats | null = null
 
   constructor(options: StatsHistoryOptions) {
@@ -57,9 +55,14 @@ export class StatsHistory {
     options.fields.provide(statsHeartbeat, () => ({ vitals: this.#own }))
   }
 
-  /** Sets the source of request stats, which the HTTP app updates. */
-  countsAnswers(stats: RequestStats): void {
-    this.#requestStats = stats
+  /** Records the latency of a shopper's request. */
+  observeRequest(durationMs: number): void {
+    this.#latencies.record(Math.max(1, Math.round(durationMs * 1_000)))
+  }
+
+  /** Counts a 5xx response to a shopper. */
+  countFailure(): void {
+    this.#failureCount += 1
   }
 
   start(): void {
@@ -93,14 +96,13 @@ export class StatsHistory {
 
   #measureSelf(): MemberStats {
     const { selfId, stores, primaryTracker, diskSpace } = this.#options
-    const { durations, failures } = this.#requestStats
-    const slowMs = durations.quantileMs(latencyQuantile, this.#lastBucketCounts)
-    this.#lastBucketCounts = durations.counts()
+    const slowMs = this.#latencies.count === 0 ? null : this.#latencies.percentile(latencyPercentile) / 1_000
+    this.#latencies.reset()
     const { freeBytes, sizeBytes } = diskSpace()
     const isVoter = primaryTracker.voters().includes(selfId)
     return {
       orders: isVoter ? stores.shop.orders.state().count : null,
-      failures,
+      failures: this.#failureCount,
       slowMs,
       diskPercent: sizeBytes === 0 ? 0 : Math.round(1_000 * (1 - freeBytes / sizeBytes)) / 10,
     }

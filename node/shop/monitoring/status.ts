@@ -81,7 +81,7 @@ export class StatusReporter {
   }
 
   view(): ClusterView {
-    const { nodeConfig, selfId, members, counters, primaryTracker, raftDriver } = this.#options
+    const { nodeConfig, selfId, members, metrics, primaryTracker, raftDriver } = this.#options
     const { shop } = this.#options.stores
     const voters = primaryTracker.voters()
     const { count, digest } = shop.orders.state()
@@ -100,9 +100,9 @@ export class StatusReporter {
         ({ node }) => node,
       ),
       homes: {
-        takeovers: counters.value('takeovers_total'),
-        migrations: counters.value('migrations_total'),
-        merges: counters.value('cart_merges_total'),
+        takeovers: metrics.value('takeovers_total'),
+        migrations: metrics.value('migrations_total'),
+        merges: metrics.value('cart_merges_total'),
       },
       halted: raftDriver.halted ?? this.#options.catalogHooks.hooks.problem(),
       members: members

@@ -25,5 +25,22 @@ export const ordersModule = defineModule({
   changes: [orderOutcomeChanges],
   commands: orderCommands,
   digest: ({ orders }) => [orders.state().count, orders.state().digest],
-  create: (core, { carts }) => ({ orders: new OrderService(core, carts, core.homes) }),
+  counters: {
+    orders_placed_total: 'Placed orders that this node applied.',
+    orders_refused_total: 'Refused orders that this node applied.',
+    orders_cancelled_total: 'Order cancellations that this node applied.',
+    orders_paid_total: 'Order payments that this node applied.',
+    orders_refunded_total: 'Order refunds that this node applied.',
+    orders_pending_total: 'Orders accepted with status 202.',
+  },
+  create: (core, { carts }) => {
+    core.metrics.collect(({ gauge }) =>
+      gauge(
+        'outbox_orders',
+        'Pending orders in this node’s outbox.',
+        core.stores.local.outbox.summary().count,
+      ),
+    )
+    return { orders: new OrderService(core, carts, core.homes) }
+  },
 })

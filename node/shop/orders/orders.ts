@@ -98,13 +98,13 @@ export class OrderService {
   }
 
   #count({ history }: OrderRecord): void {
-    const { counters } = this.#context
+    const { metrics } = this.#context
     const status = history.at(-1)?.status
-    if (status === 'placed') counters.add('orders_placed_total')
-    else if (status === 'refused') counters.add('orders_refused_total')
-    else if (status === 'cancelled') counters.add('orders_cancelled_total')
-    else if (status === 'paid') counters.add('orders_paid_total')
-    else if (status === 'refunded') counters.add('orders_refunded_total')
+    if (status === 'placed') metrics.add('orders_placed_total')
+    else if (status === 'refused') metrics.add('orders_refused_total')
+    else if (status === 'cancelled') metrics.add('orders_cancelled_total')
+    else if (status === 'paid') metrics.add('orders_paid_total')
+    else if (status === 'refunded') metrics.add('orders_refunded_total')
   }
 
   /** Notifies listeners once per revision of an order. */
@@ -151,7 +151,7 @@ export class OrderService {
       if (!isDiskFull(error)) rethrowAfterSideEffect('the order was sent to the log', error)
     })
     const order = withContact(found, request)
-    if (order.status === 'pending') this.#context.counters.add('orders_pending_total')
+    if (order.status === 'pending') this.#context.metrics.add('orders_pending_total')
     else this.#notify(order)
     if (order.reason !== 'cart-changed') return { order }
     return { order, cart: await this.#carts.viewAtHome(user) }

@@ -238,7 +238,7 @@ export class OrderReads {
   }
 
   async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {
-    const { rpc, counters, logger } = this.#context
+    const { rpc, metrics, logger } = this.#context
     try {
       const request = { user }
       const { orders } = await rpc.request(member, pendingOrdersRpc, request, { timeoutMs: pendingTimeoutMs })
@@ -246,7 +246,7 @@ export class OrderReads {
       return parsed.filter((order) => order.user === user && order.status === 'pending')
     } catch (error) {
       if (!isSoukError(error) && !(error instanceof z.ZodError)) throw error
-      counters.add('peer_requests_failed_total')
+      metrics.add('peer_requests_failed_total')
       logger.debug({ member, reason: error.message }, 'failed to fetch pending orders from a member')
       return []
     }

@@ -240,11 +240,11 @@ export class WebhookDispatcher {
     { event, type }: Delivery,
     next: ReturnType<DeliveryQueue['recordOutcome']>,
   ): void {
-    const { counters, logger } = this.#context
-    counters.add('webhook_attempts_total')
-    if (next !== 'well') counters.add('webhook_attempts_failed_total')
+    const { metrics, logger } = this.#context
+    metrics.add('webhook_attempts_total')
+    if (next !== 'well') metrics.add('webhook_attempts_failed_total')
     if (next !== 'give-up') return
-    counters.add('webhook_events_given_up_total')
+    metrics.add('webhook_events_given_up_total')
     logger.warn({ webhook: name, event, type }, 'dropped an event that a webhook rejected for three days')
   }
 

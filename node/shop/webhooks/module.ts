@@ -24,7 +24,22 @@ export const webhooksModule = defineModule({
   rpcs: [webhookReportRpc],
   commands: [saveProgress],
   digest: null,
-  create: (core, { settings, feed }, { post, checkUrl, eventDocument }: WebhookPorts) => ({
-    webhooks: new WebhookService({ ...core, settings, feed, post, checkUrl, eventDocument }),
-  }),
+  counters: {
+    webhook_attempts_total: 'Webhook deliveries that this node attempted as primary.',
+    webhook_attempts_failed_total: 'Webhook deliveries that failed.',
+    webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
+  },
+  create: (core, { settings, feed }, { post, checkUrl, eventDocument }: WebhookPorts) => {
+    const webhooks = new WebhookService({ ...core, settings, feed, post, checkUrl, eventDocument })
+    core.metrics.collect(({ gauge }) => {
+      const { waiting, failingMs } = webhooks.counts()
+      gauge('webhook_events_waiting', 'Events that await delivery, on the primary.', waiting)
+      gauge(
+        'webhook_failing_seconds',
+        'How long a webhook has been failing, on the primary.',
+        failingMs / 1_000,
+      )
+    })
+    return { webhooks }
+  },
 })

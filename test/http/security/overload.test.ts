@@ -18,7 +18,7 @@ describe('the load shedder', () => {
     const { node } = (await startShop()).app
     const quiet = () => undefined
     const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }
-    load = new LoadShedder(node, new RequestMetrics(node, '1'), logger, () => nowMs)
+    load = new LoadShedder(node, new RequestMetrics(node), logger, () => nowMs)
   })
 
   /** Simulates `count` requests in the current tick, and asserts that none is shed. */

@@ -7,7 +7,7 @@ import { StorageError, isSoukError } from '../../../node/util/errors.ts'
 import type { ClusterId, CommandId, MemberId } from '../../../node/util/ids.ts'
 import { runRecovery } from '../../../node/process/recover.ts'
 import { Applier } from '../../../node/core/state/applier.ts'
-import { Counters } from '../../../node/util/counters.ts'
+import { Metrics } from '../../../node/util/metrics.ts'
 import { prepareStores } from '../../../node/core/cluster/joining/crash-recovery.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import { openForRecovery } from '../../../node/core/state/recovery.ts'
@@ -81,7 +81,7 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
     new Map([['idn2' as MemberId, { ...log.incarnation(), lastTerm: 3, lastIndex: 6 }]]),
   )
   shop.setFeed('log')
-  const applier = new Applier({ commands: application.commands, log, shop, logger, counters: new Counters() })
+  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
   while (applier.applied.index < applied) applier.applyNext(applied)
   shop.setFeed(feed)
   fillLocal(local)

@@ -116,9 +116,9 @@ export class Client {
     const operation = await this.callAnyNode(async (api, _host, life) => {
       const attempt: (typeof attempts)[number] = { life, endedAtMs: null }
       attempts.push(attempt)
-      const { homes, counters } = life.replica.parts
+      const { homes, metrics } = life.replica.parts
       const before = homes.record(user)
-      const repeats = counters.value('requests_repeated_total')
+      const repeats = metrics.value('requests_repeated_total')
       try {
         const value = await work(api)
         const after = homes.record(user)
@@ -128,7 +128,7 @@ export class Client {
         servedBy = isSame && after !== null && node !== null ? { node, epoch: after.epoch } : null
         return value
       } finally {
-        isRepeated ||= counters.value('requests_repeated_total') > repeats
+        isRepeated ||= metrics.value('requests_repeated_total') > repeats
         attempt.endedAtMs = this.#cluster.nowMs
       }
     })

@@ -3,8 +3,7 @@ import type { AssignmentRow } from '../../../node/core/homes/assignments-table.t
 import type { NodeConfig } from '../../../node/util/node-config.ts'
 import { productionLimits } from '../../../node/core/log/limits.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
-import { counterHelp } from '../../../node/util/counters.ts'
-import type { CounterName } from '../../../node/util/counters.ts'
+import type { CounterName } from '../../../node/util/metrics.ts'
 import type { Tally } from '../clients/client.ts'
 import type { LogWrite } from './disk.ts'
 import { Host } from './host.ts'
@@ -288,8 +287,8 @@ function isExpected(host: Host, text: string): boolean {
 }
 
 function addCounters(sums: Map<CounterName, number>, life: SimIncarnation): void {
-  for (const name of Object.keys(counterHelp) as CounterName[])
-    sums.set(name, (sums.get(name) ?? 0) + life.replica.parts.counters.value(name))
+  for (const [name, value] of life.replica.parts.metrics.counters)
+    sums.set(name, (sums.get(name) ?? 0) + value)
 }
 
 function describe(data: object): string {

@@ -133,13 +133,13 @@ export class Scrubber {
   }
 
   async #run(): Promise<void> {
-    const { clock, counters } = this.#options
+    const { clock, metrics } = this.#options
     const beganMs = clock.monotonicMs()
     this.#isRunning = true
     if (!this.#hasPeers()) this.#unrepaired.delete('rows')
     const outcome = this.#canScrub() ? await this.#pass() : 'incomplete'
     this.#isRunning = false
-    if (outcome !== 'incomplete') counters.add('scrub_passes_total')
+    if (outcome !== 'incomplete') metrics.add('scrub_passes_total')
     if (outcome !== 'incomplete') this.#setUnrepaired('rows', outcome === 'damaged')
     if (outcome === 'clean') this.#verifiedAtMs = beganMs
     const nowMs = clock.monotonicMs()
@@ -249,8 +249,8 @@ export class Scrubber {
 
   /** Stops serving the rows. Returns whether this node follows the log; if not, the catalog scrubber repairs it. */
   #stopServing(reason: string): boolean {
-    const { catalogHooks, raftDriver, counters, logger, primaryTracker } = this.#options
-    counters.add('state_divergences_total')
+    const { catalogHooks, raftDriver, metrics, logger, primaryTracker } = this.#options
+    metrics.add('state_divergences_total')
     this.#unrepaired.clear()
     logger.error({ reason }, 'shop.db is damaged; its rows are not served until a snapshot has replaced them')
     if (primaryTracker.followsLog()) raftDriver.haltDiverged(reason, { repair: false })

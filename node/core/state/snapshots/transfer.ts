@@ -110,7 +110,7 @@ export class SnapshotTransfer {
       throw error
     }
     this.snapshotStore.close(id)
-    this.#options.counters.add('snapshots_sent_total')
+    this.#options.metrics.add('snapshots_sent_total')
     return index
   }
 
@@ -199,14 +199,14 @@ export class SnapshotTransfer {
     snapshot: string,
     sizeBytes: number,
   ): Promise<void> {
-    const { shop, clock, counters, logger } = this.#options
+    const { shop, clock, metrics, logger } = this.#options
     const startedMs = clock.monotonicMs()
     const sink = shop.receive(kind)
     try {
       for await (const bytes of this.read(from, snapshot, sizeBytes)) await sink.write(bytes)
       const arrivedMs = clock.monotonicMs()
       await sink.install(() => {
-        counters.add('snapshots_installed_total')
+        metrics.add('snapshots_installed_total')
         const tookMs = Math.round(clock.monotonicMs() - startedMs)
         const checkedMs = Math.round(clock.monotonicMs() - arrivedMs)
         logger.info({ kind, from, sizeBytes, tookMs, checkedMs }, 'installed a snapshot')

@@ -284,8 +284,8 @@ export class CartAntiEntropy {
   }
 
   async #sendViaPrimary(primary: MemberId, items: CartItem[]): Promise<readonly CartAck[]> {
-    const { members, counters, rpc } = this.#context
-    counters.add('cart_syncs_total')
+    const { members, metrics, rpc } = this.#context
+    metrics.add('cart_syncs_total')
     const request = { items, membersVersion: members.version() }
     try {
       const { acks } = await rpc.request(primary, cartSyncRpc, request, {

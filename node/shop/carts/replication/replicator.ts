@@ -177,7 +177,7 @@ export class CartReplicator {
    * Merges a peer's item durably and returns the ack. Returns null for a rejected item, so the rest of the batch proceeds.
    */
   async #receive(from: MemberId, item: CartItem): Promise<CartAck | null> {
-    const { counters, logger, selfId } = this.#context
+    const { metrics, logger, selfId } = this.#context
     const { user, hash, record, holders } = item
     try {
       this.#checkMayExist(user)
@@ -192,7 +192,7 @@ export class CartReplicator {
       return { user, member: selfId, needFull }
     } catch (error) {
       if (!isSoukError(error)) throw error
-      counters.add('cart_updates_refused_total')
+      metrics.add('cart_updates_refused_total')
       logger.debug({ from, code: error.code, reason: error.message }, 'rejected a cart from a peer')
       return null
     }

@@ -61,8 +61,8 @@ test('a voter that cannot store the log reports a log backlog, and every kind of
         backlogs.filter(({ isBehind }) => isBehind).map(({ kind }) => `${node} ${kind}`),
       )
   await cluster.waitFor('it shows', () => findBehind().join() === `${voter.name} log,${voter.name} catalog`)
-  const metric = voter.api.metrics.all().find(({ name }) => name === 'souk_replication_behind')
-  expect(new Set(metric?.samples.map(({ labels }) => labels?.['kind']))).toEqual(
+  const metric = await voter.api.metrics.scrape().getSingleMetric('souk_replication_behind')?.get()
+  expect(new Set(metric?.values.map(({ labels }) => labels['kind']))).toEqual(
     new Set([
       'log',
       'catalog',

@@ -5,7 +5,7 @@ import type { Command } from '../../../../node/core/log/commands.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
-import { Counters } from '../../../../node/util/counters.ts'
+import { Metrics } from '../../../../node/util/metrics.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { fields, memberJoin, memoryStores, replace, user, withStubs } from '../../../fixtures/stores.ts'
@@ -63,7 +63,7 @@ function createFixture(): Fixture {
         log: stores.log,
         shop,
         logger,
-        counters: new Counters(),
+        metrics: new Metrics(),
       })
       return made.applier.applyNext(stores.log.lastIndex())
     },

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { CommandId, MemberId, Term } from '../../../../node/util/ids.ts'
-import { Counters } from '../../../../node/util/counters.ts'
+import { Metrics } from '../../../../node/util/metrics.ts'
 import { LogClient } from '../../../../node/core/log/client.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 import type { LogClientOptions } from '../../../../node/core/log/reads.ts'
@@ -32,7 +32,7 @@ function client(errors: readonly SoukError[], hasPrimary = true, voters = ['othe
     selfId: 'me' as MemberId,
     clock,
     rpc,
-    counters: new Counters(),
+    metrics: new Metrics(),
     primaryTracker: {
       primary: () => (hasPrimary ? { id: 'other' as MemberId, term: 1 as Term } : null),
       voters: () => voters,
@@ -164,7 +164,7 @@ test('a command whose index is covered by a snapshot has an unknown outcome and 
     clock,
     raftDriver,
     rpc: { handle: () => undefined },
-    counters: new Counters(),
+    metrics: new Metrics(),
     checks: { refusal: () => null, storedResult: () => null },
     clusterTime: { advance: () => 0 },
     shop: { replaced },

@@ -115,7 +115,7 @@ describe('the disk under the primary’s log is full', () => {
     expect(await world.propose(only, 'after')).toMatch(/^\d+ \d+$/)
     await world.until('all is applied', () => only.raftDriver.appliedIndex === only.stores.log.lastIndex())
     expect(only.commands()).toEqual(['before', 'after'])
-    expect(only.counters.value('log_disk_full_total')).toBe(1)
+    expect(only.metrics.value('log_disk_full_total')).toBe(1)
   })
 })
 
@@ -186,7 +186,7 @@ describe('the disk under the log is slow for a moment', () => {
       const world = new DriverCluster(3, seed)
       const primary = await world.elected()
       const follower = world.nodes.find((node) => node !== primary) as DriverNode
-      const before = follower.counters.value('elections_started_total')
+      const before = follower.metrics.value('elections_started_total')
       follower.flushMs = 2_000
       await world.propose(primary, 'slow')
       await world.scheduler.runFor(1_000)
@@ -196,7 +196,7 @@ describe('the disk under the log is slow for a moment', () => {
         () => follower.commands().length === 1 && follower.raftDriver.appliedIndex > 1,
       )
       await world.scheduler.runFor(2_000)
-      expect(follower.counters.value('elections_started_total')).toBe(before)
+      expect(follower.metrics.value('elections_started_total')).toBe(before)
       expect(follower.raftDriver.raft.primary).toBe(primary.id)
     },
   )
@@ -217,7 +217,7 @@ describe('the disk under shop.db is full', () => {
     expect(only.refusals).toBeLessThan(9)
     only.shop = 'fine'
     await world.until('all is applied', () => only.raftDriver.appliedIndex === only.stores.log.lastIndex())
-    expect(only.counters.value('commands_applied_total')).toBe(only.stores.log.lastIndex())
+    expect(only.metrics.value('commands_applied_total')).toBe(only.stores.log.lastIndex())
     expect(only.failure).toBeNull()
   })
 })

@@ -10,7 +10,7 @@ import type { LogEntry, RaftMessage } from '../../../../node/core/raft/types.ts'
 import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
 import { RaftDriver } from '../../../../node/core/log/driver.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
-import { Counters } from '../../../../node/util/counters.ts'
+import { Metrics } from '../../../../node/util/metrics.ts'
 import { pause } from '../../../../node/util/timing.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
@@ -38,7 +38,7 @@ export class DriverNode {
   readonly id: MemberId
   readonly raftDriver: RaftDriver
   readonly stores: Stores
-  readonly counters = new Counters()
+  readonly metrics = new Metrics()
   readonly clock: SimClock
   log: DiskState = 'fine'
   shop: DiskState = 'fine'
@@ -80,7 +80,7 @@ export class DriverNode {
         commands: application.commands,
         ...this.stores,
         logger: silent,
-        counters: this.counters,
+        metrics: this.metrics,
       }),
       nodeConfig,
       limits: productionLimits,
@@ -90,7 +90,7 @@ export class DriverNode {
       transport,
       stores: this.stores,
       logger: silent,
-      counters: this.counters,
+      metrics: this.metrics,
       oldestRead: () => null,
       fatal: (error) => {
         this.failure = error

@@ -30,10 +30,10 @@ test.each([1, 200])(
   'a version of %i products reaches a non-voter by the broadcast, without a pull',
   async (count) => {
     const cluster = await stockedCluster(4, { eligible: 3 })
-    const { counters } = cluster.host('n4').parts
+    const { metrics } = cluster.host('n4').parts
     await cluster.runFor(1_000)
-    const pulls = counters.value('catalog_pulls_total')
+    const pulls = metrics.value('catalog_pulls_total')
     await cluster.changeCatalog(...Array.from({ length: count }, (_, index) => replace(`thing-${index}`)))
-    expect(counters.value('catalog_pulls_total')).toBe(pulls)
+    expect(metrics.value('catalog_pulls_total')).toBe(pulls)
   },
 )

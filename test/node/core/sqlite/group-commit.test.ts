@@ -1,6 +1,6 @@
 /** How writes are batched into transactions, and what happens when a transaction fails. */
 import { describe, expect, test } from 'vitest'
-import { Counters } from '../../../../node/util/counters.ts'
+import { Metrics } from '../../../../node/util/metrics.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { GroupCommit } from '../../../../node/core/sqlite/group-commit.ts'
 
@@ -32,7 +32,7 @@ function createFixture() {
     },
     flushed: async (): Promise<void> => await disk,
   }
-  const commit = new GroupCommit({ clock, counters: new Counters() }, database, () => undefined)
+  const commit = new GroupCommit({ clock, metrics: new Metrics() }, database, () => undefined)
   return {
     commit,
     transactions,

@@ -28,7 +28,7 @@ function accountsDigest(host: Host): Digest {
 }
 
 function counter(host: Host, name: 'state_divergences_total' | 'state_checks_total'): number {
-  return host.parts.counters.value(name)
+  return host.parts.metrics.value(name)
 }
 
 /** Asserts that further checks run and find no mismatch. */

@@ -2,7 +2,7 @@
 import { cpSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { Counters } from '../../../../node/util/counters.ts'
+import { Metrics } from '../../../../node/util/metrics.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
@@ -18,7 +18,7 @@ const silent = (): void => undefined
 const logger: Logger = { debug: silent, info: silent, warn: silent, error: silent }
 
 function applyAll({ log, shop }: OpenedStores): void {
-  const applier = new Applier({ commands: application.commands, log, shop, logger, counters: new Counters() })
+  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
   while (applier.applyNext(log.lastIndex()).length > 0);
 }
 

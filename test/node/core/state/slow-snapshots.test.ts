@@ -27,7 +27,7 @@ async function startVoterAndNonVoter(): Promise<{ cluster: SimulatedCluster; fro
   return { cluster, from: cluster.host('n1'), to: cluster.host('n2') }
 }
 
-const installed = (host: Host): number => host.parts.counters.value('snapshots_installed_total')
+const installed = (host: Host): number => host.parts.metrics.value('snapshots_installed_total')
 
 test('a catalog snapshot that takes longer than the request timeout is created only once', async () => {
   const { cluster, from, to } = await startVoterAndNonVoter()

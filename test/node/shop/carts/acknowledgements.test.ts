@@ -21,7 +21,7 @@ describe('acknowledgement', () => {
     ).toBe(true)
     const hashes = cluster.hosts.map((one) => one.stores.local.carts.head(user)?.hash)
     expect(new Set(hashes).size).toBe(1)
-    expect(node.parts.counters.value('cart_changes_total')).toBe(1)
+    expect(node.parts.metrics.value('cart_changes_total')).toBe(1)
   })
 
   test('reports one ack when no other member is up, and catches up when one returns', async () => {
@@ -32,7 +32,7 @@ describe('acknowledgement', () => {
     for (const other of others) other.kill()
     const { acks } = await cluster.add(user, node)
     expect(acks).toBe(1)
-    expect(node.parts.counters.value('cart_changes_under_replicated_total')).toBe(1)
+    expect(node.parts.metrics.value('cart_changes_under_replicated_total')).toBe(1)
     expect(node.parts.carts.counts()).toMatchObject({ undelivered: 1, underReplicated: 1 })
     await cluster.runFor(30_000)
     const { oldestUndeliveredMs, oldestUnderReplicatedMs } = node.parts.carts.counts()
@@ -138,7 +138,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
       expect(answer.acks).toBe(Math.min(left, cartAcks))
       expect(node.parts.carts.counts().underReplicated).toBe(left < cartAcks ? 1 : 0)
     }
-    expect(node.parts.counters.value('cart_changes_under_replicated_total')).toBe(cartAcks - 1)
+    expect(node.parts.metrics.value('cart_changes_under_replicated_total')).toBe(cartAcks - 1)
     for (const other of others) other.start()
     expect(await cluster.until(settled)).toBe(true)
     expect(cluster.quantities(user)).toEqual([3, 3, 3])

@@ -135,7 +135,7 @@ describe('takeover', () => {
     })
     // Half a second of this is the startup delay.
     expect(cluster.nowMs - beganAtMs).toBeLessThan(1_700)
-    expect(next.parts.counters.value('takeovers_incomplete_total')).toBe(1)
+    expect(next.parts.metrics.value('takeovers_incomplete_total')).toBe(1)
     third.start()
     expect(await cluster.until(() => next.parts.carts.localView(user)?.complete === true, 20_000)).toBe(true)
     expect((await cluster.run(next.parts.carts.viewAtHome(user))).total).toBe(2_000)
@@ -214,7 +214,7 @@ describe('takeover', () => {
     ])
     await cluster.runFor(10_000)
     expect((await cluster.run(next.parts.carts.viewAtHome(user))).merged).toEqual([])
-    expect(next.parts.counters.value('cart_merges_total')).toBeGreaterThan(0)
+    expect(next.parts.metrics.value('cart_merges_total')).toBeGreaterThan(0)
   })
 
   test('a restarted home server serves its cart under the same assignment', async () => {

@@ -254,7 +254,7 @@ describe('members', () => {
       const push = cluster.request(other, node, cartPushRpc, { items: [item], membersVersion: 1 })
       expect((await cluster.run(push)).acks).toEqual([])
     }
-    expect(node.parts.counters.value('cart_updates_refused_total')).toBe(3)
+    expect(node.parts.metrics.value('cart_updates_refused_total')).toBe(3)
     expect(node.stores.local.carts.head(user)?.hash).toBe(before)
     expect((await cluster.add(user, node)).acks).toBeGreaterThanOrEqual(2)
   })
@@ -283,7 +283,7 @@ describe('members', () => {
     const moved = idle.stores.local.records.count(idle.id)
     expect(moved).toBeGreaterThan(10)
     expect(moved).toBeLessThan(31)
-    expect(busy.parts.counters.value('migrations_total')).toBe(moved)
+    expect(busy.parts.metrics.value('migrations_total')).toBe(moved)
     await cluster.runFor(60_000)
     expect(idle.stores.local.records.count(idle.id)).toBe(moved)
   })

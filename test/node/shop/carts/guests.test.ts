@@ -13,7 +13,7 @@ import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 let cluster: SimulatedCluster
 
-const deleted = (node: Host): number => node.parts.counters.value('guests_deleted_total')
+const deleted = (node: Host): number => node.parts.metrics.value('guests_deleted_total')
 
 test('expired guests without a cart are deleted in batches and counted', async () => {
   cluster = await stockedCluster(1)
@@ -54,7 +54,7 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
     stores: { local: { carts: { guestsBefore: () => [] }, revocations: { isErased: () => false } } },
     clusterTime: { persistedMs: () => 0 },
     nodeConfig: { guestCartDays: 30 },
-    counters: { add: () => undefined },
+    metrics: { add: () => undefined },
   } as unknown as CartContext
   const homes = {
     isResponsibleFor: () => true,

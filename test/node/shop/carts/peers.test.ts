@@ -43,13 +43,13 @@ test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () =
     const rpc = rpcs[draw(rpcs.length)] as (typeof rpcs)[number]
     const bytes = mutate(frames[draw(frames.length)] as (typeof frames)[number], draw)
     const before = stored(node, user)
-    const refusals = node.parts.counters.value('cart_updates_refused_total')
+    const refusals = node.parts.metrics.value('cart_updates_refused_total')
     const hash = draw(2) === 0 ? doc.contentHash() : 'no hash'
     // Half of the items claim to be a delta on the stored content.
     const present = node.stores.local.carts.head(user)?.hash ?? null
     const items = [createItem(user, bytes, hash, draw(2) === 0 ? present : null)]
     await cluster.run(cluster.request(peer, node, rpc, { items, membersVersion: 1 }).catch(() => null))
-    const isRefused = node.parts.counters.value('cart_updates_refused_total') > refusals
+    const isRefused = node.parts.metrics.value('cart_updates_refused_total') > refusals
     const after = stored(node, user)
     if (after.equals(before)) counts[isRefused ? 'refused' : 'unchanged'] += 1
     else {

@@ -23,7 +23,7 @@ test('a new member catches up with more versions than fit in one response', asyn
 test('a member that missed a broadcast pulls the version as soon as it is announced', async () => {
   const cluster = await startCluster({ nodes: 2, hasOwnVoters: true })
   await cluster.waitForVoters()
-  const pulls = (): number => cluster.host('n1').running.replica.parts.counters.value('catalog_pulls_total')
+  const pulls = (): number => cluster.host('n1').running.replica.parts.metrics.value('catalog_pulls_total')
   const pullsBefore = pulls()
   const products = Array.from({ length: 100 }, (_, number) => replace(`thing-${number}`))
   const transport = cluster.network.node((cluster.primary as Host).id)!

@@ -38,7 +38,7 @@ const rowsMatchDigest = (host: Host): boolean => {
   return computeCatalogDigest(shop.products.texts()) === shop.versions.current().digest
 }
 const count = (host: Host, name: 'catalog_repairs_total' | 'catalog_alarms_total'): number =>
-  host.parts.counters.value(name)
+  host.parts.metrics.value(name)
 const problem = (host: Host): string | null => host.api.cluster.view().halted
 
 async function restart(cluster: SimulatedCluster, host: Host, damage: () => void): Promise<void> {

@@ -1,6 +1,5 @@
 /** Every node keeps the last hour of all members' stats. */
 import { expect, test } from 'vitest'
-import { LatencyHistogram } from '../../../../node/util/metric.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 
@@ -15,12 +14,10 @@ function getHistory({ api }: Host, node: string) {
 test('the stats of a dead member are kept, and a starting node backfills what it missed', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
-  const answers = { durations: new LatencyHistogram(), failures: 0 }
-  n3.api.statsHistory.countsAnswers(answers)
   await cluster.runFor(minuteMs)
   n3.loadPercent = 70
-  answers.failures = 12
-  for (let count = 0; count < 100; count += 1) answers.durations.add(count < 90 ? 1 : 180)
+  for (let count = 0; count < 12; count += 1) n3.api.statsHistory.countFailure()
+  for (let count = 0; count < 100; count += 1) n3.api.statsHistory.observeRequest(count < 90 ? 1 : 180)
   await cluster.runFor(30_000)
   n3.kill()
   await cluster.runFor(minuteMs)
@@ -30,8 +27,8 @@ test('the stats of a dead member are kept, and a starting node backfills what it
     expect(loadPercent.at(-1)).toBeNull()
     expect(Math.max(...loadPercent.map(Number))).toBe(70)
     expect(failures.reduce<number>((sum, count) => sum + (count ?? 0), 0)).toBe(12)
-    // The p95 is interpolated within the bucket from 100 to 200 ms.
-    expect(slowMs.filter((value) => value !== null)).toEqual([150])
+    // The p95 has two significant digits.
+    expect(slowMs.filter((value) => value !== null)).toEqual([expect.closeTo(180, -1)])
     expect(diskPercent).toContain(50)
   }
   expectAll(n1)

@@ -162,8 +162,8 @@ test('a dead receiver is retried with backoff, delays no other webhook, and gets
   await cluster.waitFor('the other has all', () => other.received.size === placed.length)
   await cluster.runFor(900_000)
   expect((await find(shop))?.state).toMatchObject({ failingSince: expect.any(String) })
-  const { counters } = (cluster.up[0] as Host).parts
-  expect(counters.value('webhook_attempts_failed_total')).toBeLessThan(20)
+  const { metrics } = (cluster.up[0] as Host).parts
+  expect(metrics.value('webhook_attempts_failed_total')).toBeLessThan(20)
   receiver.isDead = false
   // The backoff is capped at five minutes.
   expect(await cluster.until(() => receiver.received.size === placed.length, 301_000)).toBe(true)
@@ -203,7 +203,7 @@ test('a single event that is rejected for three days is dropped and reported', a
   await order(shop, 'good, too')
   await cluster.waitFor(
     'it is given up',
-    () => (cluster.up[0] as Host).parts.counters.value('webhook_events_given_up_total') === 1,
+    () => (cluster.up[0] as Host).parts.metrics.value('webhook_events_given_up_total') === 1,
   )
   expect((await find(shop))?.state?.givenUp).toHaveLength(1)
   expect((await find(shop))?.off).toBeNull()

@@ -47,8 +47,8 @@ function readRows(host: Host, table: string): unknown[] {
 }
 
 const isHalted = (host: Host): boolean => host.api.cluster.view().halted !== null
-const countDivergences = (host: Host): number => host.parts.counters.value('state_divergences_total')
-const countPasses = (host: Host): number => host.parts.counters.value('scrub_passes_total')
+const countDivergences = (host: Host): number => host.parts.metrics.value('state_divergences_total')
+const countPasses = (host: Host): number => host.parts.metrics.value('scrub_passes_total')
 
 const wrongTotal = `UPDATE orders SET json = replace(json, '"total":1000', '"total":3000')`
 const wrongHash = `UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`

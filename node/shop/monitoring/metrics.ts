@@ -1,0 +1,33 @@
+import type { Collector } from '../../util/metrics.ts'
+import type { StatusReporter } from './status.ts'
+
+/** Returns the collector for this node's view of the cluster. */
+export function statusCollector(status: StatusReporter): Collector {
+  return ({ gauge }) => {
+    const view = status.view()
+    const { primary, members, condition } = view
+    gauge('term', 'The latest Raft term that this node knows.', view.term)
+    gauge('primary_known', '1 while this node knows a primary, which orders need.', primary ? 1 : 0)
+    gauge('is_primary', '1 while this node holds the lease.', Number(primary?.node === view.node))
+    gauge('lease_remaining_seconds', 'Remaining time of this node’s lease.', view.leaseRemainingMs / 1_000)
+    gauge('commit_index', 'The highest log index known to be committed.', view.commitIndex)
+    gauge('applied_index', 'The highest log index applied.', view.appliedIndex)
+    gauge('halted', '1 while this node has stopped applying the log.', Number(view.halted !== null))
+    gauge('catalog_version', 'The version of this node’s catalog replica.', view.catalog.version)
+    gauge('members', 'Members of the cluster.', members.length)
+    gauge(
+      'members_alive',
+      'Members that this node considers alive.',
+      members.filter(({ alive }) => alive).length,
+    )
+    const hasSibling = condition.troubles.some(({ kind }) => kind === 'second-shop')
+    gauge('second_shop', '1 while another shop with the same origin is running.', Number(hasSibling))
+    const cutLinks = condition.troubles.filter(
+      ({ kind, nodes }) => kind === 'cut-link' && nodes.includes(view.node),
+    )
+    for (const { node: peer } of members.filter(({ node }) => node !== view.node)) {
+      const isCut = cutLinks.some(({ nodes }) => nodes.includes(peer))
+      gauge('link_cut', '1 for a live member that this node cannot reach directly.', Number(isCut), { peer })
+    }
+  }
+}

@@ -4,14 +4,14 @@ import { generateCookie, getCookie } from 'hono/cookie'
 import type { CookieOptions } from 'hono/utils/cookie'
 import { SoukError } from '../../node/util/errors.ts'
 import { WindowCounter } from './window-counter.ts'
-import { ThrottledLog } from './throttled-log.ts'
-import { adminGuessWindowMs, adminGuessesMax } from '../common/limits.ts'
+import { adminGuessWindowMs, adminGuessesMax, throttledLogIntervalMs } from '../common/limits.ts'
 import type { Role, Staff } from './roles.ts'
 import { parseStaffName, defaultAdminName } from './roles.ts'
 import { isSessionToken } from './tokens.ts'
 import type { SessionClaims } from './tokens.ts'
 import { getIncoming } from '../common/input.ts'
 import type { AppContext } from '../context.ts'
+import { ThrottledLog } from '../../node/util/throttled-log.ts'
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
@@ -70,13 +70,13 @@ export class Authenticator {
   #adminHash: Buffer
   readonly #publicHost: string | null
   readonly #guesses = new WindowCounter(adminGuessWindowMs)
-  readonly #guessLog: ThrottledLog
+  readonly #log: ThrottledLog
 
   constructor(deps: Dependencies, adminToken: string) {
     this.#deps = deps
     this.#adminHash = sha256(adminToken)
     this.#publicHost = deps.publicUrl === null ? null : new URL(deps.publicUrl).host
-    this.#guessLog = new ThrottledLog(deps.logger, 'received invalid API keys or admin tokens')
+    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs)
   }
 
   /** Replaces the admin token. The previous token stops working immediately. */
@@ -111,7 +111,7 @@ export class Authenticator {
     // Count each distinct wrong token once: a client that retries a revoked token is not guessing.
     if (this.#guesses.count(guess) === 0) this.#guesses.increment(address)
     this.#guesses.increment(guess)
-    this.#guessLog.record({ address })
+    this.#log.log('warn', { address }, 'received invalid API keys or admin tokens')
     return null
   }
 

@@ -4,9 +4,10 @@ import type { Logger } from '../../node/util/clock.ts'
 import type { Timeouts } from '../common/limits.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 import { ConcurrencyLimiter } from '../common/concurrency-limiter.ts'
-import { ThrottledLog } from './throttled-log.ts'
 import { StaticError } from './static-errors.ts'
 import type { StaticErrorContext } from './static-errors.ts'
+import { ThrottledLog } from '../../node/util/throttled-log.ts'
+import { throttledLogIntervalMs } from '../common/limits.ts'
 
 /** A request handler of Node's HTTP server. */
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
@@ -58,7 +59,7 @@ export class BodyBuffer {
   readonly #clientIps: ClientIpResolver
   readonly #slots: ConcurrencyLimiter
   readonly #timeouts: Timeouts
-  readonly #slowLog: ThrottledLog
+  readonly #log: ThrottledLog
   readonly #pending = new Set<PendingBody>()
 
   constructor(
@@ -70,7 +71,7 @@ export class BodyBuffer {
     this.#clientIps = context.clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#slowLog = new ThrottledLog(context.logger, 'aborted requests whose bodies arrived too slowly')
+    this.#log = new ThrottledLog(context.logger, throttledLogIntervalMs)
   }
 
   get size(): number {
@@ -134,7 +135,7 @@ export class BodyBuffer {
   #abort(body: PendingBody): void {
     const { request, response, address, isDispatched } = body
     this.#end(body)
-    this.#slowLog.record({ address })
+    this.#log.log('warn', { address }, 'aborted requests whose bodies arrived too slowly')
     if (isDispatched || response.headersSent) request.socket.destroy()
     else this.#reject(request, response, tooSlow)
   }

@@ -1,4 +1,6 @@
-import { BlockList, SocketAddress, isIPv4, isIPv6 } from 'node:net'
+import { isIPv4, isIPv6 } from 'node:net'
+import type { BlockList } from 'node:net'
+import ipaddr from 'ipaddr.js'
 import type { Logger } from '../../node/util/clock.ts'
 import type { Incoming } from '../common/input.ts'
 
@@ -12,23 +14,13 @@ export type ClientOptions = {
 const unknownAddress = 'unknown'
 
 /** Only requests from these ranges trigger the warning about an untrusted proxy, so clients on the internet cannot. */
-const privateNetworks = new BlockList()
-for (const [network, prefix] of [
-  ['127.0.0.0', 8],
-  ['10.0.0.0', 8],
-  ['172.16.0.0', 12],
-  ['192.168.0.0', 16],
-] as const)
-  privateNetworks.addSubnet(network, prefix, 'ipv4')
-privateNetworks.addAddress('::1', 'ipv6')
-privateNetworks.addSubnet('fc00::', 7, 'ipv6')
+const privateRanges = ['loopback', 'private', 'uniqueLocal']
 
 /** Returns the canonical form of an IP address, with IPv4-mapped addresses as IPv4. Null if `text` is not an IP address. */
 function canonicalize(text: string): string | null {
   if (isIPv4(text)) return text
-  if (!isIPv6(text)) return null
-  const { address } = new SocketAddress({ address: text, family: 'ipv6' })
-  return /^::ffff:(\d+\.\d+\.\d+\.\d+)$/.exec(address)?.[1] ?? address
+  // ipaddr.js rejects some zone ids, such as `%br-1`.
+  return isIPv6(text) ? ipaddr.process(text.replace(/%.*/, '')).toString() : null
 }
 
 /** Parses an entry of X-Forwarded-For. Some proxies append the port. */
@@ -45,15 +37,8 @@ function includes(list: BlockList, address: string): boolean {
 /** Maps an IPv6 address to its /56 prefix, which one household often owns. An IPv4 address is returned unchanged. */
 function toNetwork(address: string): string {
   if (!isIPv6(address)) return address
-  const [before = '', after = ''] = address.split('::')
-  const [left, right] = [before, after].map((part) => (part === '' ? [] : part.split(':'))) as [
-    string[],
-    string[],
-  ]
-  const zeros = Array.from({ length: 8 - left.length - right.length }, () => '0')
-  const [first, second, third, fourth = '0'] = [...left, ...zeros, ...right]
-  const site = (Number.parseInt(fourth, 16) & 0xff00).toString(16)
-  return `${first}:${second}:${third}:${site}::/56`
+  const [first = 0, second = 0, third = 0, fourth = 0] = ipaddr.IPv6.parse(address).parts
+  return `${[first, second, third, fourth & 0xff00].map((part) => part.toString(16)).join(':')}::/56`
 }
 
 /** Determines a client's IP address and scheme, also behind trusted proxies. */
@@ -106,7 +91,7 @@ export class ClientIpResolver {
   }
 
   #warn(direct: string): void {
-    if (this.#hasWarned || !includes(privateNetworks, direct)) return
+    if (this.#hasWarned || !privateRanges.includes(ipaddr.parse(direct).range())) return
     this.#hasWarned = true
     this.#logger.warn(
       { address: direct },

@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net'
 import type { Logger } from '../../node/util/clock.ts'
-import { connectionsMax } from '../common/limits.ts'
+import { connectionsMax, throttledLogIntervalMs } from '../common/limits.ts'
 import type { Timeouts } from '../common/limits.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 import { ConcurrencyLimiter } from '../common/concurrency-limiter.ts'
-import { ThrottledLog } from './throttled-log.ts'
+import { ThrottledLog } from '../../node/util/throttled-log.ts'
 
 type SendProgress = { sentBytes: number; sinceMs: number }
 type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }
@@ -25,8 +25,7 @@ export class ConnectionLimiter {
   readonly #timeouts: Timeouts
   readonly #open = new Map<Socket, SendProgress>()
   #closedTraffic: Traffic = { receivedBytes: 0, sentBytes: 0 }
-  readonly #refusedLog: ThrottledLog
-  readonly #stalledLog: ThrottledLog
+  readonly #log: ThrottledLog
 
   constructor(
     { clientIps, logger }: { clientIps: ClientIpResolver; logger: Logger },
@@ -36,11 +35,7 @@ export class ConnectionLimiter {
     this.#clientIps = clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#refusedLog = new ThrottledLog(logger, 'rejected connections: their IP address is at its limit')
-    this.#stalledLog = new ThrottledLog(
-      logger,
-      'closed connections: their clients did not read the responses',
-    )
+    this.#log = new ThrottledLog(logger, throttledLogIntervalMs)
   }
 
   get size(): number {
@@ -65,7 +60,7 @@ export class ConnectionLimiter {
     const address = this.#clientIps.resolve({ headers: {}, socket: { remoteAddress } })
     const isProxy = this.#clientIps.isProxy(remoteAddress)
     if (!isProxy && !this.#slots.tryAcquire(address)) {
-      this.#refusedLog.record({ address })
+      this.#log.log('warn', { address }, 'rejected connections: their IP address is at its limit')
       socket.destroy()
       return
     }
@@ -87,7 +82,7 @@ export class ConnectionLimiter {
         sending.sentBytes = sentBytes
         sending.sinceMs = nowMs
       } else if (nowMs - sending.sinceMs > this.#allowedMs(writableLength)) {
-        this.#stalledLog.record({ address: this.#clientIps.resolve({ headers: {}, socket }) })
+        this.#log.log('warn', { address: this.#clientIps.resolve({ headers: {}, socket }) }, 'closed connections: their clients did not read the responses')
         socket.destroy()
       }
     }

@@ -2,11 +2,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SoukError } from '../../node/util/errors.ts'
 import type { Logger } from '../../node/util/clock.ts'
 import type { NodeApi } from '../../node/api.ts'
-import { ThrottledLog } from './throttled-log.ts'
 import { StaticError } from './static-errors.ts'
 import type { StaticErrorContext } from './static-errors.ts'
-import { requestsInFlightMax, tickBudgetMs, tickRequestsMin } from '../common/limits.ts'
+import { requestsInFlightMax, tickBudgetMs, tickRequestsMin, throttledLogIntervalMs } from '../common/limits.ts'
 import type { RequestMetrics } from '../common/metrics.ts'
+import { ThrottledLog } from '../../node/util/throttled-log.ts'
 
 /** Paths that operators need during an overload. */
 const exemptPaths =
@@ -35,8 +35,7 @@ export class LoadShedder {
     nowMs: () => number = () => performance.now(),
   ) {
     this.#context = { node, metrics }
-    const message = 'shedding load: more requests arrive than this node can serve (503 overloaded)'
-    this.#log = new ThrottledLog(logger, message, nowMs)
+    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, nowMs)
     this.#nowMs = nowMs
   }
 
@@ -80,6 +79,6 @@ export class LoadShedder {
 
   reject(request: IncomingMessage, response: ServerResponse): void {
     overloaded.send(this.#context, request, response)
-    this.#log.record({ inFlight: this.#inFlight })
+    this.#log.log('warn', { inFlight: this.#inFlight }, 'shedding load: more requests arrive than this node can serve (503 overloaded)')
   }
 }

@@ -3,8 +3,9 @@ import { SoukError } from '../../node/util/errors.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { fastRequestMs } from './budgets.ts'
 import type { Budget, Budgets, TimeBudget } from './budgets.ts'
-import { ThrottledLog } from './throttled-log.ts'
 import { TokenBuckets } from './token-buckets.ts'
+import { ThrottledLog } from '../../node/util/throttled-log.ts'
+import { throttledLogIntervalMs } from '../common/limits.ts'
 
 /** The client that a request is charged to: its IP address, and the shopper if there is a session. */
 export type Client = { readonly address: string; readonly user?: UserId | undefined }
@@ -37,7 +38,7 @@ export class RateLimiter {
         },
       ]),
     )
-    this.#log = new ThrottledLog(logger, 'rate-limited a client (429 too-many-requests)', nowMs)
+    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, nowMs)
     this.#nowMs = nowMs
   }
 
@@ -53,7 +54,7 @@ export class RateLimiter {
   require(budget: Budget, client: Client): void {
     const waitMs = this.waitMs(budget, client)
     if (waitMs === 0) return
-    this.#log.record({ budget, address: client.address })
+    this.#log.log('warn', { budget, address: client.address }, 'rate-limited a client (429 too-many-requests)')
     const retryAfterSeconds = Math.ceil(waitMs / 1_000)
     throw new SoukError(
       'too-many-requests',

@@ -3,9 +3,10 @@ import { lookup as systemLookup, Resolver } from 'node:dns/promises'
 import { Agent as HttpAgent, request as httpRequest } from 'node:http'
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
-import { BlockList, isIP } from 'node:net'
+import { isIP } from 'node:net'
 import type { LookupFunction } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import ipaddr from 'ipaddr.js'
 import type { CheckUrl, OutgoingPost, Post, PostResponse } from '../shop/webhooks/port.ts'
 
 /** The Standard Webhooks specification recommends 15 to 30 seconds. */
@@ -17,28 +18,15 @@ const agentOptions = { keepAlive: true, maxSockets: 16, maxFreeSockets: 4, timeo
 const dnsTimeoutMs = 3_000
 const dnsCacheTtlMs = 30_000
 
-/** Non-public networks, from IANA's special-purpose address registries. */
-const special4 =
-  '0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 ' +
-  '192.168.0.0/16 198.18.0.0/15 198.51.100.0/24 203.0.113.0/24 224.0.0.0/4 240.0.0.0/4'
-const special6 =
-  '::/96 64:ff9b:1::/48 100::/64 2001::/23 2001:db8::/32 2002::/16 3fff::/20 5f00::/16 fc00::/7 fe80::/9 ff00::/8'
+const nat64 = ipaddr.IPv6.parseCIDR('64:ff9b::/96')
+const globalUnicast = ipaddr.IPv6.parseCIDR('2000::/3')
 
-const special = new BlockList()
-for (const network of special4.split(' ')) {
-  const [address = '', prefix] = network.split('/')
-  special.addSubnet(address, Number(prefix), 'ipv4')
-  // Also block the NAT64 form of the network.
-  special.addSubnet(`64:ff9b::${address}`, 96 + Number(prefix), 'ipv6')
-}
-for (const network of special6.split(' ')) {
-  const [address = '', prefix] = network.split('/')
-  special.addSubnet(address, Number(prefix), 'ipv6')
-}
-
-/** Returns whether an IP address is non-public. Also recognizes IPv4-mapped IPv6 addresses. */
-export function isPrivate(address: string): boolean {
-  return special.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')
+/** Returns whether an IP address is non-public. IPv4-mapped and NAT64 addresses count as the IPv4 address that they embed. */
+export function isPrivate(text: string): boolean {
+  const address = ipaddr.process(text)
+  if (address instanceof ipaddr.IPv4) return address.range() !== 'unicast'
+  if (address.match(nat64)) return isPrivate(address.toByteArray().slice(12).join('.'))
+  return address.range() !== 'unicast' || !address.match(globalUnicast)
 }
 
 type Address = { readonly address: string; readonly family: number }

@@ -179,7 +179,7 @@ export class ConnectionTracker {
       lane,
       clock,
       logger,
-      limiter: table.limiter,
+      throttled: table.throttled,
       traffic,
       close: (reason) => this.#close(connection, reason),
       abort: (reason) => this.#abort(connection, reason),

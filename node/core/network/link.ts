@@ -5,10 +5,10 @@ import type { RaftMessage } from '../raft/types.ts'
 import { errorFromWire, errorToWire } from './frames.ts'
 import type { Frame, ParsedFrame, WireError, RawRequest, RelayFrame } from './frames.ts'
 import type { Hello, Proof } from './handshake.ts'
-import type { LogThrottle } from './throttled-log.ts'
 import type { Lane } from './port.ts'
 import { PendingRequests, notSentError } from './requests.ts'
 import type { Clock, Logger } from '../../util/clock.ts'
+import type { ThrottledLog } from '../../util/throttled-log.ts'
 
 /** The result of sending a frame. `full` signals backpressure: the frame was not queued. */
 export type PipeResult = 'queued' | 'full' | 'too-large'
@@ -28,7 +28,7 @@ export interface Pipe {
 export interface LinkHost {
   readonly clock: Clock
   readonly logger: Logger
-  readonly limiter: LogThrottle
+  readonly throttled: ThrottledLog
   proof(to: MemberId): Proof
   hello(to: MemberId): Hello
   /** Throws a `SoukError` to reject the peer, as does `accept`. */
@@ -169,12 +169,8 @@ export class Link {
   #onMalformed({ reason, requestId }: Extract<ParsedFrame, { ok: false }>): void {
     if (this.#peerHello === null)
       return this.#reject(new SoukError('invalid-request', `neither a proof nor a hello: ${reason}`))
-    const { limiter, logger } = this.#host
-    if (limiter.allows(`malformed ${this.peer}`))
-      logger.warn(
-        { peer: this.peer, lane: this.lane, reason },
-        'a peer sent a malformed frame; it is dropped',
-      )
+    const { throttled } = this.#host
+    throttled.log('warn', { peer: this.peer, lane: this.lane, reason }, 'a peer sent a malformed frame; it is dropped', this.peer)
     if (requestId !== null) this.#respondWithError(requestId, new SoukError('invalid-request', reason))
   }
 
@@ -294,8 +290,7 @@ export class Link {
     const result = this.#pipe.send({ kind: 'answer', id, value })
     if (result === 'queued') return
     // The request has run, so `overloaded` would wrongly imply no effect. The peer sees an unknown outcome instead.
-    if (this.#host.limiter.allows(`answer ${result} ${this.peer}`))
-      this.#host.logger.warn({ peer: this.peer, request: kind, result }, 'an answer to a peer was dropped')
+    this.#host.throttled.log('warn', { peer: this.peer, request: kind, result }, 'an answer to a peer was dropped', `${result} ${this.peer}`)
     if (result === 'too-large')
       this.#respondWithError(id, new SoukError('outcome-unknown', 'the answer does not fit into a frame'))
   }

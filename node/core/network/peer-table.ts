@@ -11,12 +11,12 @@ import { validateGossip } from './gossip/topics.ts'
 import type { GossipContext } from './gossip/topics.ts'
 import type { PeerRequest } from './messages.ts'
 import type { Lane, PeerInfo, TransportHandlers, RequestOptions } from './port.ts'
-import { LogThrottle } from './throttled-log.ts'
 import { Link } from './link.ts'
 import type { LinkHost, Pipe } from './link.ts'
 import { PeerConnection } from './peer-connection.ts'
 import { notSentError } from './requests.ts'
 import type { Clock, Logger } from '../../util/clock.ts'
+import { ThrottledLog } from '../../util/throttled-log.ts'
 
 /** Time allowed for the handshake, and for the acknowledgment of a repeated hello. */
 const handshakeTimeoutMs = 5_000
@@ -27,6 +27,8 @@ const permanentRejectionCodes: ReadonlySet<ErrorCode> = new Set(['forbidden', 'c
 const rejectionTtlMs = 10_000
 /** A peer sends about four messages on connecting. Raft and gossip resend any that are dropped. */
 const earlyMessagesMax = 16
+/** The minimum interval between repeats of a log line that a peer can trigger. */
+const throttleIntervalMs = 60_000
 
 type PeerTableOptions = {
   selfId: MemberId
@@ -52,7 +54,7 @@ type PeerTableOptions = {
 export class PeerTable implements LinkHost {
   readonly clock: Clock
   readonly logger: Logger
-  readonly limiter: LogThrottle
+  readonly throttled: ThrottledLog
   readonly gossipContext: GossipContext
   readonly #options: PeerTableOptions
   readonly #connections = new Map<MemberId, PeerConnection[]>()
@@ -67,11 +69,11 @@ export class PeerTable implements LinkHost {
     this.#options = options
     this.clock = options.clock
     this.logger = options.logger
-    this.limiter = new LogThrottle(options.clock)
-    const { logger, limiter } = this
+    this.throttled = new ThrottledLog(options.logger, throttleIntervalMs, () => options.clock.monotonicMs())
+    const { logger, throttled } = this
     this.gossipContext = {
       logger,
-      limiter,
+      throttled,
       handlers: () => this.#handlers,
       isRemoved: (peer) => this.isRemoved(peer),
     }
@@ -282,8 +284,7 @@ export class PeerTable implements LinkHost {
       this.#rejections.set(link.peer, { fault, atMs: this.clock.monotonicMs() })
     // Mutual rejections share a throttle key, as do all unauthenticated peers, which can invent any number of ids.
     const isKnown = isDialled || connection?.isAuthenticated === true
-    if (this.limiter.allows(`refused ${isKnown ? link.peer : 'strangers'} ${fault.code}`))
-      this.logger.warn({ peer: link.peer, reason: fault.message }, 'a connection to a peer was refused')
+    this.throttled.log('warn', { peer: link.peer, reason: fault.message }, 'a connection to a peer was refused', `${isKnown ? link.peer : 'strangers'} ${fault.code}`)
   }
 
   raft(link: Link, message: RaftMessage): void {
@@ -323,8 +324,7 @@ export class PeerTable implements LinkHost {
   }
 
   #invalidRequest(peer: MemberId, reason: string): SoukError {
-    if (this.limiter.allows(`malformed ${peer}`))
-      this.logger.warn({ peer, reason }, 'a peer sent a malformed request; it is refused')
+    this.throttled.log('warn', { peer, reason }, 'a peer sent a malformed request; it is refused', peer)
     return new SoukError('invalid-request', reason)
   }
 
@@ -349,11 +349,7 @@ export class PeerTable implements LinkHost {
     const result = this.openLink(to, 'main')?.send({ kind: 'raft', message })
     if (result === 'too-large')
       this.logger.error({ peer: to, kind: message.kind }, 'a consensus message does not fit into a frame')
-    if (result === 'full' && this.limiter.allows(`slow ${to}`))
-      this.logger.info(
-        { peer: to },
-        'a peer does not take consensus messages as fast as they come; some are dropped',
-      )
+    if (result === 'full') this.throttled.log('info', { peer: to }, 'a peer does not take consensus messages as fast as they come; some are dropped', to)
   }
 
   /** Writes the peer's queued main-lane frames now instead of at the end of the current tick. */

@@ -3,10 +3,10 @@ import type { MemberId } from '../../util/ids.ts'
 import { frameSizeBytesMax, FrameReader, encodeFrame, lengthSizeBytes, parseFrame } from './frames.ts'
 import type { Lane } from './port.ts'
 import type { Frame } from './frames.ts'
-import type { LogThrottle } from './throttled-log.ts'
 import type { Link, Pipe, PipeResult } from './link.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import type { Clock, Logger } from '../../util/clock.ts'
+import type { ThrottledLog } from '../../util/throttled-log.ts'
 
 /** Raft and gossip resend, so their frames are dropped first. Allows one full batch in flight and the next. */
 const raftQueueBytesMax = 2 * frameSizeBytesMax
@@ -48,7 +48,7 @@ type StreamPipeOptions = {
   lane: Lane
   clock: Clock
   logger: Logger
-  limiter: LogThrottle
+  throttled: ThrottledLog
   traffic: GossipTrafficCounter
   /** Closes the connection after flushing. `abort` closes it immediately. */
   close: (reason: string) => void
@@ -131,13 +131,9 @@ export class StreamPipe implements Pipe {
         link.receive(parsed)
       }
     } catch (error) {
-      const { peer, lane, logger, limiter } = this.#options
+      const { peer, lane, throttled } = this.#options
       // Unauthenticated peers share one throttle key, because they can invent any number of ids.
-      if (limiter.allows(`stream ${link.isAuthenticated ? peer : 'of a stranger'}`))
-        logger.warn(
-          { peer, lane, reason: String(error) },
-          'the stream of a peer can’t be read on; it is closed',
-        )
+      throttled.log('warn', { peer, lane, reason: String(error) }, 'the stream of a peer can’t be read on; it is closed', link.isAuthenticated ? peer : 'of a stranger')
       this.#end('unreadable')
     }
   }

@@ -294,7 +294,7 @@ class Libp2pTransport implements Transport {
       pubsub: this.#node.services.pubsub,
       rejections: this.#rejections,
       logger: this.#options.logger,
-      limiter: this.#table.limiter,
+      throttled: this.#table.throttled,
       handlers: () => this.#handlers,
       isRemoved: (peer) => this.#table.isRemoved(peer),
     })

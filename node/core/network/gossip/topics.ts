@@ -4,8 +4,8 @@ import type { ClusterId, MemberId } from '../../../util/ids.ts'
 import type { GossipVerdict } from '../messages.ts'
 import type { TransportHandlers } from '../port.ts'
 import { formatIssues } from '../frames.ts'
-import type { LogThrottle } from '../throttled-log.ts'
 import type { Logger } from '../../../util/clock.ts'
+import type { ThrottledLog } from '../../../util/throttled-log.ts'
 
 /** Maximum gossip message size. Fits the largest catalog version; gossipsub silently drops 4 MiB or more. */
 export const gossipSizeBytesMax = 3 * 1024 * 1024
@@ -18,7 +18,7 @@ export function topicName(cluster: ClusterId, topic: string): string {
 /** The dependencies of `validateGossip`. */
 export type GossipContext = {
   logger: Logger
-  limiter: LogThrottle
+  throttled: ThrottledLog
   /** Returns null while the transport is not running, in which case messages are ignored. */
   handlers: () => TransportHandlers | null
   isRemoved: (peer: MemberId) => boolean
@@ -29,7 +29,7 @@ export function validateGossip(
   topic: string,
   message: unknown,
   from: MemberId,
-  { isRemoved, handlers, limiter, logger }: GossipContext,
+  { isRemoved, handlers, throttled }: GossipContext,
 ): GossipVerdict {
   if (isRemoved(from)) return 'reject'
   const handler = handlers()
@@ -39,8 +39,7 @@ export function validateGossip(
   const schema = known === undefined ? z.never() : compiled(known.message)
   const parsed = schema.safeParse(message)
   if (parsed.success) return handler.gossip(topic, parsed.data, from)
-  if (limiter.allows(`gossip ${topic} ${from}`))
-    logger.warn({ peer: from, topic, reason: formatIssues(parsed.error) }, 'malformed gossip; it is rejected')
+  throttled.log('warn', { peer: from, topic, reason: formatIssues(parsed.error) }, 'malformed gossip; it is rejected', `${topic} ${from}`)
   return 'reject'
 }
 

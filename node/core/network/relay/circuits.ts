@@ -72,8 +72,7 @@ export class Circuits {
   #forward(lane: Lane, frame: RelayFrame): boolean {
     const { table } = this.#options
     const result = table.relayLink(frame.to, lane)?.send(frame)
-    if (result !== undefined && result !== 'queued' && table.limiter.allows(`relay ${frame.to}`))
-      table.logger.warn({ from: frame.from, to: frame.to, result }, 'a relayed frame was dropped')
+    if (result !== undefined && result !== 'queued') table.throttled.log('warn', { from: frame.from, to: frame.to, result }, 'a relayed frame was dropped', frame.to)
     return result !== undefined
   }
 

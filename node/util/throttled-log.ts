@@ -1,0 +1,30 @@
+import type { Logger } from './clock.ts'
+import { LruMap } from './lru.ts'
+
+/** Bounds memory against peers that invent keys. */
+const keysMax = 1_000
+
+/** Logs lines that peers or clients can trigger at will, at most once per interval, message and key. */
+export class ThrottledLog {
+  readonly #logger: Logger
+  readonly #intervalMs: number
+  readonly #nowMs: () => number
+  readonly #lines = new LruMap<string, { count: number; loggedAtMs: number }>(keysMax)
+
+  /** `nowMs` is monotonic. */
+  constructor(logger: Logger, intervalMs: number, nowMs: () => number = () => performance.now()) {
+    this.#logger = logger
+    this.#intervalMs = intervalMs
+    this.#nowMs = nowMs
+  }
+
+  /** Logs the line with a `count` of its occurrences since it was last logged, unless that was too recently. */
+  log(level: 'info' | 'warn', data: object, message: string, key = ''): void {
+    const line = this.#lines.get(message + key) ?? { count: 0, loggedAtMs: Number.NEGATIVE_INFINITY }
+    const nowMs = this.#nowMs()
+    line.count += 1
+    if (nowMs - line.loggedAtMs < this.#intervalMs) return
+    this.#logger[level]({ count: line.count, ...data }, message)
+    this.#lines.set(message + key, { count: 0, loggedAtMs: nowMs })
+  }
+}

@@ -1,5 +1,5 @@
-# One node of Souk. docs/operating.md says how to run it.
-# Checked: each step by hand in a clean Debian with Node.js 26, the compiling one in an ordinary Debian. Not checked: a build by Docker.
+# One Souk node. See docs/operating.md.
+# Checked: each step by hand in a clean Debian with Node.js 26, the compile cache in a full Debian. Not checked: a build by Docker.
 FROM node:26-slim
 WORKDIR /opt/souk
 COPY package.json package-lock.json .npmrc ./
@@ -7,7 +7,7 @@ RUN npm ci --omit=dev && npm cache clean --force
 COPY . .
 RUN install -d -o node -g node -m 700 /var/lib/souk /etc/souk /var/cache/souk
 USER node
-# Loading the program compiles it. With that in the image, a node starts faster and takes less memory.
+# Loading the code fills Node's compile cache. With the cache in the image, a node starts faster and takes less memory.
 ENV NODE_COMPILE_CACHE=/var/cache/souk
 RUN scripts/with-node node node/main.ts
 VOLUME /var/lib/souk
@@ -19,8 +19,8 @@ ENV NODE_ENV=production \
     SOUK_DATA=/var/lib/souk \
     SOUK_SECRET_FILE=/etc/souk/cluster-secret \
     SOUK_ADMIN_TOKEN_FILE=/etc/souk/admin-token
-# Not /readyz: an orchestrator replaces an unhealthy container, and a node that waits for others is well.
+# Not /readyz: an orchestrator replaces an unhealthy container, and a node that waits for its peers is healthy.
 HEALTHCHECK --start-period=5m CMD ["node", "-e", "fetch('http://127.0.0.1:8080/healthz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
-# Signals reach the node itself. A clean stop takes --stop-delay and a few seconds more.
+# Signals reach the node directly. A graceful shutdown takes --stop-delay and a few seconds more.
 ENTRYPOINT ["/opt/souk/scripts/souk"]
 CMD ["start"]

@@ -1,5 +1,5 @@
-# Rules for Prometheus: name this file in `rule_files`, and scrape the nodes as the job `souk`. `runbook` is a section of
-# Souk's guide for operators.
+# Prometheus alerting rules. List this file in `rule_files`, and scrape the nodes as the job `souk`. `runbook` is a section of
+# docs/operating.md.
 groups:
   - name: souk
     rules:

@@ -1,7 +1,7 @@
 # Three nodes of Souk on Kubernetes; docs/operating.md says how to start them.
 # Checked: against the schemas of Kubernetes 1.33, and the containers' commands by hand. Not checked: in a real cluster.
 
-# For shoppers, behind your Ingress: nodes that are ready.
+# The Service for your Ingress. It routes to ready nodes only.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,7 +11,7 @@ spec:
   selector: { app.kubernetes.io/name: souk }
   ports: [{ name: http, port: 80, targetPort: http }]
 ---
-# For the nodes among themselves. They have to meet before they are ready.
+# The headless Service for peer discovery. Nodes must connect before they can become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -40,16 +40,16 @@ metadata:
 spec:
   serviceName: souk-peers
   replicas: 3
-  # All at once: a cluster begins when all have met.
+  # Start all pods together, because bootstrap waits for all of them.
   podManagementPolicy: Parallel
-  # In an upgrade a node catches up with the log before the next one stops.
+  # During an upgrade, lets a node catch up with the log before the next one stops.
   minReadySeconds: 10
   selector: { matchLabels: { app.kubernetes.io/name: souk } }
   template:
     metadata:
       labels: { app.kubernetes.io/name: souk }
     spec:
-      # SOUK_STOP_DELAY, and 20 s at most for the rest of a clean stop.
+      # SOUK_STOP_DELAY, plus at most 20 s for the graceful shutdown.
       terminationGracePeriodSeconds: 35
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -74,12 +74,12 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: SOUK_P2P_PUBLIC, value: $(POD_NAME).souk-peers:9080 }
             - { name: SOUK_JOIN, value: souk-peers:9080 }
-            # Always more than half of the nodes.
+            # Must be a majority of the nodes, to prevent split brain.
             - { name: SOUK_EXPECT, value: '3' }
             - { name: SOUK_PUBLIC_URL, value: https://shop.example }
-            # The addresses that the Ingress may have.
+            # The IP ranges of the Ingress.
             - { name: SOUK_TRUSTED_PROXY, value: 10.0.0.0/8 }
-            # Long enough for every balancer to hear that the pod is leaving.
+            # Long enough for every load balancer to notice that the pod is terminating.
             - { name: SOUK_STOP_DELAY, value: 10s }
             # Kubernetes 1.35 and newer give pods this label. Without it the node has no zone.
             - name: SOUK_ZONE
@@ -87,7 +87,7 @@ spec:
           ports:
             - { name: http, containerPort: 8080 }
             - { name: p2p, containerPort: 9080 }
-          # A node that repairs its databases may take minutes before it answers.
+          # A node that repairs its databases may take minutes before it responds.
           startupProbe:
             httpGet: { path: /healthz, port: http }
             periodSeconds: 5
@@ -109,7 +109,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/souk }
             - { name: secrets, mountPath: /etc/souk, readOnly: true }
-            # Imports wait here until they are read.
+            # Temporary storage for uploaded imports.
             - { name: temporary, mountPath: /tmp }
       volumes:
         - name: secrets

@@ -82,7 +82,11 @@ export class ConnectionLimiter {
         sending.sentBytes = sentBytes
         sending.sinceMs = nowMs
       } else if (nowMs - sending.sinceMs > this.#allowedMs(writableLength)) {
-        this.#log.log('warn', { address: this.#clientIps.resolve({ headers: {}, socket }) }, 'closed connections: their clients did not read the responses')
+        this.#log.log(
+          'warn',
+          { address: this.#clientIps.resolve({ headers: {}, socket }) },
+          'closed connections: their clients did not read the responses',
+        )
         socket.destroy()
       }
     }

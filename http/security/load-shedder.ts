@@ -4,7 +4,12 @@ import type { Logger } from '../../node/util/clock.ts'
 import type { NodeApi } from '../../node/api.ts'
 import { StaticError } from './static-errors.ts'
 import type { StaticErrorContext } from './static-errors.ts'
-import { requestsInFlightMax, tickBudgetMs, tickRequestsMin, throttledLogIntervalMs } from '../common/limits.ts'
+import {
+  requestsInFlightMax,
+  tickBudgetMs,
+  tickRequestsMin,
+  throttledLogIntervalMs,
+} from '../common/limits.ts'
 import type { RequestMetrics } from '../common/metrics.ts'
 import { ThrottledLog } from '../../node/util/throttled-log.ts'
 
@@ -79,6 +84,10 @@ export class LoadShedder {
 
   reject(request: IncomingMessage, response: ServerResponse): void {
     overloaded.send(this.#context, request, response)
-    this.#log.log('warn', { inFlight: this.#inFlight }, 'shedding load: more requests arrive than this node can serve (503 overloaded)')
+    this.#log.log(
+      'warn',
+      { inFlight: this.#inFlight },
+      'shedding load: more requests arrive than this node can serve (503 overloaded)',
+    )
   }
 }

@@ -54,7 +54,11 @@ export class RateLimiter {
   require(budget: Budget, client: Client): void {
     const waitMs = this.waitMs(budget, client)
     if (waitMs === 0) return
-    this.#log.log('warn', { budget, address: client.address }, 'rate-limited a client (429 too-many-requests)')
+    this.#log.log(
+      'warn',
+      { budget, address: client.address },
+      'rate-limited a client (429 too-many-requests)',
+    )
     const retryAfterSeconds = Math.ceil(waitMs / 1_000)
     throw new SoukError(
       'too-many-requests',

@@ -130,7 +130,7 @@ export function splitCommandLine<Table extends FlagTable>(
 
 function checkOperands(wanted: readonly string[], given: readonly string[]): void {
   const extra = given.slice(wanted.length)
-  if (extra.length > 0) throw new UsageError(`nobody asked for ${extra.join(' ')}`)
+  if (extra.length > 0) throw new UsageError(`unexpected argument: ${extra.join(' ')}`)
   for (const [index, label] of wanted.entries()) {
     const word = given[index]
     if (word === undefined && !label.startsWith('[')) throw new UsageError(`${label} is missing`)

@@ -62,97 +62,97 @@ export const nodeFlags = {
     optional: true,
   },
   data: { value: 'DIR', help: 'directory of this node’s databases', schema: z.string().min(1) },
-  http: { value: 'HOST:PORT', help: 'address to serve HTTP at', schema: hostPort },
+  http: { value: 'HOST:PORT', help: 'HTTP listen address', schema: hostPort },
   'admin-http': {
     value: 'HOST:PORT',
-    help: 'address for operators: metrics, the console, the back office and their APIs are then served there, and not to shoppers',
+    help: 'separate address for metrics, the console, the admin pages and their APIs, which --http then no longer serves',
     schema: hostPort,
     optional: true,
   },
   shop: {
     value: 'HOST:PORT',
-    help: 'address of the shop on this machine: all nodes that are given it serve it together, beside --http',
+    help: 'additional storefront address, shared by all nodes on this machine that are given it',
     schema: hostPort,
     optional: true,
   },
-  p2p: { value: 'HOST:PORT', help: 'address to listen for other nodes at', schema: hostPort },
+  p2p: { value: 'HOST:PORT', help: 'listen address for other nodes', schema: hostPort },
   'p2p-public': {
     value: 'HOST:PORT',
-    help: 'address at which other nodes reach this one (default: --p2p; when that is every interface, the entry of --join with the host’s name, else that name)',
+    help: 'address at which other nodes reach this one (default: --p2p; if that is a wildcard, the --join entry with this host’s name, or else the host name)',
     schema: hostPort,
     optional: true,
   },
   'node-url': {
     value: 'URL',
-    help: 'address of this node itself, for operators and for clients that can reach it (default: http://HOST:PORT of --admin-http, or else of --http)',
+    help: 'URL of this node, for operators and for clients that can reach it directly (default: http://HOST:PORT of --admin-http, or else of --http)',
     schema: url,
     optional: true,
   },
   'public-url': {
     value: 'URL',
-    help: 'address of the shop, the same at all nodes: links that leave the site begin with it; cookies are Secure when it is https',
+    help: 'the shop’s base URL for absolute links, the same on all nodes; cookies are Secure if it is https',
     schema: url,
     optional: true,
   },
   'payment-url': {
     value: 'URL',
-    help: 'page of a payment program, to which shoppers go after they have ordered; it needs --public-url, to which they come back',
+    help: 'payment page to which checkout redirects; requires --public-url for the return link',
     schema: pageUrl,
     optional: true,
   },
   theme: {
     value: 'DIR',
-    help: 'directory with theme.json, a logo and texts.json: how the shop looks at all nodes, where the back office sets nothing else',
+    help: 'directory with theme.json, a logo and texts.json: the default branding, which the admin settings override',
     schema: z.string().min(1),
     optional: true,
   },
   'stop-delay': {
     value: 'TIME',
-    help: 'how long a node that is being stopped goes on serving while /readyz says no; a balancer must notice it by then',
+    help: 'how long a stopping node keeps serving while /readyz fails, so that load balancers can notice',
     schema: duration,
     fallback: '5s',
   },
   'trusted-proxy': {
     value: 'CIDR[,…]',
-    help: 'proxies in front of this node, whose X-Forwarded-For and X-Forwarded-Proto say who a client is',
+    help: 'reverse proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted',
     schema: trustedProxies,
     optional: true,
   },
   'shoppers-per-address': {
     value: 'N',
-    help: 'shoppers who may share a network address, as in an office; what each address may take allows for so many',
+    help: 'shoppers who may share an IP address, as behind a NAT; scales the per-IP rate limits',
     schema: wholeNumber(1, 1_000_000),
     fallback: '1000',
   },
   'disable-budgets': {
-    help: 'for load tests only: no limit on the server time, orders and cart changes of a client',
+    help: 'for load tests only: disable the rate limits on server time, orders and cart changes',
   },
   'webhooks-to-private-addresses': {
-    help: 'webhooks may go to this machine and to private networks, also without https; whoever may make webhooks can then reach them',
+    help: 'allow webhooks to loopback and private networks, also without https; disables SSRF protection',
   },
   'cors-origin': {
     value: 'URL[,…]',
-    help: 'other sites whose scripts may use the API as shoppers do, with tokens; not the administration',
+    help: 'origins allowed to call the store API with tokens (CORS); never the admin API',
     schema: origins,
     optional: true,
   },
   'secret-file': {
     value: 'FILE',
-    help: 'cluster secret: one KEYID:BASE64KEY a line',
+    help: 'cluster secret: one KEYID:BASE64KEY per line',
     schema: z.string().min(1),
   },
   'admin-token-file': { value: 'FILE', help: 'administrator token', schema: z.string().min(1) },
   join: {
     value: 'HOST:PORT[,…]',
-    help: 'p2p addresses of all nodes; this one’s own may be among them, and a host name may stand for several nodes',
+    help: 'p2p addresses of all nodes; may include this node, and a host name may resolve to several nodes',
     schema: z.string(),
     optional: true,
   },
   expect: {
     value: 'N',
     help:
-      'begin a cluster when N nodes have met, all of --join among them, and none has data; without it, only join one. ' +
-      'A single node that is given 1 begins an empty shop after its disk was lost: leave it out once there is a cluster',
+      'bootstrap a cluster once N empty nodes, including all of --join, are connected; without it, only join. ' +
+      'With 1, a node that lost its disk bootstraps an empty shop, so remove the flag once the cluster exists',
     schema: wholeNumber(1, 1_000),
     optional: true,
   },
@@ -167,43 +167,43 @@ export const nodeFlags = {
   },
   zone: {
     value: 'NAME',
-    help: 'data centre or rack of this node: copies of a cart, and voters, are spread over the zones',
+    help: 'data center or rack of this node; cart replicas and voters are spread across zones',
     schema: zoneSchema,
     optional: true,
   },
   currency: {
     value: 'CODE',
-    help: `the shop’s currency (ISO 4217), fixed when the cluster begins; a node that names another one is refused (default: the shop’s, or ${defaultCurrencyCode} for a new shop)`,
+    help: `the shop’s currency (ISO 4217), fixed at bootstrap; a node with a different one is rejected (default: the shop’s, or ${defaultCurrencyCode} for a new shop)`,
     schema: currencySchema,
     optional: true,
   },
   'server-set-size': {
     value: 'N',
-    help: 'members that hold each user’s cart',
+    help: 'replicas of each cart',
     schema: wholeNumber(1, 7),
     fallback: '3',
   },
   'cart-acks': {
     value: 'N',
-    help: 'disks that have a cart change before it is answered',
+    help: 'replicas that must store a cart change before it is acknowledged',
     schema: wholeNumber(1, 3),
     fallback: '2',
   },
   'cart-sync-interval': {
     value: 'TIME',
-    help: 'how often carts travel through the primary',
+    help: 'interval of cart anti-entropy through the primary',
     schema: duration,
     fallback: '2s',
   },
   'order-wait': {
     value: 'TIME',
-    help: 'how long an order waits for its decision before 202',
+    help: 'how long an order request waits for the outcome before returning 202',
     schema: duration,
     fallback: '5s',
   },
   'idle-after': {
     value: 'TIME',
-    help: 'a user idle for longer may get another home',
+    help: 'idle time after which a user may move to another home server',
     schema: duration,
     fallback: '30m',
   },
@@ -215,7 +215,7 @@ export const nodeFlags = {
   },
   heartbeat: {
     value: 'TIME',
-    help: 'heartbeat of the primary; 200ms without it, or a third of --election-timeout-min if that is less',
+    help: 'Raft heartbeat interval (default: 200ms, or a third of --election-timeout-min if that is less)',
     schema: duration,
     optional: true,
   },
@@ -233,28 +233,32 @@ export const nodeFlags = {
   },
   'replace-voter-after': {
     value: 'TIME',
-    help: 'a voter dead for longer is replaced',
+    help: 'time after which a dead voter is replaced',
     schema: duration,
     fallback: '10m',
   },
   'backup-every': {
     value: 'TIME',
-    help: 'one of the nodes that are given this takes a back-up of the whole shop so often, into its --backup-to',
+    help: 'backup interval; one of the nodes with this flag backs up the whole shop into its --backup-to',
     schema: duration,
     optional: true,
   },
-  'backup-to': { value: 'DIR', help: 'directory for these back-ups, best on another disk', optional: true },
+  'backup-to': {
+    value: 'DIR',
+    help: 'directory for scheduled backups, preferably on another disk',
+    optional: true,
+  },
   'backup-keep': {
     value: 'N',
-    help: `back-ups that stay there; older ones are deleted once a new one is whole (default ${backupKeepDefault})`,
+    help: `backups to retain; older ones are deleted once a new one is complete (default ${backupKeepDefault})`,
     schema: wholeNumber(1, 100_000),
     optional: true,
   },
   'not-eligible': { help: 'never become a voter' },
-  'log-level': { value: 'debug|info|warn|error', help: 'what is logged', fallback: 'info' },
+  'log-level': { value: 'debug|info|warn|error', help: 'log level', fallback: 'info' },
   'log-level-file': {
     value: 'FILE',
-    help: 'has the log level in the place of --log-level; SIGHUP reads it again, the files of the secrets, and --theme',
+    help: 'file that overrides --log-level; SIGHUP reloads it, the secret files and --theme',
     optional: true,
   },
 } as const satisfies FlagTable
@@ -280,7 +284,7 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()): NodeFlags
     throw new UsageError('--election-timeout-min must be at least three heartbeats')
   }
   if (given.paymentUrl !== null && given.publicUrl === null)
-    throw new UsageError('--payment-url: give --public-url, too, to which shoppers come back')
+    throw new UsageError('--payment-url: give --public-url too, for the return link')
   return {
     nodeConfig,
     dataDirectory: given.data,
@@ -321,7 +325,7 @@ function scheduledBackups({ backupEvery, backupTo, backupKeep }: ParsedFlags): N
  */
 function requireReachable(address: string, flag: string, remedy: string): string {
   if (isReachable(address.includes('://') ? address : `http://${address}`)) return address
-  throw new UsageError(`${flag}: nobody can connect to ${address}; ${remedy}`)
+  throw new UsageError(`${flag}: other hosts can't connect to ${address}; ${remedy}`)
 }
 
 function toNodeConfig(given: ParsedFlags, hostName: string): NodeConfig {
@@ -377,7 +381,7 @@ function sharedAddress(shop: string | null, http: string): Address | null {
   if (shop === http)
     throw new UsageError('--shop: the address of --http is this node’s own; give another port')
   const address = splitHostPort(shop)
-  if (address.port === 0) throw new UsageError('--shop: nodes can’t share any free port; name one')
+  if (address.port === 0) throw new UsageError('--shop: nodes can’t share port 0; give a fixed port')
   return address
 }
 

@@ -121,7 +121,7 @@ export function createHttpPoster(
     signal.throwIfAborted()
     const lookup = ((_host, { all }, callback) => {
       const [first] = addresses
-      if (first === undefined) callback(new Error('nobody knows this host'), '')
+      if (first === undefined) callback(new Error('the host name does not resolve'), '')
       else if (all === true) callback(null, [...addresses])
       else callback(null, first.address, first.family)
     }) as LookupFunction
@@ -139,7 +139,7 @@ export function createHttpPoster(
     const signal = AbortSignal.timeout(timeoutMs)
     const late = new Promise<never>((_resolve, reject) => {
       signal.addEventListener('abort', () =>
-        reject(new Error(`no answer within ${timeoutMs / 1_000} seconds`)),
+        reject(new Error(`no response within ${timeoutMs / 1_000} seconds`)),
       )
     })
     try {

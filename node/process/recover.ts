@@ -86,9 +86,9 @@ export function inspectSurvivor(stores: RecoveryStores): Survivor {
   const members = shop.members.all()
   const member = members.find(({ id }) => id === selfId)
   if (clusterId === null || shop.members.currency() === null)
-    return refuse('this node never was in a cluster that had begun: there is nothing to recover')
+    return refuse('this node was never in a bootstrapped cluster: there is nothing to recover')
   if (member === undefined)
-    return refuse('this node is no member of its cluster: it was removed, or never joined')
+    return refuse('this node is not a member of its cluster: it was removed, or never joined')
   const applied = shop.applied()
   const hasOrders = readMarker(stores)?.hasOrders ?? shop.replicationMode() === 'log'
   if (hasOrders && applied.index < log.snapshotIndex())
@@ -138,7 +138,7 @@ export function describeSurvivor(survivor: Survivor): string[] {
   } = survivor
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
-    `catalog version ${survivor.catalogVersion}, ${counts.carts} carts, ${counts.outbox} orders waiting for a decision`,
+    `catalog version ${survivor.catalogVersion}, ${counts.carts} carts, ${counts.outbox} pending orders`,
   ]
   if (survivor.hasOrders) {
     lines.push(
@@ -155,17 +155,17 @@ export function describeSurvivor(survivor: Survivor): string[] {
     )
   } else {
     lines.push(
-      'THIS NODE WAS NO VOTER: it does not hold the orders and accounts. If it was a voter before, it has those of that time:',
+      'THIS NODE WAS NOT A VOTER: it does not hold the orders and accounts. If it was a voter before, it has those of that time:',
       `${counts.orders} orders, ${counts.accounts} accounts. Recover a voter, if one is left`,
     )
   }
   if (survivor.hasOrders && heardIndex > lastIndex)
     lines.push(
-      `certainly missing: decisions of orders or accounts between entry ${lastIndex} and ${heardIndex}, of which this node heard`,
+      `certainly missing: order outcomes or account changes between entry ${lastIndex} and ${heardIndex}, which this node has seen`,
     )
-  if (survivor.superseded !== null) lines.push(`BEWARE, this node stopped for good: ${survivor.superseded}`)
+  if (survivor.superseded !== null) lines.push(`WARNING, this node is fenced: ${survivor.superseded}`)
   lines.push(
-    'may be missing: carts, and changes of carts, that were kept by other members only',
+    'may be missing: carts, and changes of carts, that only other members stored',
     `given up: ${others.length === 0 ? 'no other member' : others.join(', ')}`,
   )
   return lines
@@ -259,7 +259,7 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
     throw new SoukError(
       'needs-confirmation',
       `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; nothing was changed.\n${facts}` +
-        `Only when the others are lost for ever: stop whatever is left of them, then repeat with --confirm ${expected}`,
+        `Only when the others are lost permanently: stop whatever is left of them, then repeat with --confirm ${expected}`,
     )
   try {
     const clusterId = recover(stores, ports)
@@ -267,14 +267,14 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
       `recovered as cluster ${clusterId}:\n${facts}${listRenumbered(stores).join('')}` +
       `New orders come after ${stores.shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
       'Start this node as before. Every other node: empty its directory, then start it as before, with this node’s address\n' +
-      'among those of --join. An old member that comes back stops as soon as it hears of this\n' +
+      'among those of --join. An old member that comes back stops as soon as it contacts this\n' +
       'cluster.\n'
     )
   } catch (error) {
     if (error instanceof SoukError && error.code === 'disk-full')
       throw new StorageError(
         'recovery',
-        'the disk is full; make space and repeat the command: it goes on where it stopped',
+        'the disk is full; make space and repeat the command: it resumes where it stopped',
         error,
       )
     throw error

@@ -44,14 +44,14 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
   const { atMs, cluster, index, orders, newestOrder, accounts, carts, catalogVersion } = summary
   const { pictures: images, missingImages, unreached } = summary
   const lines = [
-    `a back-up of ${formatTime(atMs)}, ${formatAge(nowMs - atMs)} old, of cluster ${cluster} through log entry ${index}`,
-    `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, pictures: ${images}`,
+    `a backup of ${formatTime(atMs)}, ${formatAge(nowMs - atMs)} old, of cluster ${cluster} through log entry ${index}`,
+    `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, images: ${images}`,
     newestOrder === null
       ? 'not in it: all orders, and whatever else changed after that time'
       : `not in it: orders after ${newestOrder}, and whatever else changed after that time`,
   ]
   if (unreached.length > 0)
-    lines.push(`not in it: changes of carts that were only on ${unreached.join(', ')}, which did not answer`)
+    lines.push(`not in it: changes of carts that were only on ${unreached.join(', ')}, which did not respond`)
   if (missingImages > 0)
     lines.push(`incomplete: images that are in use and that no live member had: ${missingImages}`)
   return lines
@@ -84,7 +84,7 @@ export function runRestore(
         : [`${erased.length} accounts, guests and orders that were noted as erased are erased again`]),
       `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
       'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
-      'start this node as ever, and all others with empty directories',
+      'start this node as usual, and all others with empty directories',
     ]
   })
 }

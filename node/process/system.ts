@@ -126,7 +126,7 @@ function createLimiter(runningMax: number, waitingMax: number): <T>(work: () => 
       if (waiting.length >= waitingMax)
         throw new SoukError(
           'overloaded',
-          'too many people are logging on or registering',
+          'too many logins and registrations are in progress',
           {},
           { retryAfterSeconds: 2 },
         )

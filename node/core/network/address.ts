@@ -128,11 +128,11 @@ export async function resolveDialTargets(
 ): Promise<Multiaddr[]> {
   const { host, port } = parseAddress(p2p)
   const aborted = new Promise<never>((_, reject) => {
-    signal.addEventListener('abort', () => reject(new Error('its name server does not answer')), {
+    signal.addEventListener('abort', () => reject(new Error('the DNS lookup timed out')), {
       once: true,
     })
   })
   const hosts = await Promise.race([resolver.resolve(host), aborted])
-  if (hosts.length === 0) throw new Error(`nobody knows a host ${host}`)
+  if (hosts.length === 0) throw new Error(`the host name ${host} does not resolve`)
   return hosts.map((one) => toMultiaddr(formatAddress(one, port), peer))
 }

@@ -110,7 +110,10 @@ export class ConnectionTracker {
   /** Removes an unauthenticated peer from libp2p's peer store, which would otherwise keep it for hours. */
   #deleteFromPeerStore(peer: MemberId): void {
     this.#node?.peerStore.delete(toPeerId(peer)).catch((error: unknown) => {
-      this.#options.logger.debug({ peer: peer, reason: String(error) }, 'libp2p still remembers a stranger')
+      this.#options.logger.debug(
+        { peer: peer, reason: String(error) },
+        'could not delete an unauthenticated peer from the peer store',
+      )
     })
   }
 
@@ -145,7 +148,7 @@ export class ConnectionTracker {
   }
 
   #ping(connection: Connection): void {
-    const giveUp = (): void => this.#abort(connection, 'the peer does not answer')
+    const giveUp = (): void => this.#abort(connection, 'the ping timed out')
     const cancel = this.#options.clock.timer(pingTimeoutMs, giveUp)
     ping(connection).catch(giveUp).finally(cancel)
   }
@@ -167,7 +170,7 @@ export class ConnectionTracker {
   #accept(stream: Stream, connection: Connection, lane: Lane): void {
     const entry = this.#entries.get(connection)
     if (entry === undefined || connection.direction === 'outbound')
-      stream.abort(new Error('only the side that dialled opens lanes'))
+      stream.abort(new Error('only the dialer opens lanes'))
     else this.#attach(stream, connection, entry, lane)
   }
 

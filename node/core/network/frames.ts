@@ -104,7 +104,7 @@ function invalidFrame(reason: string, id: unknown): ParsedFrame {
 }
 
 function parseRequest({ id, request }: RawFrame): ParsedFrame {
-  if (!isRequestId(id)) return invalidFrame('a request without a number', null)
+  if (!isRequestId(id)) return invalidFrame('a request without an id', null)
   if (typeof request !== 'object' || request === null || !('kind' in request))
     return invalidFrame('a request without a kind', id)
   if (typeof request.kind !== 'string') return invalidFrame('a request without a kind', id)
@@ -148,13 +148,13 @@ function parseKind(raw: RawFrame): ParsedFrame {
     case 'request':
       return parseRequest(raw)
     case 'answer':
-      if (!isRequestId(id)) return invalidFrame('an answer without a number', null)
+      if (!isRequestId(id)) return invalidFrame('a response without an id', null)
       return { ok: true, frame: { kind, id, value: raw.value } }
     case 'fault':
-      if (!isRequestId(id)) return invalidFrame('a fault without a number', null)
+      if (!isRequestId(id)) return invalidFrame('an error response without an id', null)
       return toParsedFrame(kind, wireErrorSchema.safeParse(raw.fault), (fault) => ({ kind, id, fault }))
     default:
-      return invalidFrame('a frame of a kind that this node does not know', null)
+      return invalidFrame('unknown frame kind', null)
   }
 }
 
@@ -179,7 +179,7 @@ export function parseFrameValue(raw: unknown): ParsedFrame {
 export function errorToWire(error: unknown): WireError {
   const fault = isSoukError(error)
     ? error
-    : new SoukError('internal', 'an error inside the peer; its log says more')
+    : new SoukError('internal', 'internal error in the peer; see its log')
   return {
     code: fault.code,
     // The message may quote invalid input, and `slice` may split a surrogate pair.
@@ -241,7 +241,10 @@ export class FrameReader {
     if (this.#bufferedBytes < lengthSizeBytes) return null
     const sizeBytes = this.#peek(lengthSizeBytes).readUInt32BE(0)
     if (sizeBytes > this.sizeBytesMax)
-      throw new SoukError('too-large', `a frame of ${sizeBytes} bytes; ${this.sizeBytesMax} is the most`)
+      throw new SoukError(
+        'too-large',
+        `a frame of ${sizeBytes} bytes exceeds the limit of ${this.sizeBytesMax}`,
+      )
     if (this.#bufferedBytes < lengthSizeBytes + sizeBytes) return null
     const frame = this.#peek(lengthSizeBytes + sizeBytes)
     const text = frame.toString('utf8', lengthSizeBytes, lengthSizeBytes + sizeBytes)

@@ -32,7 +32,7 @@ export function toPeerId(member: MemberId): PeerId {
 /** Signs `text` with the node's private key and returns the signature in base64. */
 export function signAs(identity: { memberId: MemberId; privateKey: Uint8Array }, text: string): string {
   const signature = decodePrivateKey(identity).sign(Buffer.from(text))
-  assert(signature instanceof Uint8Array, 'Ed25519 signs at once')
+  assert(signature instanceof Uint8Array, 'Ed25519 signing is synchronous')
   return Buffer.from(signature).toString('base64')
 }
 

@@ -80,7 +80,7 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
     connectionGater: {
       denyInboundConnection: (connection) => {
         const { address, host } = parseRemoteAddress(connection.remoteAddr)
-        const abort = (): void => connection.abort(new Error('too many strangers'))
+        const abort = (): void => connection.abort(new Error('too many unauthenticated connections'))
         strangers.add(address, { host, abort })
         connection.addEventListener('close', () => strangers.remove(address), { once: true })
         return false

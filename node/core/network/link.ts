@@ -155,7 +155,7 @@ export class Link {
   ): Promise<Answer> {
     return this.#pending.request(request, responseSchema, timeoutMs, (id, sent) => {
       const result = this.#pipe.send({ kind: 'request', id, request: sent })
-      if (result === 'full') throw notSentError('overloaded', 'the peer does not take what was sent before')
+      if (result === 'full') throw notSentError('overloaded', 'the send queue to the peer is full')
       if (result === 'too-large') throw notSentError('too-large', `${sent.kind} does not fit into a frame`)
     })
   }
@@ -170,7 +170,12 @@ export class Link {
     if (this.#peerHello === null)
       return this.#reject(new SoukError('invalid-request', `neither a proof nor a hello: ${reason}`))
     const { throttled } = this.#host
-    throttled.log('warn', { peer: this.peer, lane: this.lane, reason }, 'a peer sent a malformed frame; it is dropped', this.peer)
+    throttled.log(
+      'warn',
+      { peer: this.peer, lane: this.lane, reason },
+      'a peer sent a malformed frame; it is dropped',
+      this.peer,
+    )
     if (requestId !== null) this.#respondWithError(requestId, new SoukError('invalid-request', reason))
   }
 
@@ -278,7 +283,7 @@ export class Link {
         if (!isSoukError(error))
           this.#host.logger.error(
             { peer: this.peer, request: request.kind, err: error },
-            'a request of a peer failed here',
+            'the handler of a peer’s request failed',
           )
         this.#respondWithError(id, error)
       },
@@ -290,9 +295,14 @@ export class Link {
     const result = this.#pipe.send({ kind: 'answer', id, value })
     if (result === 'queued') return
     // The request has run, so `overloaded` would wrongly imply no effect. The peer sees an unknown outcome instead.
-    this.#host.throttled.log('warn', { peer: this.peer, request: kind, result }, 'an answer to a peer was dropped', `${result} ${this.peer}`)
+    this.#host.throttled.log(
+      'warn',
+      { peer: this.peer, request: kind, result },
+      'a response to a peer was dropped',
+      `${result} ${this.peer}`,
+    )
     if (result === 'too-large')
-      this.#respondWithError(id, new SoukError('outcome-unknown', 'the answer does not fit into a frame'))
+      this.#respondWithError(id, new SoukError('outcome-unknown', 'the response does not fit into a frame'))
   }
 
   #respondWithError(id: number, error: unknown): void {

@@ -114,7 +114,7 @@ export class PeerTable implements LinkHost {
 
   /**
    * Sets the removed members and closes their connections. Only their RPCs are still served: a member that was removed
-   * while offline must be able to fetch the member list and hand off its carts.
+   * while offline must be able to fetch the member list and hand off its user data.
    */
   setRemoved(removed: readonly MemberId[]): void {
     this.#removed = new Set(removed)
@@ -179,7 +179,7 @@ export class PeerTable implements LinkHost {
   #startHandshakeTimer(connection: PeerConnection): void {
     connection.cancelTimer()
     connection.cancelTimer = this.clock.timer(handshakeTimeoutMs, () => {
-      if (!connection.ready) connection.close('no hello in time')
+      if (!connection.ready) connection.close('the handshake timed out')
     })
   }
 
@@ -201,7 +201,7 @@ export class PeerTable implements LinkHost {
     connection.cancelTimer()
     for (const link of connection.links.values()) link.onClosed()
     const reason =
-      connection.rejection ?? notSentError('internal', 'the connection closed before the hellos went through')
+      connection.rejection ?? notSentError('internal', 'the connection closed during the handshake')
     connection.handshake.reject(reason)
     connection.opened.reject(reason)
     if (!left.some((other) => other.open) && this.#connected.delete(peer))
@@ -284,7 +284,12 @@ export class PeerTable implements LinkHost {
       this.#rejections.set(link.peer, { fault, atMs: this.clock.monotonicMs() })
     // Mutual rejections share a throttle key, as do all unauthenticated peers, which can invent any number of ids.
     const isKnown = isDialled || connection?.isAuthenticated === true
-    this.throttled.log('warn', { peer: link.peer, reason: fault.message }, 'a connection to a peer was refused', `${isKnown ? link.peer : 'strangers'} ${fault.code}`)
+    this.throttled.log(
+      'warn',
+      { peer: link.peer, reason: fault.message },
+      'a connection to a peer was refused',
+      `${isKnown ? link.peer : 'unauthenticated'} ${fault.code}`,
+    )
   }
 
   raft(link: Link, message: RaftMessage): void {
@@ -314,10 +319,9 @@ export class PeerTable implements LinkHost {
     if (handlers === null) throw notSentError('internal', 'this node is stopping')
     const { kind } = request
     const schemas = Object.hasOwn(handlers.protocol.rpcs, kind) ? handlers.protocol.rpcs[kind] : undefined
-    if (schemas === undefined)
-      throw this.#invalidRequest(from, 'a request of a kind that this node does not know')
+    if (schemas === undefined) throw this.#invalidRequest(from, 'unknown request kind')
     if (!isOfCluster && schemas.openTo !== 'outsiders')
-      throw new SoukError('forbidden', 'a node that is in no cluster may only ask to join or to begin one')
+      throw new SoukError('forbidden', 'a node without a cluster may only send join and bootstrap requests')
     const body = compiled(schemas.request).safeParse(request)
     if (!body.success) throw this.#invalidRequest(from, `${kind}: ${formatIssues(body.error)}`)
     return await handlers.request(from, kind, body.data)
@@ -348,8 +352,14 @@ export class PeerTable implements LinkHost {
   send(to: MemberId, message: RaftMessage): void {
     const result = this.openLink(to, 'main')?.send({ kind: 'raft', message })
     if (result === 'too-large')
-      this.logger.error({ peer: to, kind: message.kind }, 'a consensus message does not fit into a frame')
-    if (result === 'full') this.throttled.log('info', { peer: to }, 'a peer does not take consensus messages as fast as they come; some are dropped', to)
+      this.logger.error({ peer: to, kind: message.kind }, 'a Raft message does not fit into a frame')
+    if (result === 'full')
+      this.throttled.log(
+        'info',
+        { peer: to },
+        'the send queue to a slow peer is full; dropping Raft messages',
+        to,
+      )
   }
 
   /** Writes the peer's queued main-lane frames now instead of at the end of the current tick. */

@@ -53,7 +53,7 @@ export class PendingRequests {
     send: (id: number, request: RawRequest) => void,
   ): Promise<Answer> {
     if (this.#pending.size >= pendingRequestsMax)
-      return Promise.reject(notSentError('overloaded', 'too many requests to this peer have no answer yet'))
+      return Promise.reject(notSentError('overloaded', 'too many outstanding requests to this peer'))
     const id = this.#nextId++
     const { kind } = request
     try {
@@ -65,7 +65,7 @@ export class PendingRequests {
     return new Promise((resolve, reject) => {
       const cancelTimer = this.#clock.timer(timeoutMs, () => {
         this.#pending.delete(id)
-        reject(new SoukError('outcome-unknown', `no answer to ${kind} within ${timeoutMs} ms`))
+        reject(new SoukError('outcome-unknown', `no response to ${kind} within ${timeoutMs} ms`))
       })
       this.#pending.set(id, { kind, responseSchema, resolve, reject, cancelTimer })
     })
@@ -82,8 +82,10 @@ export class PendingRequests {
     }
     const reason = formatIssues(parsed.error)
     // Logged because every member may respond the same way, in which case the caller's retries never succeed.
-    this.#logger.warn({ request: pending.kind, reason }, 'the answer of a peer is malformed')
-    pending.reject(new SoukError('outcome-unknown', `the answer to ${pending.kind} is malformed: ${reason}`))
+    this.#logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')
+    pending.reject(
+      new SoukError('outcome-unknown', `the response to ${pending.kind} is malformed: ${reason}`),
+    )
   }
 
   onError(id: number, fault: WireError): void {
@@ -94,7 +96,7 @@ export class PendingRequests {
   closeAll(): void {
     for (const { kind, reject, cancelTimer } of this.#pending.values()) {
       cancelTimer()
-      reject(new SoukError('outcome-unknown', `the connection broke before ${kind} was answered`))
+      reject(new SoukError('outcome-unknown', `the connection broke before the response to ${kind}`))
     }
     this.#pending.clear()
   }

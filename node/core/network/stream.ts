@@ -133,7 +133,12 @@ export class StreamPipe implements Pipe {
     } catch (error) {
       const { peer, lane, throttled } = this.#options
       // Unauthenticated peers share one throttle key, because they can invent any number of ids.
-      throttled.log('warn', { peer, lane, reason: String(error) }, 'the stream of a peer can’t be read on; it is closed', link.isAuthenticated ? peer : 'of a stranger')
+      throttled.log(
+        'warn',
+        { peer, lane, reason: String(error) },
+        'closing a peer’s unreadable stream',
+        link.isAuthenticated ? peer : 'unauthenticated',
+      )
       this.#end('unreadable')
     }
   }

@@ -249,7 +249,7 @@ class Libp2pTransport implements Transport {
     const connection = await this.#connect(p2p, null, timeoutMs)
     const late = Promise.withResolvers<never>()
     const cancel = this.#options.clock.timer(timeoutMs, () =>
-      late.reject(notSentError('internal', `no hello from ${p2p} in time`)),
+      late.reject(notSentError('internal', `the handshake with ${p2p} timed out`)),
     )
     return Promise.race([connection.handshake.promise, late.promise]).finally(cancel)
   }
@@ -304,7 +304,7 @@ class Libp2pTransport implements Transport {
   /** Gates gossip streams. Members open theirs only after authenticating, so any other peer is rejected immediately. */
   async #awaitHandshake(connection: Connection): Promise<void> {
     const entry = this.#connections.findEntry(connection)
-    if (entry?.isAuthenticated !== true) throw new Error('nothing is served before the proof')
+    if (entry?.isAuthenticated !== true) throw new Error('the peer is not authenticated')
     await entry.opened.promise
   }
 

@@ -259,10 +259,7 @@ export class Connection {
 
   /** Returns the whole database as bytes, as a crash would leave it. Call it only between transactions. */
   serialize(): Buffer {
-    assert(
-      !this.#database.inTransaction,
-      'an image in the middle of a transaction would hold what was never committed',
-    )
+    assert(!this.#database.inTransaction, 'serializing during a transaction would include uncommitted rows')
     return this.#guard(() => this.#database.serialize())
   }
 

@@ -3,7 +3,7 @@ import type { Metrics } from '../../util/metrics.ts'
 import type { Durability } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
-/** Long enough for many orders to share one fsync, and short enough that little is redone after a crash. */
+/** Long enough for many writes to share one fsync, and short enough that little is redone after a crash. */
 const deferredWriteDelayMs = 25
 /** The delay before deferred writes are retried, typically on a full disk. */
 const retryDelayMs = 1_000

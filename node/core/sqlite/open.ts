@@ -168,11 +168,11 @@ export function reopenFile(path: string, schema: Schema): Database.Database {
   return prepareDatabase(database, path, schema, 'none')
 }
 
-/** Opens an in-memory database, either empty or from a serialized image. */
-export function openMemory(name: string, schema: Schema, image: Uint8Array | undefined): Database.Database {
+/** Opens an in-memory database, either empty or from serialized bytes. */
+export function openMemory(name: string, schema: Schema, bytes: Uint8Array | undefined): Database.Database {
   try {
-    const database = image === undefined ? new Database(':memory:') : new Database(Buffer.from(image))
-    return prepareDatabase(database, name, schema, image === undefined ? 'none' : 'small')
+    const database = bytes === undefined ? new Database(':memory:') : new Database(Buffer.from(bytes))
+    return prepareDatabase(database, name, schema, bytes === undefined ? 'none' : 'small')
   } catch (error) {
     throw translateError(name, error)
   }

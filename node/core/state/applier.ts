@@ -13,7 +13,7 @@ import type { Logger } from '../../util/clock.ts'
 
 /** Maximum entries per transaction, to avoid blocking the event loop. */
 const applyEntriesMax = 256
-/** Maximum bytes per transaction: about 100 products, or 12 ms. */
+/** Maximum bytes per transaction: about 12 ms of work. */
 const applySizeBytesMax = 128 * 1024
 
 /** `read` is null for config and no-op entries. */
@@ -127,7 +127,7 @@ export class Applier implements StateMachine {
     for (const entry of entries) {
       const read = entry.kind === 'command' ? readEntry(this.#commands, entry.data) : null
       if (read?.kind === 'unknown') {
-        this.#halted = `log entry ${entry.index} is not a command this program knows; run a newer version`
+        this.#halted = `log entry ${entry.index} is not a command this release knows; run a newer release`
         this.#logger.error({ index: entry.index }, this.#halted)
         break
       }
@@ -143,7 +143,7 @@ export class Applier implements StateMachine {
     const fields = { index, kind: command?.body.kind ?? null, reason: failure.message }
     this.#logger.error(
       fields,
-      'a command in the log can’t be applied; every voter refuses it, and nothing of it was done',
+      'a command in the log can’t be applied; every voter rejects it, and it has no effect',
     )
   }
 

@@ -93,6 +93,6 @@ export function dryRun(commands: CommandTable, tables: LogRows, command: Command
   } catch (error) {
     if (error !== rollBack) throw error
   }
-  assert(rollBack.outcome !== null, 'it was decided before it was rolled back')
+  assert(rollBack.outcome !== null, 'a dry run has an outcome before its rollback')
   return rollBack.outcome
 }

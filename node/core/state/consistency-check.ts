@@ -53,10 +53,7 @@ export class ConsistencyChecker {
     metrics.add('state_checks_total')
     const claim = shop.stateDigests().at(-1) ?? null
     log.propose(checkState, log.freshCommandId(), { claim }).catch((error: unknown) => {
-      logger.debug(
-        { reason: String(error) },
-        'the state could not be checked now; the next check follows soon',
-      )
+      logger.debug({ reason: String(error) }, 'could not propose a consistency check; will retry')
     })
   }
 
@@ -94,7 +91,7 @@ export class ConsistencyChecker {
       const response = await rpc.request(voter, stateDigestRpc, { mark }, { timeoutMs: requestTimeoutMs })
       return response.digest
     } catch (error) {
-      logger.debug({ voter, reason: String(error) }, 'a voter did not tell the digest of its state')
+      logger.debug({ voter, reason: String(error) }, 'could not fetch a voter’s state digest')
       return null
     }
   }
@@ -109,7 +106,7 @@ export class ConsistencyChecker {
     if (agreed === null) {
       const states = Object.fromEntries(digests)
       const message =
-        'the voters’ states differ and no majority agrees; nothing is repaired, an operator must look'
+        'the voters’ states differ and no majority agrees; automatic repair is impossible, an operator must intervene'
       logger.error({ index: own.index, states }, message)
     } else if (agreed === own.digest) {
       const others = voters.filter((voter) => digests.get(voter) !== agreed && digests.get(voter) !== null)
@@ -130,7 +127,7 @@ export class ConsistencyChecker {
     const reason = `the state at log index ${index} differs from the majority's`
     const next = repair
       ? 'a snapshot replaces it'
-      : 'it was replaced before and differs again; a restart tries once more'
+      : 'it diverged again after a repair; restart the node to retry'
     logger.error({ index, repair }, `${reason}; nothing more is applied; ${next}`)
     raftDriver.haltDiverged(reason, { repair })
   }

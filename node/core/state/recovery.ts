@@ -48,7 +48,7 @@ export function openForRecovery<Modules extends readonly Module[]>(
   const storage = new DirectoryStorage(application.layout, directory, 'recover')
   const open = (name: StoreName): Connection => {
     if (storage.has(name)) return storage.open(name)
-    throw new StorageError(directory, `${name}.db is missing: this node is no survivor; recover another one`)
+    throw new StorageError(directory, `${name}.db is missing; recover another node`)
   }
   return connect(storage, open, (connections) => {
     const stores = createStores(application, storage, connections, null)

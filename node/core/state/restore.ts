@@ -33,7 +33,7 @@ export function openForRestore<Modules extends readonly Module[]>(
   const files = directory === null ? null : new DirectoryStorage(application.layout, directory, 'restore')
   if (files !== null && storeNames.some((name) => files.has(name))) {
     files.release()
-    throw new StorageError(files.title, 'there is a node already; restore into an empty directory')
+    throw new StorageError(files.title, 'the directory already holds a node; restore into an empty directory')
   }
   files?.beginRestore()
   const storage = files ?? new MemoryStorage(application.layout)

@@ -175,9 +175,9 @@ export class DirectoryStorage implements StorageBackend {
     const isRestoring = existsSync(join(directory, restoreMarker))
     const unfinished =
       purpose !== 'recover' && this.recoveryMarker() !== null
-        ? 'a recovery was begun here and not finished; repeat `souk recover`'
+        ? 'a recovery of this directory is unfinished; repeat `souk recover`'
         : purpose !== 'restore' && isRestoring
-          ? 'a back-up was being restored here, and that was not finished; repeat `souk restore`'
+          ? 'a restore into this directory is unfinished; repeat `souk restore`'
           : null
     if (unfinished !== null) {
       this.release()

@@ -88,7 +88,7 @@ test('an unreachable receiver gives a reason', async () => {
   })
   expect(await post({ url: 'http://nobody.example/', ...message })).toEqual({
     status: null,
-    text: 'nobody knows this host',
+    text: 'the host name does not resolve',
   })
 })
 

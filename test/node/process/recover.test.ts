@@ -236,7 +236,7 @@ describe('a voter that survived', () => {
   test('starts its log after every index it has seen, and reports what is certainly missing', () => {
     const directory = survivorDirectory({ heardIndex: 40 })
     const said = attempt(directory, confirmation)
-    expect(said).toContain('certainly missing: decisions of orders or accounts between entry 6 and 40')
+    expect(said).toContain('certainly missing: order outcomes or account changes between entry 6 and 40')
     const index = skipAhead('logIndex', 40, recovered)
     expect(readState(directory).begins).toMatchObject({ index, last: index })
   })
@@ -265,7 +265,7 @@ describe('an interrupted recovery', () => {
     const directory = survivorDirectory()
     expect(attempt(directory, confirmation, crashAt(step, when))).toContain('killed')
     const refusal = catchMessage(() => openStores(directory, options()))
-    expect(refusal).toContain('a recovery was begun here and not finished')
+    expect(refusal).toContain('a recovery of this directory is unfinished')
     // The resumed recovery must keep the cluster id of the first attempt.
     const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
     const stores = openForRecovery(application, directory)
@@ -289,7 +289,7 @@ describe('a non-voter that survived', () => {
   test('needs a confirmation that acknowledges the loss of orders', () => {
     const directory = survivorDirectory({ feed: 'broadcast', applied: 4 })
     const said = attempt(directory, confirmation)
-    expect(said).toContain('THIS NODE WAS NO VOTER')
+    expect(said).toContain('THIS NODE WAS NOT A VOTER')
     expect(said).toContain(`repeat with --confirm ${confirmation}-without-orders`)
     expect(attempt(directory, `${confirmation}-without-orders`, crashAt('rebindShop', 'after'))).toContain(
       'killed',
@@ -347,6 +347,6 @@ describe('recovery is rejected for', () => {
       append: [{ index: 7, term: 4, kind: 'command', data }],
     })
     stores.close()
-    expect(attempt(directory, confirmation)).toContain('run a newer version')
+    expect(attempt(directory, confirmation)).toContain('run a newer release')
   })
 })

@@ -81,7 +81,7 @@ test('each restore creates a new cluster, and never overwrites a node', async ()
   expect([first.accounts, first.carts]).toEqual([2, 1])
   expect(second).toEqual({ ...first, clusterId: expect.not.stringMatching(String(first.clusterId)) })
   const before = readFileSync(join(one, 'log.db'))
-  expect(() => runRestore(path, one, ports)).toThrow('there is a node already')
+  expect(() => runRestore(path, one, ports)).toThrow('already holds a node')
   expect(readFileSync(join(one, 'log.db'))).toEqual(before)
 })
 

@@ -39,7 +39,12 @@ export function validateGossip(
   const schema = known === undefined ? z.never() : compiled(known.message)
   const parsed = schema.safeParse(message)
   if (parsed.success) return handler.gossip(topic, parsed.data, from)
-  throttled.log('warn', { peer: from, topic, reason: formatIssues(parsed.error) }, 'malformed gossip; it is rejected', `${topic} ${from}`)
+  throttled.log(
+    'warn',
+    { peer: from, topic, reason: formatIssues(parsed.error) },
+    'malformed gossip; it is rejected',
+    `${topic} ${from}`,
+  )
   return 'reject'
 }
 

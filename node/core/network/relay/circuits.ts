@@ -72,7 +72,13 @@ export class Circuits {
   #forward(lane: Lane, frame: RelayFrame): boolean {
     const { table } = this.#options
     const result = table.relayLink(frame.to, lane)?.send(frame)
-    if (result !== undefined && result !== 'queued') table.throttled.log('warn', { from: frame.from, to: frame.to, result }, 'a relayed frame was dropped', frame.to)
+    if (result !== undefined && result !== 'queued')
+      table.throttled.log(
+        'warn',
+        { from: frame.from, to: frame.to, result },
+        'a relayed frame was dropped',
+        frame.to,
+      )
     return result !== undefined
   }
 

@@ -18,7 +18,7 @@ const tickMs = 500
 const membersAtFullRate = 10
 /** Longer than the time between two heartbeats. */
 const pingAfterTicks = 3
-/** Short enough that an order is rerouted within the default `--order-wait`. */
+/** Short enough that a write is rerouted before its client times out. */
 const failAfterTicks = 5
 /** How long a circuit stays open after the direct link recovers, so that in-flight requests can finish. */
 const lingerTicks = 4

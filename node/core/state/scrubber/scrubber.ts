@@ -181,7 +181,7 @@ export class Scrubber {
         if (result.verdict !== 'disputed') continue
         logger.error(
           { table },
-          'the voters’ rows differ and no majority agrees; nothing is repaired, an operator must look',
+          'the voters’ rows differ and no majority agrees; automatic repair is impossible, an operator must intervene',
         )
         isDisputed = true
         break

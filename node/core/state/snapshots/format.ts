@@ -16,7 +16,7 @@ const zstdOptions = {
 
 /** Creates the `conflict` error for a rejected snapshot. */
 export function snapshotRejected(reason: string): SoukError {
-  return new SoukError('conflict', `the snapshot is not taken: ${reason}`)
+  return new SoukError('conflict', `the snapshot is rejected: ${reason}`)
 }
 
 function length(sizeBytes: number): Buffer {
@@ -40,7 +40,7 @@ function decompressFrame(frame: Uint8Array): Buffer {
   try {
     return zstdDecompressSync(frame, { maxOutputLength: blockSizeBytes })
   } catch (error) {
-    throw snapshotRejected(`a block can't be unpacked (${String(error)})`)
+    throw snapshotRejected(`a block can't be decompressed (${String(error)})`)
   }
 }
 
@@ -51,10 +51,10 @@ function decompressFrame(frame: Uint8Array): Buffer {
 export function* decompressBlocks(read: (sizeBytes: number) => Uint8Array): Generator<Uint8Array> {
   const exactly = (sizeBytes: number): Buffer => {
     const bytes = read(sizeBytes)
-    if (bytes.byteLength < sizeBytes) throw snapshotRejected('it is torn')
+    if (bytes.byteLength < sizeBytes) throw snapshotRejected('it is truncated')
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
-  if (!exactly(magic.length).equals(magic)) throw snapshotRejected('it is no copy of this format')
+  if (!exactly(magic.length).equals(magic)) throw snapshotRejected('it has an unknown format')
   for (;;) {
     const sizeBytes = exactly(lengthSizeBytes).readUInt32BE(0)
     if (sizeBytes === 0) return

@@ -95,7 +95,7 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
   try {
     const neededBytes = statSync(job.shopFile).size * diskSpaceFactor
     if (job.snapshot === 'backup' && freeBytes(dirname(file)) < neededBytes)
-      throw new SoukError('disk-full', `a back-up needs ${neededBytes} free bytes under --data for a while`)
+      throw new SoukError('disk-full', `a backup temporarily needs ${neededBytes} free bytes under --data`)
     // VACUUM INTO accepts an empty file and keeps its mode, so create it owner-only first.
     withFile(file, 'ax', () => undefined)
     // Read-only, so that this connection never checkpoints, even if the node closes its own meanwhile.

@@ -56,7 +56,7 @@ export class MemorySink implements SnapshotSink {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    assert(this.#chunks !== null, 'a snapshot that ended takes no more bytes')
+    assert(this.#chunks !== null, 'a finished snapshot accepts no more bytes')
     this.#chunks.push(bytes.slice())
   }
 
@@ -111,7 +111,7 @@ export class FileSink implements SnapshotSink {
 
   async write(bytes: Uint8Array): Promise<void> {
     const descriptor = this.#descriptor
-    assert(descriptor !== null, 'a snapshot that ended takes no more bytes')
+    assert(descriptor !== null, 'a finished snapshot accepts no more bytes')
     try {
       for (let written = 0; written < bytes.length;) {
         const { bytesWritten } = await writeAsync(descriptor, bytes, written)
@@ -175,7 +175,12 @@ export class FileSink implements SnapshotSink {
     const { connection } = this.#options
     connection.endCheckpoint()
     if (!truncateWriteAheadLog(connection.database))
-      throw new SoukError('overloaded', 'another program reads the database', {}, { retryAfterSeconds: 1 })
+      throw new SoukError(
+        'overloaded',
+        'another process is reading the database',
+        {},
+        { retryAfterSeconds: 1 },
+      )
   }
 
   /**
@@ -195,7 +200,7 @@ export class FileSink implements SnapshotSink {
       linkSync(file, old)
       renameSync(toDatabasePath(this.#path), file)
       syncDirectory(dirname(file))
-      assert(!existsSync(`${file}-wal`), 'the new file must not meet the old write-ahead log')
+      assert(!existsSync(`${file}-wal`), 'the old write-ahead log must be gone before the new file is opened')
       connection.replace(reopenFile(file, this.#options.rows.layout.schemas.shop))
       connection.watchFiles()
     } catch (error) {

@@ -108,7 +108,7 @@ export class SnapshotStore {
 
   /**
    * Reads a chunk.
-   * @throws `not-found` unless the snapshot was opened for `member`, since it may contain accounts and orders.
+   * @throws `not-found` unless the snapshot was opened for `member`, since it may contain personal data.
    */
   async read(member: MemberId, id: string, offset: number, sizeBytesMax: number): Promise<Uint8Array> {
     const reader = this.#readers.get(id)

@@ -34,7 +34,7 @@ function deserializeError(failure: SerializedError): Error {
     case 'store':
       return new StorageError(failure.file, failure.message)
     case 'bug':
-      return new InvariantError(`the work on a snapshot failed: ${failure.message}`)
+      return new InvariantError(`a snapshot job failed: ${failure.message}`)
     default: {
       const never: never = failure
       return never
@@ -82,7 +82,7 @@ export class SnapshotThreads {
   async #run(job: Job): Promise<CreatedSnapshot | ShopState> {
     if (this.#closed) throw new SoukError('internal', 'this node is stopping')
     if (this.#running.size >= threadsMax)
-      throw new SoukError('overloaded', 'other snapshots are being worked on', {}, { retryAfterSeconds: 1 })
+      throw new SoukError('overloaded', 'too many snapshot jobs are running', {}, { retryAfterSeconds: 1 })
     const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: job })
     this.#running.add(worker)
     try {
@@ -100,6 +100,6 @@ function awaitResult(worker: Worker): Promise<JobResult> {
     worker.once('message', resolve)
     worker.once('error', reject)
     // Has no effect if a message has already settled the promise.
-    worker.once('exit', () => reject(new SoukError('internal', 'the work on a snapshot was broken off')))
+    worker.once('exit', () => reject(new SoukError('internal', 'a snapshot job was terminated')))
   })
 }

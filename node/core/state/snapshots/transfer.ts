@@ -160,9 +160,15 @@ export class SnapshotTransfer {
     )
     const own = this.#options.shop.versions.current().version
     if (offer.version < own)
-      throw new SoukError('conflict', `the copy is of version ${offer.version}, older than ${own} here`)
+      throw new SoukError(
+        'conflict',
+        `the snapshot has catalog version ${offer.version}, older than ${own} here`,
+      )
     if (!(await isAcceptable(offer)))
-      throw new SoukError('conflict', `the copy of version ${offer.version} is not what the voters have`)
+      throw new SoukError(
+        'conflict',
+        `the snapshot of catalog version ${offer.version} differs from the voters' catalog`,
+      )
     const received = this.#receive('catalog', from, offer.snapshot, offer.sizeBytes)
     this.#keepOpen(from, offer.snapshot)
     await received
@@ -255,7 +261,7 @@ export class SnapshotTransfer {
       } catch (error) {
         const isExpired = isSoukError(error) && error.code === 'not-found'
         if (isExpired || clock.monotonicMs() > untilMs) throw error
-        logger.debug({ from, offset, reason: String(error) }, 'a snapshot chunk is asked for again')
+        logger.debug({ from, offset, reason: String(error) }, 'retrying a snapshot chunk')
       }
       await pause(clock, retryDelayMs * (0.5 + random.next()))
     }
@@ -280,7 +286,7 @@ export class SnapshotTransfer {
     if (request.catalogVersion < own)
       throw new SoukError(
         'conflict',
-        `the copy is of catalog version ${request.catalogVersion}, older than ${own} here, which waits for the next`,
+        `the snapshot has catalog version ${request.catalogVersion}, older than ${own} here; waiting for a newer one`,
       )
     await this.#receive('full', from, request.snapshot, request.sizeBytes)
     this.#catalogPause = null

@@ -138,7 +138,7 @@ describe('an entry that cannot be applied', () => {
       expect(
         made.apply([encodeEntry('begin', begin), JSON.stringify(newer), encodeEntry('x', begin)]),
       ).toHaveLength(1)
-      expect(made.applier?.halted).toContain('run a newer version')
+      expect(made.applier?.halted).toContain('run a newer release')
     }
   })
 })

@@ -55,9 +55,9 @@ describe('frames', () => {
   test.each([
     ['', 'not JSON', null],
     ['[]', 'not a frame', null],
-    ['{"kind":"__proto__"}', 'does not know', null],
+    ['{"kind":"__proto__"}', 'unknown frame kind', null],
     ['{"kind":"raft","message":{"kind":"heartbeat","term":1.5,"commitIndex":0,"round":0}}', 'raft', null],
-    ['{"kind":"request","request":{"kind":"members"}}', 'without a number', null],
+    ['{"kind":"request","request":{"kind":"members"}}', 'without an id', null],
     ['{"kind":"request","id":3,"request":null}', 'without a kind', 3],
   ])('%s is malformed', (text, reason, requestId) => {
     const parsed = parseFrame(text)

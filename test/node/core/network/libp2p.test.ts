@@ -212,7 +212,7 @@ describe('slow peers', () => {
       await new Promise((resolve) => setImmediate(resolve))
     }
     expect(process.memoryUsage().rss - rssBefore).toBeLessThan(150 * 1024 * 1024)
-    expect(member.log.some(({ message }) => message.includes('some are dropped'))).toBe(true)
+    expect(member.log.some(({ message }) => message.includes('dropping Raft messages'))).toBe(true)
     main.stream.resume()
     await world.until(
       () => main.frames.filter(({ kind }) => kind === 'raft').length >= 10,

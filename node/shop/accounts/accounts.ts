@@ -1,12 +1,12 @@
 import type { CartService } from '../carts/carts.ts'
-import type { Homes, HomeLocation } from '../../core/homes/homes.ts'
+import type { HomeLocation } from '../../core/homes/homes.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { z } from 'zod'
 import { RevocationPuller } from './revocation-puller.ts'
 import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
 import type { AccountRecord, AccountSummary, AuthenticatedUser, UserInfo } from './account.ts'
 import type { CommandDefinition } from '../../core/log/commands.ts'
-import type { AccountContext } from './context.ts'
+import type { AccountContext } from './module.ts'
 import { isExpiredGuest } from '../carts/guest-expiry.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
@@ -66,15 +66,13 @@ function normalizeEmail(email: string): string {
 /** Manages guests, accounts and sessions. */
 export class UserService {
   readonly #context: AccountContext
-  readonly #homes: Pick<Homes, 'assign' | 'serverSet'>
   readonly #carts: UserCarts
   readonly #revocations: Revocations
   readonly #mergeTimers = new Map<string, CancelTimer>()
   readonly erased: RevocationPuller['erased']
 
-  constructor(context: AccountContext, homes: Pick<Homes, 'assign' | 'serverSet'>, carts: UserCarts) {
+  constructor(context: AccountContext, carts: UserCarts) {
     this.#context = context
-    this.#homes = homes
     this.#carts = carts
     this.#revocations = new Revocations(context)
     this.erased = new RevocationPuller(context, (user) => carts.erase(user)).erased
@@ -102,11 +100,15 @@ export class UserService {
     for (let draw = 1; draw < guestIdAttemptsMax && !this.#hasLiveHome(id); draw += 1) {
       id = createGuestId(clusterTime.nowMs(), random.bytes(12))
     }
-    return { user: { id, kind: 'guest' }, assignment: await this.#homes.assign(id, true), sessionsSince: 0 }
+    return {
+      user: { id, kind: 'guest' },
+      assignment: await this.#context.homes.assign(id, true),
+      sessionsSince: 0,
+    }
   }
 
   #hasLiveHome(user: UserId): boolean {
-    return this.#homes.serverSet(user).some((member) => this.#context.draining.isTaking(member))
+    return this.#context.homes.serverSet(user).some((member) => this.#context.draining.isTaking(member))
   }
 
   /** Returns whether the user is a guest older than `--guest-cart-days`. */
@@ -184,7 +186,7 @@ export class UserService {
 
   async #completeLogin(account: AccountRecord, guest: UserId | undefined): Promise<AuthenticatedUser> {
     const { id, sessionsSince = 0 } = account
-    const assignment = await this.#homes.assign(id, false)
+    const assignment = await this.#context.homes.assign(id, false)
     if (guest !== undefined && isGuest(guest) && !this.isExpired(guest)) await this.#merge(guest, id, 1)
     return { user: toUserInfo(account), assignment, sessionsSince }
   }
@@ -194,7 +196,10 @@ export class UserService {
    * @throws `unauthorized` if the account was deleted
    */
   async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
-    const [info, assignment] = await Promise.all([this.#describeUser(user), this.#homes.assign(user, false)])
+    const [info, assignment] = await Promise.all([
+      this.#describeUser(user),
+      this.#context.homes.assign(user, false),
+    ])
     return { user: info, assignment }
   }
 

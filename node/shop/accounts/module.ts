@@ -8,6 +8,11 @@ import { ErasureTable } from './erasures-table.ts'
 import { RevocationTable } from './revocations-table.ts'
 import { accountsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
 import { accountCommands } from './commands.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { AccountRows } from './accounts-table.ts'
+
+/** What this module's services depend on. */
+export type AccountContext = Core<AccountRows, { readonly revocations: RevocationTable }>
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({
@@ -43,7 +48,7 @@ export const accountsModule = defineModule({
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),
   eraseUser: ({ revocations }, user) => revocations.erase(user),
   create: (core, { carts }) => ({
-    users: new UserService(core, core.homes, carts),
+    users: new UserService(core, carts),
     addresses: new AddressBook(core),
   }),
 })

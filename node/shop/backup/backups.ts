@@ -1,12 +1,9 @@
 import { z } from 'zod'
 import type { CartTable } from '../carts/carts-table.ts'
 import type { CatalogService } from '../catalog/catalog.ts'
-import type { Context } from '../../core/cluster/context.ts'
-import type { PrimaryTracker } from '../../core/cluster/primary-tracker.ts'
+import type { Core } from '../../core/wiring.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
-import type { LogClient } from '../../core/log/client.ts'
-import type { RaftDriver } from '../../core/log/driver.ts'
 import { noPrimary } from '../../util/timing.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import type { ImageMaintenance } from '../images/maintenance.ts'
@@ -31,12 +28,7 @@ const appliedIndexQuery = query('applied-index', { request: z.object({}), respon
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
 
-type BackupContext = Context<{
-  readonly local: { readonly carts: CartTable; clusterId(): ClusterId | null }
-}> & {
-  readonly log: LogClient
-  readonly primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
-  readonly raftDriver: Pick<RaftDriver, 'appliedIndex' | 'halted'>
+type BackupContext = Core<unknown, { readonly carts: CartTable }> & {
   readonly snapshots: Pick<SnapshotTransfer, 'read' | 'snapshotStore'>
   readonly catalog: Pick<CatalogService, 'waitForVersion'>
   readonly images: Pick<ImageService, 'file'>

@@ -1,4 +1,4 @@
-import type { Context } from '../../core/cluster/context.ts'
+import type { Core } from '../../core/wiring.ts'
 import type { CartTable } from '../carts/carts-table.ts'
 import { batches } from '../../util/batches.ts'
 import { isSoukError } from '../../util/errors.ts'
@@ -19,7 +19,7 @@ const requestTimeoutMs = 5_000
 const attemptsMax = 4
 const retryDelayMs = 500
 
-type CartExportContext = Pick<Context<unknown>, 'clock' | 'logger' | 'members' | 'rpc' | 'selfId'>
+type CartExportContext = Pick<Core, 'clock' | 'logger' | 'members' | 'rpc' | 'selfId'>
 type Page = ResponseOf<typeof backupCartsRpc>
 type PageRequest = Omit<RequestOf<typeof backupCartsRpc>, 'kind'>
 

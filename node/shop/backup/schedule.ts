@@ -1,4 +1,4 @@
-import type { Context } from '../../core/cluster/context.ts'
+import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import type { Emitter } from '../../util/emitter.ts'
@@ -32,7 +32,7 @@ export type ScheduleSettings = {
   readonly place: BackupStorage
 }
 
-type ScheduleContext = Context<unknown> & {
+type ScheduleContext = Core & {
   readonly backups: Pick<BackupService, 'take'>
   /** Null if this node takes no scheduled backups. */
   readonly schedule: ScheduleSettings | null

@@ -1,7 +1,6 @@
 import type { UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import type { CartContext } from './context.ts'
-import type { Homes } from '../../core/homes/homes.ts'
+import type { CartContext } from './module.ts'
 
 /** An evicted cart is activated again at its next use. */
 const activeCartsMax = 20_000
@@ -12,7 +11,6 @@ const attemptsMax = 3
 /** Tracks the carts that this home server serves. Each is activated by a quorum read, once per assignment epoch. */
 export class CartActivation {
   readonly #context: CartContext
-  readonly #homes: Homes
   readonly #fetch: (user: UserId) => Promise<boolean>
   readonly #onActivated: (user: UserId) => void
   readonly #active = new LruMap<UserId, { complete: boolean; epoch: number | null }>(activeCartsMax)
@@ -22,12 +20,10 @@ export class CartActivation {
   /** `fetch` performs the quorum read and returns whether it reached the quorum. */
   constructor(
     context: CartContext,
-    homes: Homes,
     fetch: (user: UserId) => Promise<boolean>,
     onActivated: (user: UserId) => void,
   ) {
     this.#context = context
-    this.#homes = homes
     this.#fetch = fetch
     this.#onActivated = onActivated
   }
@@ -38,7 +34,7 @@ export class CartActivation {
   }
 
   #epoch(user: UserId): number | null {
-    return this.#homes.record(user)?.epoch ?? null
+    return this.#context.homes.record(user)?.epoch ?? null
   }
 
   isActive(user: UserId): boolean {
@@ -47,8 +43,9 @@ export class CartActivation {
 
   /** Activates a new user's cart without a quorum read, since no replica exists yet. */
   activateNew(user: UserId): void {
-    const record = this.#homes.record(user)
-    if (record?.epoch === 1 && this.#homes.isHome(user)) this.#active.set(user, { complete: true, epoch: 1 })
+    const record = this.#context.homes.record(user)
+    if (record?.epoch === 1 && this.#context.homes.isHome(user))
+      this.#active.set(user, { complete: true, epoch: 1 })
   }
 
   /** Marks a cart as incomplete after local corruption, until a quorum read has repaired it. */
@@ -75,7 +72,7 @@ export class CartActivation {
       const opened = this.#active.get(user)
       if (opened !== undefined && opened.epoch === this.#epoch(user)) return
       await this.#activateOnce(user)
-      if (!this.#homes.isHome(user)) return
+      if (!this.#context.homes.isHome(user)) return
     }
   }
 
@@ -91,7 +88,7 @@ export class CartActivation {
     const epoch = this.#epoch(user)
     const complete = await this.#fetch(user)
     // The quorum read may have discovered a newer home server.
-    if (!this.#homes.isHome(user)) return
+    if (!this.#context.homes.isHome(user)) return
     this.#active.set(user, { complete, epoch })
     if (complete) this.#incomplete.delete(user)
     else {
@@ -106,7 +103,7 @@ export class CartActivation {
     for (const user of this.#incomplete.values().take(retriesPerTickMax).toArray()) {
       this.#incomplete.delete(user)
       // Deactivate, because a membership change can make this node the home server again at the same epoch.
-      if (!this.#homes.isHome(user) || !this.isActive(user)) this.deactivate(user)
+      if (!this.#context.homes.isHome(user) || !this.isActive(user)) this.deactivate(user)
       else {
         this.#incomplete.add(user)
         await this.#pull(user)

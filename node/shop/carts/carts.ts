@@ -7,7 +7,7 @@ import { checkForSale } from './pricing.ts'
 import { countReplicas } from './replication/sync-plan.ts'
 import type { MemberId, OrderId, Sku, UserId } from '../../util/ids.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
-import type { CartContext } from './context.ts'
+import type { CartContext } from './module.ts'
 import { notHome } from '../../core/homes/retry-policy.ts'
 import { CartAntiEntropy } from './replication/anti-entropy.ts'
 import type { BacklogCounts } from './sync-backlog.ts'
@@ -21,7 +21,6 @@ import { findSales } from './sold-entries.ts'
 import { CartStore } from './store.ts'
 import type { CartTransaction, Change } from './store.ts'
 import { CartViewBuilder } from './view.ts'
-import type { Homes } from '../../core/homes/homes.ts'
 import { Takeover, pullWaitMs } from './replication/takeover.ts'
 import { cartChangeRpc, cartViewRpc, cartsHeartbeat } from './messages.ts'
 import type { ViewPurpose } from './messages.ts'
@@ -43,7 +42,6 @@ function hasEffect(document: CartDocument, change: CartChange): boolean {
 /** Shopping carts. Forwards requests to the home server, serves the carts that are at home here, and stores replicas. */
 export class CartService {
   readonly #context: CartContext
-  readonly #homes: Homes
   readonly #store: CartStore
   readonly #views: CartViewBuilder
   readonly #replicator: CartReplicator
@@ -63,29 +61,28 @@ export class CartService {
   /** Order → the carts that hold its pending intent. After a login, an account's cart holds its guest's intents too. */
   readonly #intentCarts = new Map<OrderId, Set<UserId>>()
 
-  constructor(context: CartContext, homes: Homes) {
+  constructor(context: CartContext) {
+    const { homes } = context
     this.#context = context
-    this.#homes = homes
     this.#store = new CartStore(context, homes.commit, (user) => homes.isHome(user))
     this.#merged = new MergedNotices(context.clock)
-    this.#views = new CartViewBuilder(context, homes)
-    this.#replicator = new CartReplicator(context, homes, this.#store)
+    this.#views = new CartViewBuilder(context)
+    this.#replicator = new CartReplicator(context, this.#store)
     this.#redactor = new CartRedactor(context, this.#store)
-    this.#antiEntropy = new CartAntiEntropy(context, homes, this.#store, this.#replicator, {
+    this.#antiEntropy = new CartAntiEntropy(context, this.#store, this.#replicator, {
       checked: (cart) => {
         this.#guests.check(cart)
         this.#redactor.check(cart)
       },
       reportPendingIntents: (user) => this.#reportPendingIntents(user),
     })
-    const takeover = new Takeover(context, homes, (...pull) => this.#replicator.pullFrom(...pull))
+    const takeover = new Takeover(context, (...pull) => this.#replicator.pullFrom(...pull))
     this.#activation = new CartActivation(
       context,
-      homes,
       (user) => this.#fetch(user, takeover),
       (user) => this.#onActivated(user),
     )
-    this.#guests = new GuestMerger(context, homes, this.#store, {
+    this.#guests = new GuestMerger(context, this.#store, {
       mutate: (user, work) => this.mutate(user, work),
       activate: (user) => this.#activation.activate(user),
     })
@@ -126,7 +123,7 @@ export class CartService {
         }
       },
     })
-    this.#homes.attach({
+    this.#context.homes.attach({
       activate: (user) => this.#activation.activate(user),
       activateNew: (user) => this.#activation.activateNew(user),
       deactivate: (user) => this.#onDeactivated(user),
@@ -234,7 +231,7 @@ export class CartService {
     // The change is applied, so don't throw `no-home` from here on: a 503 would claim that nothing happened.
     using _readLock = await this.#store.lock(user)
     // If another node has taken over, perhaps before this change, it may have changes that this replica lacks.
-    const cart = this.#homes.isHome(user)
+    const cart = this.#context.homes.isHome(user)
       ? this.#buildHomeView(user, true)
       : this.#views.build(user, this.peek(user) ?? document, { complete: false, merged: [] })
     return { cart: { ...cart, complete: cart.complete && wasComplete }, acks, wanted }
@@ -259,10 +256,10 @@ export class CartService {
   }
 
   #checkIsHome(user: UserId): void {
-    if (this.#homes.isHome(user)) return
+    if (this.#context.homes.isHome(user)) return
     // An erasure deletes the assignment too. The request must fail, not move on to another home server.
     this.#store.checkNotErased(user)
-    throw notHome(this.#homes.record(user))
+    throw notHome(this.#context.homes.record(user))
   }
 
   /** Locks the cart on the home server, runs `edit` in a transaction, and replicates the change. */
@@ -288,7 +285,7 @@ export class CartService {
     // The cart was never stored, so there is nothing to replicate.
     if (cart === null) return wanted
     if (change === null) {
-      const set = this.#homes.serverSet(user)
+      const set = this.#context.homes.serverSet(user)
       const { hash, delivered } = cart
       const acks = countReplicas({ self: this.#context.selfId, set, hash, delivered })
       if (acks >= wanted) return acks
@@ -298,7 +295,7 @@ export class CartService {
 
   #onChanged(user: UserId, merged: readonly CartLine[] | undefined): void {
     this.#antiEntropy.check(user, 'change')
-    if (!this.#homes.isHome(user)) return
+    if (!this.#context.homes.isHome(user)) return
     if (merged !== undefined) {
       this.#context.metrics.add('cart_merges_total')
       // No notice during activation, when the whole cart arrives by merges.
@@ -324,7 +321,7 @@ export class CartService {
   /** Permanently deletes this node's cart and home assignment of an erased user. */
   async erase(user: UserId): Promise<void> {
     await this.#store.erase(user)
-    await this.#homes.assignments.forget(user)
+    await this.#context.homes.assignments.forget(user)
     this.#onDeactivated(user)
   }
 
@@ -337,7 +334,7 @@ export class CartService {
   async applyOutcomeLocked(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     if (this.#store.get(user) === null) return
     using transaction = this.#store.begin(user)
-    applyOrderOutcome(transaction.cart, order, outcome, this.#homes.isHome(user))
+    applyOrderOutcome(transaction.cart, order, outcome, this.#context.homes.isHome(user))
     await transaction.commit({ isWriteBehind: true })
   }
 

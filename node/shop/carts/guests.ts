@@ -5,11 +5,10 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import { isGuest } from '../../util/ids.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
-import type { CartContext } from './context.ts'
+import type { CartContext } from './module.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { StoredCart } from './stored-cart.ts'
 import type { CartStore } from './store.ts'
-import type { Homes } from '../../core/homes/homes.ts'
 import { guestMergeRpc } from './messages.ts'
 
 const mergeTimeoutMs = 3_000
@@ -35,7 +34,6 @@ type GuestCarts = {
 /** Merges guests' carts into their accounts' carts, and deletes expired guests. */
 export class GuestMerger {
   readonly #context: CartContext
-  readonly #homes: Homes
   readonly #store: CartStore
   readonly #carts: GuestCarts
   /** Guests whose carts changed after they were merged into an account. */
@@ -45,9 +43,8 @@ export class GuestMerger {
   /** Account served here → guest whose cart is still to be fetched → deadline. */
   readonly #awaited = new Map<UserId, Map<UserId, number>>()
 
-  constructor(context: CartContext, homes: Homes, store: CartStore, carts: GuestCarts) {
+  constructor(context: CartContext, store: CartStore, carts: GuestCarts) {
     this.#context = context
-    this.#homes = homes
     this.#store = store
     this.#carts = carts
     context.rpc.handle(guestMergeRpc, (_from, request) => this.#handleMerge(request))
@@ -88,7 +85,7 @@ export class GuestMerger {
   }
 
   async #mergeAtHome(guest: UserId, account: UserId): Promise<void> {
-    const home = await this.#homes.find(account, { mustConfirm: true })
+    const home = await this.#context.homes.find(account, { mustConfirm: true })
     if (home.home !== this.#context.selfId) {
       await this.#requestMerge(home.home, guest, account)
       return
@@ -107,7 +104,7 @@ export class GuestMerger {
 
   /** Sends this node's replica to the account's home server, since the guest's home server may lack some of it. */
   async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<void> {
-    const { home } = await this.#homes.find(account, { mustConfirm: true })
+    const { home } = await this.#context.homes.find(account, { mustConfirm: true })
     if (home === this.#context.selfId) return await this.#mergeState(account, copy)
     const request = { guest, account, copy: copy.toBase64() }
     const { bytes } = await this.#context.rpc.request(home, guestMergeRpc, request, {
@@ -137,7 +134,7 @@ export class GuestMerger {
     )
     for (const { account, guest, untilMs } of pairs) {
       if (this.#context.clock.isStopped) return
-      if (untilMs < nowMs || !this.#homes.isHome(account)) this.#stopWaiting(guest, account)
+      if (untilMs < nowMs || !this.#context.homes.isHome(account)) this.#stopWaiting(guest, account)
       else await this.#attempt(() => this.#mergeAtHome(guest, account))
     }
   }
@@ -168,11 +165,11 @@ export class GuestMerger {
 
   async #fetch(guest: UserId, account: UserId): Promise<Uint8Array | null> {
     for (let round = 0; round < fetchRoundsMax; round += 1) {
-      const home = await this.#homes.find(guest, { mustConfirm: true })
+      const home = await this.#context.homes.find(guest, { mustConfirm: true })
       if (home.home !== this.#context.selfId) return await this.#requestMerge(home.home, guest, account)
       await this.#carts.activate(guest)
       // Activation may have discovered a newer home server.
-      if (this.#homes.isHome(guest)) return await this.#forwardCart(guest, account)
+      if (this.#context.homes.isHome(guest)) return await this.#forwardCart(guest, account)
     }
     throw new SoukError('no-home', 'the guest’s home server is changing', {}, { retryAfterSeconds: 1 })
   }
@@ -188,12 +185,12 @@ export class GuestMerger {
   }: RequestOf<typeof guestMergeRpc>): Promise<ResponseOf<typeof guestMergeRpc>> {
     if (!isGuest(guest) || isGuest(account))
       throw new SoukError('invalid-request', 'only a guest’s cart merges into an account’s')
-    if (this.#homes.isHome(account)) {
+    if (this.#context.homes.isHome(account)) {
       if (copy === undefined) await this.#mergeAtHome(guest, account)
       else await this.#mergeState(account, Buffer.from(copy, 'base64'))
       return { bytes: null }
     }
-    if (copy !== undefined || !this.#homes.isHome(guest)) {
+    if (copy !== undefined || !this.#context.homes.isHome(guest)) {
       throw new SoukError(
         'no-home',
         'this node is the home server of neither the guest nor the account',
@@ -225,7 +222,7 @@ export class GuestMerger {
       const cart = this.#store.get(guest)
       const account = cart?.document.forwardedTo ?? null
       this.#late.delete(guest)
-      if (cart === null || account === null || !this.#homes.isResponsibleFor(guest)) continue
+      if (cart === null || account === null || !this.#context.homes.isResponsibleFor(guest)) continue
       if (this.#context.stores.local.isErased(account)) continue
       const { hash } = cart
       const copy = cart.document.encode()
@@ -244,7 +241,7 @@ export class GuestMerger {
     const day = firstRetainedDay(clusterTime.persistedMs(), nodeConfig.guestCartDays)
     const guests = stores.local.carts.guestsBefore(day, sweepBatchSize)
     await Promise.all(
-      guests.flatMap((guest) => [this.#store.discard(guest), this.#homes.assignments.forget(guest)]),
+      guests.flatMap((guest) => [this.#store.discard(guest), this.#context.homes.assignments.forget(guest)]),
     )
     metrics.add('guests_deleted_total', guests.length)
   }

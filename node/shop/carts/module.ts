@@ -13,6 +13,11 @@ import {
   cartsHeartbeat,
   guestMergeRpc,
 } from './messages.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { CatalogRows } from '../catalog/rows.ts'
+
+/** What this module's services depend on. */
+export type CartContext = Core<CatalogRows, { readonly carts: CartTable }>
 
 /** Shopping carts: one CRDT per shopper, served by the home server and replicated to its server set. */
 export const cartsModule = defineModule({
@@ -37,7 +42,7 @@ export const cartsModule = defineModule({
     takeovers_incomplete_total: 'Takeovers that were served without a read quorum.',
   },
   create: (core) => {
-    const carts = new CartService(core, core.homes)
+    const carts = new CartService(core)
     core.metrics.collect(({ gauge }) => {
       const { held, undelivered, underReplicated, ...ages } = carts.counts()
       gauge('carts_held', 'Carts that this node stores.', held)
@@ -47,6 +52,6 @@ export const cartsModule = defineModule({
       gauge('carts_undelivered_oldest_seconds', oldest, ages.oldestUndeliveredMs / 1_000)
       gauge('carts_under_replicated_oldest_seconds', oldest, ages.oldestUnderReplicatedMs / 1_000)
     })
-    return { carts, cartSubscriptions: new CartSubscriptions(core, core.homes, carts) }
+    return { carts, cartSubscriptions: new CartSubscriptions(core, carts) }
   },
 })

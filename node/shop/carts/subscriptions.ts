@@ -3,9 +3,8 @@ import type { CartService } from './carts.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import type { CartView } from './cart.ts'
-import type { CartContext } from './context.ts'
+import type { CartContext } from './module.ts'
 import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
-import type { Homes } from '../../core/homes/homes.ts'
 import { cartUpdateRpc } from './messages.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'
 
@@ -38,16 +37,14 @@ function fingerprint({ hash, complete, ordering }: CartView): string {
 /** Subscribes to carts at their home servers, to push live updates to the shoppers connected to this node. */
 export class CartSubscriptions {
   readonly #context: CartContext
-  readonly #homes: Homes
   readonly #carts: CartService
   /** Carts that have a listener on this node. */
   readonly #subscriptions = new Map<UserId, Subscription>()
   /** Cart served here → subscribed member → expiry of its subscription. */
   readonly #subscribers = new Map<UserId, Map<MemberId, number>>()
 
-  constructor(context: CartContext, homes: Homes, carts: CartService) {
+  constructor(context: CartContext, carts: CartService) {
     this.#context = context
-    this.#homes = homes
     this.#carts = carts
     carts.changed.on((user, view) => this.#onCartChanged(user, view))
     carts.subscribed.on((user, subscriber) => this.#addSubscriber(user, subscriber))
@@ -83,13 +80,14 @@ export class CartSubscriptions {
     const due = [...this.#subscriptions].filter(([user, { home, isRenewing, renewAtMs }]) => {
       // A request to a failed home server can outlast the poll interval.
       if (isRenewing) return false
-      const isSame = home === this.#homes.record(user)?.home && home !== null && failureDetector.alive(home)
+      const isSame =
+        home === this.#context.homes.record(user)?.home && home !== null && failureDetector.alive(home)
       return !isSame || renewAtMs <= nowMs
     })
     for (const [user, subscription] of due.slice(0, renewalsPerPollMax)) this.#subscribe(user, subscription)
     for (const [user, subscribers] of this.#subscribers) {
       for (const [member, untilMs] of subscribers) {
-        const isHome = this.#homes.isHome(user)
+        const isHome = this.#context.homes.isHome(user)
         if (!isHome) this.#send(member, user, null)
         if (!isHome || untilMs <= nowMs) subscribers.delete(member)
       }
@@ -100,12 +98,12 @@ export class CartSubscriptions {
   #subscribe(user: UserId, subscription: Subscription): void {
     this.#subscriptions.set(user, subscription)
     subscription.isRenewing = true
-    subscription.home = this.#homes.record(user)?.home ?? null
+    subscription.home = this.#context.homes.record(user)?.home ?? null
     subscription.renewAtMs = this.#context.clock.monotonicMs() + renewIntervalMs
     this.#carts.view(user, 'follow').then(
       (cart) => {
         subscription.isRenewing = false
-        subscription.home = this.#homes.record(user)?.home ?? null
+        subscription.home = this.#context.homes.record(user)?.home ?? null
         if (subscription.lastFingerprint !== fingerprint(cart)) this.#publish(cart)
       },
       (error: unknown) => {

@@ -4,8 +4,7 @@ import { cartTotal, encodeCartToken } from './pricing.ts'
 import type { Sku, UserId } from '../../util/ids.ts'
 import type { CartItemView, CartView } from './cart.ts'
 import type { NodeAddress } from '../../core/cluster/member.ts'
-import type { CartContext } from './context.ts'
-import type { Homes } from '../../core/homes/homes.ts'
+import type { CartContext } from './module.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 
 const noContents: CartContents = { lines: [], ordering: [] }
@@ -37,11 +36,9 @@ function withPreviousPrice(item: CartItemView, agreed: number | undefined): Cart
 /** Builds priced cart views from this node's catalog. */
 export class CartViewBuilder {
   readonly #context: CartContext
-  readonly #homes: Homes
 
-  constructor(context: CartContext, homes: Homes) {
+  constructor(context: CartContext) {
     this.#context = context
-    this.#homes = homes
   }
 
   build(
@@ -67,7 +64,7 @@ export class CartViewBuilder {
       })),
       merged: state.merged,
       home: this.#home(user),
-      epoch: this.#homes.record(user)?.epoch ?? 0,
+      epoch: this.#context.homes.record(user)?.epoch ?? 0,
       catalogVersion: shop.versions.current().version,
     }
   }
@@ -101,6 +98,6 @@ export class CartViewBuilder {
   #home(user: UserId): NodeAddress {
     const { members, selfId, nodeConfig } = this.#context
     const own = { node: nodeConfig.node, url: nodeConfig.nodeUrl }
-    return members.address(this.#homes.record(user)?.home ?? selfId) ?? own
+    return members.address(this.#context.homes.record(user)?.home ?? selfId) ?? own
   }
 }

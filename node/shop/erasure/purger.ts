@@ -3,7 +3,7 @@ import type { LogIndex } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
-import type { AccountLocal } from '../accounts/context.ts'
+import type { RevocationTable } from '../accounts/revocations-table.ts'
 
 const pollIntervalMs = 2_000
 /** Delay before a purge. Lets the outbox and carts drop their copies, and batches erasures. */
@@ -13,7 +13,7 @@ const stepPauseMs = 100
 /** An unfinished purge logs a warning at this interval. */
 const overdueMs = 600_000
 
-type PurgerOptions = Core<Pick<AccountRows, 'accounts'>, Pick<AccountLocal, 'revocations'>>
+type PurgerOptions = Core<Pick<AccountRows, 'accounts'>, { readonly revocations: RevocationTable }>
 
 /** Removes the bytes of erased personal data from all of this node's files. An interrupted purge restarts. */
 export class Purger {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Context } from '../../core/cluster/context.ts'
+import type { Core } from '../../core/wiring.ts'
 import { findFork } from '../../core/cluster/timelines/timeline-rules.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
@@ -46,12 +46,12 @@ const feedQuery = query('feed', { request: querySchema, response: responseSchema
 
 /** Serves the shop's events in a total order, without gaps or duplicates, from any voter. */
 export class EventFeed {
-  readonly #context: Context<{ readonly shop: FeedRows }>
+  readonly #context: Core<FeedRows>
   readonly #listeners = new Set<() => void>()
   #cancel: CancelTimer = () => undefined
   #isStarting = false
 
-  constructor(context: Context<{ readonly shop: FeedRows }>) {
+  constructor(context: Core<FeedRows>) {
     this.#context = context
     context.log.handleQuery(feedQuery, (request) => this.#readLocal(request))
     context.raftDriver.applied.on(() => {

@@ -1,6 +1,6 @@
 import { Emitter } from '../../util/emitter.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
-import type { ImageContext } from './context.ts'
+import type { ImageContext } from './module.ts'
 import type { StoredImage } from './storage.ts'
 import { imagesPerPageMax } from './messages.ts'
 import type { ImageName } from './image.ts'

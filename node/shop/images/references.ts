@@ -1,4 +1,4 @@
-import type { ImageContext } from './context.ts'
+import type { ImageContext } from './module.ts'
 import { findImageNames } from './image.ts'
 import type { ImageName } from './image.ts'
 

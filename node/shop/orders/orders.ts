@@ -1,6 +1,5 @@
 import type { CartService } from '../carts/carts.ts'
 import type { Change } from '../carts/store.ts'
-import type { Homes } from '../../core/homes/homes.ts'
 import { followOrderOutcomes } from './outcome-puller.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type {
@@ -13,7 +12,7 @@ import type {
   OrderPageQuery,
   OrderSummary,
 } from './order.ts'
-import type { OrderContext } from './context.ts'
+import type { OrderContext } from './module.ts'
 import { SoukError, rethrowAfterSideEffect, isSoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
@@ -62,13 +61,14 @@ export class OrderService {
   readonly #subscriptions: OrderSubscriptions
   readonly #notifiedRevisions = new LruMap<OrderId, number>(notifiedOrdersMax)
 
-  constructor(context: OrderContext, carts: CartService, homes: Homes) {
+  constructor(context: OrderContext, carts: CartService) {
+    const { homes } = context
     this.#context = context
     this.#carts = carts
     this.#outbox = new Outbox(context, carts, homes.commit, {
       completed: (order) => this.#notify(order),
     })
-    this.#reads = new OrderReads(context, homes, (user) => this.#pendingIntents(user))
+    this.#reads = new OrderReads(context, (user) => this.#pendingIntents(user))
     this.#subscriptions = new OrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
     followOrderOutcomes(context, carts, homes.commit, (updates) =>
       this.#subscriptions.handleOutcomes(updates),

@@ -1,4 +1,3 @@
-import type { Homes } from '../../core/homes/homes.ts'
 import {
   openOrdersSchema,
   orderPaymentSchema,
@@ -10,7 +9,7 @@ import { orderIdSchema, userIdSchema, omitUndefined, text } from '../../util/id-
 import { z } from 'zod'
 import type { OrderRecord, OrderReadResult, OrderPage, OrderPageQuery, OrderSummary } from './order.ts'
 import type { QueryDefinition } from '../../core/log/reads.ts'
-import type { OrderContext } from './context.ts'
+import type { OrderContext } from './module.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
 import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
@@ -65,17 +64,11 @@ const summaryQuery = query('order-summary', {
 /** Reads committed orders from a voter, and pending ones from the user's server set. */
 export class OrderReads {
   readonly #context: OrderContext
-  readonly #homes: Pick<Homes, 'record' | 'serverSet'>
   /** Returns the user's pending intents on this node, one per order. */
   readonly #pendingIntents: (user: UserId) => OrderIntent[]
 
-  constructor(
-    context: OrderContext,
-    homes: Pick<Homes, 'record' | 'serverSet'>,
-    pendingIntents: (user: UserId) => OrderIntent[],
-  ) {
+  constructor(context: OrderContext, pendingIntents: (user: UserId) => OrderIntent[]) {
     this.#context = context
-    this.#homes = homes
     this.#pendingIntents = pendingIntents
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
     context.log.handleQuery(pageQuery, (request) => this.listLocal(omitUndefined(request)))
@@ -224,8 +217,8 @@ export class OrderReads {
   /** Returns the user's pending orders, from this node and the reachable members of the server set. */
   async pending(user: UserId): Promise<OrderRecord[]> {
     const { selfId, failureDetector } = this.#context
-    const home = this.#homes.record(user)?.home
-    const members = new Set([...(home === undefined ? [] : [home]), ...this.#homes.serverSet(user)])
+    const home = this.#context.homes.record(user)?.home
+    const members = new Set([...(home === undefined ? [] : [home]), ...this.#context.homes.serverSet(user)])
     const targets = [...members].filter((member) => member !== selfId && failureDetector.alive(member))
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
     const all = [...this.localPending(user), ...responses.flat()]

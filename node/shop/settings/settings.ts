@@ -1,4 +1,4 @@
-import type { Context } from '../../core/cluster/context.ts'
+import type { Core } from '../../core/wiring.ts'
 import { Watermark } from '../../util/timing.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
@@ -17,7 +17,7 @@ const updateAttemptsMax = 8
 /** How long the local replica counts as current without confirmation. Longer than an election or finding a relay. */
 const confirmationTtlMs = 10_000
 
-type SettingsContext = Context<{ readonly shop: SettingRows }>
+type SettingsContext = Core<SettingRows>
 
 /** Reads the merchant's settings from the local replica, and changes them through the log. */
 export class SettingsService {

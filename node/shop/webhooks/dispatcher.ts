@@ -1,4 +1,4 @@
-import type { Context } from '../../core/cluster/context.ts'
+import type { Core } from '../../core/wiring.ts'
 import { matchesTypeFilter } from '../events/event.ts'
 import type { FeedRows } from '../events/commands.ts'
 import type { EventRow } from '../events/events-table.ts'
@@ -24,7 +24,7 @@ const attemptsPerTick = 400
 const rowsPerRead = 500
 
 /** The dependencies of the webhook services. */
-export type WebhookContext = Context<{ readonly shop: FeedRows & { readonly webhooks: ProgressTable } }> & {
+export type WebhookContext = Core<FeedRows & { readonly webhooks: ProgressTable }> & {
   readonly feed: Pick<EventFeed, 'eventOf' | 'read'>
   readonly settings: SettingsService
   readonly post: Post

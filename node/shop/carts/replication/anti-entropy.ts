@@ -7,13 +7,12 @@ import type { MemberId, UserId } from '../../../util/ids.ts'
 import type { CartAck, CartItem } from '../messages.ts'
 import { cartBatches, cartSyncRpc } from '../messages.ts'
 import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
-import type { CartContext } from '../context.ts'
+import type { CartContext } from '../module.ts'
 import type { CartReplicator } from './replicator.ts'
 import type { StoredCart } from '../stored-cart.ts'
 import { SyncBacklog } from '../sync-backlog.ts'
 import type { BacklogCounts } from '../sync-backlog.ts'
 import type { CartStore } from '../store.ts'
-import type { Homes } from '../../../core/homes/homes.ts'
 
 const cartsPerRoundMax = 1_000
 /** Timeout for one batch to one member. */
@@ -40,14 +39,13 @@ type AntiEntropyHooks = {
 /** Anti-entropy for carts: periodically compares content hashes across each server set and repairs stale replicas. */
 export class CartAntiEntropy {
   readonly #context: CartContext
-  readonly #homes: Homes
   readonly #store: CartStore
   readonly #replicator: CartReplicator
   readonly #hooks: AntiEntropyHooks
   readonly backlog: SyncBacklog
   /** Carts with pending order intents → monotonic time at which that was first seen. */
   readonly #pendingIntents = new Map<UserId, number>()
-  readonly #isDead = (member: MemberId): boolean => this.#homes.lookup.isKnownDead(member)
+  readonly #isDead = (member: MemberId): boolean => this.#context.homes.lookup.isKnownDead(member)
   #scans = 0
   /** When the last full scan ended; null while one is running. */
   #scannedAtMs: number | null = null
@@ -55,15 +53,8 @@ export class CartAntiEntropy {
   readonly #retryMembers = new Set<MemberId | null>()
   #isRetrying = false
 
-  constructor(
-    context: CartContext,
-    homes: Homes,
-    store: CartStore,
-    replicator: CartReplicator,
-    hooks: AntiEntropyHooks,
-  ) {
+  constructor(context: CartContext, store: CartStore, replicator: CartReplicator, hooks: AntiEntropyHooks) {
     this.#context = context
-    this.#homes = homes
     this.#store = store
     this.#replicator = replicator
     this.#hooks = hooks
@@ -78,7 +69,7 @@ export class CartAntiEntropy {
       // Pick up the pending orders and guest merges of a failed home server.
       if (!alive) this.#scan('unfinished')
     })
-    this.#homes.setsChanged.on(() => this.#scan('all'))
+    this.#context.homes.setsChanged.on(() => this.#scan('all'))
     log.changed.on(() => this.#retrySoon(null))
     this.#scan('all')
     const errorMessage = 'cart anti-entropy failed; retrying'
@@ -104,9 +95,9 @@ export class CartAntiEntropy {
   check(user: UserId, event: 'change' | 'reachable' | 'ack'): void {
     const cart = this.#store.get(user)
     const known = this.backlog.get(user)
-    const isNews = event === 'change' ? this.#homes.isHome(user) : known?.needsProbe === true
-    const isOurs = cart !== null && this.#homes.isResponsibleFor(user)
-    if (cart !== null) this.#store.pruneAcks(user, this.#homes.serverSet(user))
+    const isNews = event === 'change' ? this.#context.homes.isHome(user) : known?.needsProbe === true
+    const isOurs = cart !== null && this.#context.homes.isResponsibleFor(user)
+    if (cart !== null) this.#store.pruneAcks(user, this.#context.homes.serverSet(user))
     this.#checkPendingWork(user, cart, isOurs)
     const isDone = cart === null || (this.#plan(cart) === 'nothing' && !isNews)
     if (isDone) return this.backlog.delete(user)
@@ -140,8 +131,8 @@ export class CartAntiEntropy {
   }
 
   #toReplicaState({ user, hash, delivered }: StoredCart): ReplicaState {
-    const home = this.#homes.record(user)?.home ?? null
-    return { self: this.#context.selfId, set: this.#homes.serverSet(user), home, hash, delivered }
+    const home = this.#context.homes.record(user)?.home ?? null
+    return { self: this.#context.selfId, set: this.#context.homes.serverSet(user), home, hash, delivered }
   }
 
   #plan(cart: StoredCart): ReturnType<typeof planSync> {
@@ -162,7 +153,10 @@ export class CartAntiEntropy {
         this.#retryMembers.clear()
         await this.#inPages(this.backlog.users(), (users) => {
           for (const user of users)
-            if (members.has(null) || this.#homes.serverSet(user).some((member) => members.has(member)))
+            if (
+              members.has(null) ||
+              this.#context.homes.serverSet(user).some((member) => members.has(member))
+            )
               this.#checkOrLog(user, 'reachable')
         })
       }
@@ -199,7 +193,7 @@ export class CartAntiEntropy {
       }
       if (which !== 'all') return
       this.#scannedAtMs = clock.monotonicMs()
-      this.#homes.handOff.scanned(version)
+      this.#context.homes.handOff.scanned(version)
     }
     this.#inBackground(scan())
   }
@@ -231,7 +225,7 @@ export class CartAntiEntropy {
     await this.#inPages(await this.backlog.takeDue(cartsPerRoundMax), (users) => this.#syncCarts(users))
     await this.#store.flushAcks()
     await this.backlog.updateAges()
-    this.#homes.handOff.tick()
+    this.#context.homes.handOff.tick()
   }
 
   /** Sends hashes first, since most replicas are current, then full states to the members that differ. */
@@ -258,7 +252,7 @@ export class CartAntiEntropy {
     const waiting = this.backlog.get(user)
     if (cart === null || waiting === undefined) return
     if (this.#plan(cart) === 'forget') {
-      if (await this.#store.discard(user, cart.hash)) await this.#homes.assignments.forget(user)
+      if (await this.#store.discard(user, cart.hash)) await this.#context.homes.assignments.forget(user)
       this.check(user, 'ack')
       return
     }
@@ -296,7 +290,7 @@ export class CartAntiEntropy {
       return acks
     } catch (error) {
       if (!isSoukError(error)) throw error
-      this.#homes.lookup.recordFailure('cart-sync', primary, error)
+      this.#context.homes.lookup.recordFailure('cart-sync', primary, error)
       return []
     }
   }
@@ -321,7 +315,7 @@ export class CartAntiEntropy {
   ): Promise<CartAck[]> {
     const byMember = new Map<MemberId, CartItem[]>()
     for (const item of items) {
-      for (const member of this.#homes.serverSet(item.user)) {
+      for (const member of this.#context.homes.serverSet(item.user)) {
         const hasIt = item.bytes !== null && item.holders.includes(member)
         if (hasIt || this.#isDead(member) || !isDue(item.user, member)) continue
         byMember.set(member, [...(byMember.get(member) ?? []), item])

@@ -4,12 +4,11 @@ import { cartBatches, cartPullRpc, cartPushRpc } from '../messages.ts'
 import type { CartAck, CartItem } from '../messages.ts'
 import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
-import type { CartContext } from '../context.ts'
+import type { CartContext } from '../module.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
 import type { CartStore, Change } from '../store.ts'
-import type { Homes } from '../../../core/homes/homes.ts'
 
 /** How long a change waits for acks. After that the response reports how many it got. */
 const pushTimeoutMs = 1_000
@@ -17,16 +16,14 @@ const pushTimeoutMs = 1_000
 /** Replicates carts to the other members of their server sets, and merges the replicas that they send. */
 export class CartReplicator {
   readonly #context: CartContext
-  readonly #homes: Homes
   readonly #store: CartStore
   /** Emitted after the record of which members have a cart was updated. */
   readonly acknowledged = new Emitter<[user: UserId]>()
   /** Per member, the deltas of this event loop tick, which are sent as one batch. */
   readonly #outgoing = new Map<MemberId, { readonly items: CartItem[]; readonly acks: Promise<CartAck[]> }>()
 
-  constructor(context: CartContext, homes: Homes, store: CartStore) {
+  constructor(context: CartContext, store: CartStore) {
     this.#context = context
-    this.#homes = homes
     this.#store = store
     context.rpc.handle(cartPushRpc, (from, request) => this.#handlePush(from, request))
     context.rpc.handle(cartPullRpc, (from, request) => this.#handlePull(from, request))
@@ -52,7 +49,7 @@ export class CartReplicator {
     const holders = delivered.filter(([, content]) => content === hash).map(([member]) => member as MemberId)
     return {
       user,
-      record: this.#homes.record(user),
+      record: this.#context.homes.record(user),
       hash,
       bytes: bytes?.toBase64() ?? null,
       before,
@@ -70,7 +67,7 @@ export class CartReplicator {
     const isInOtherZone = (member: MemberId): boolean =>
       members.get(member)?.zone !== members.get(selfId)?.zone
     const waiting = new Set(
-      this.#homes.serverSet(user).filter((member) => !this.#homes.lookup.isKnownDead(member)),
+      this.#context.homes.serverSet(user).filter((member) => !this.#context.homes.lookup.isKnownDead(member)),
     )
     waiting.delete(selfId)
     return await new Promise((resolve, reject) => {
@@ -135,13 +132,13 @@ export class CartReplicator {
     try {
       if (member === selfId) return (await this.#handlePush(selfId, request)).acks
       const response = await rpc.request(member, cartPushRpc, { ...request }, { timeoutMs, lane })
-      await Promise.all(response.records.map(({ user, record }) => this.#homes.adopt(user, record)))
+      await Promise.all(response.records.map(({ user, record }) => this.#context.homes.adopt(user, record)))
       this.recordAcks(items, response.acks)
       await members.learn(response.membersVersion, member)
       return response.acks
     } catch (error) {
       if (!isSoukError(error)) throw error
-      this.#homes.lookup.recordFailure('cart-push', member, error)
+      this.#context.homes.lookup.recordFailure('cart-push', member, error)
       return []
     }
   }
@@ -162,11 +159,11 @@ export class CartReplicator {
     from: MemberId,
     { items, membersVersion }: { items: readonly CartItem[]; membersVersion: LogIndex },
   ): Promise<ResponseOf<typeof cartPushRpc>> {
-    const isMine = ({ user }: CartItem): boolean => this.#homes.isInSet(user)
+    const isMine = ({ user }: CartItem): boolean => this.#context.homes.isInSet(user)
     if (!items.every(isMine)) await this.#context.members.learn(membersVersion, from)
     const acks = await Promise.all(items.filter(isMine).map((item) => this.#receive(from, item)))
     const records = items.flatMap(({ user, record }) => {
-      const own = this.#homes.record(user)
+      const own = this.#context.homes.record(user)
       return own !== null && isHigher(own, record) ? [{ user, record: own }] : []
     })
     const { members } = this.#context
@@ -181,7 +178,7 @@ export class CartReplicator {
     const { user, hash, record, holders } = item
     try {
       this.#checkMayExist(user)
-      const [, needFull] = await Promise.all([this.#homes.adopt(user, record), this.#mergeItem(item)])
+      const [, needFull] = await Promise.all([this.#context.homes.adopt(user, record), this.#mergeItem(item)])
       const others = holders.filter((member) => member !== selfId)
       this.#store.recordAck(user, others, hash)
       // The sender may have lost data that it acknowledged earlier, so trust its current hash.
@@ -212,7 +209,7 @@ export class CartReplicator {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
     // Secondaries append the delta without loading the document. The home server merges, to report added items.
-    const mayAppend = before !== null && !this.#homes.isHome(user)
+    const mayAppend = before !== null && !this.#context.homes.isHome(user)
     if (mayAppend && (await this.#store.append(user, { before, after: hash, delta: update }))) return false
     using _lock = await this.#store.lock(user)
     using transaction = this.#store.begin(user)
@@ -228,7 +225,7 @@ export class CartReplicator {
     { user, membersVersion }: RequestOf<typeof cartPullRpc>,
   ): Promise<ResponseOf<typeof cartPullRpc>> {
     const isAllowed = (): boolean =>
-      this.#homes.serverSet(user).includes(from) || this.#homes.record(user)?.home === from
+      this.#context.homes.serverSet(user).includes(from) || this.#context.homes.record(user)?.home === from
     if (!isAllowed()) await this.#context.members.learn(membersVersion, from)
     if (!isAllowed()) {
       throw new SoukError('conflict', 'the caller is not in the user’s server set', {
@@ -237,7 +234,7 @@ export class CartReplicator {
     }
     const stored = this.#store.readFullState(user)
     return {
-      record: this.#homes.record(user),
+      record: this.#context.homes.record(user),
       bytes: stored?.bytes.toBase64() ?? null,
       hash: stored?.hash ?? null,
       membersVersion: this.#context.members.version(),
@@ -256,14 +253,14 @@ export class CartReplicator {
       await members.learn(membersVersion, member)
       const isCurrent = members.version() >= membersVersion
       if (bytes === null || hash === null) {
-        await this.#homes.adopt(user, record)
+        await this.#context.homes.adopt(user, record)
         return isCurrent
       }
       const item = { user, record, bytes, hash, before: null, holders: [member] }
       return (await this.#receive(member, item))?.needFull === false && isCurrent
     } catch (error) {
       if (!isSoukError(error)) throw error
-      this.#homes.lookup.recordFailure('cart-pull', member, error)
+      this.#context.homes.lookup.recordFailure('cart-pull', member, error)
       const version = error.data['membersVersion']
       if (typeof version === 'number') await members.learn(version, member)
       return false

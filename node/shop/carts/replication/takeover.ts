@@ -1,7 +1,6 @@
 import { hasReadQuorum } from '../../../core/homes/selection.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
-import type { CartContext } from '../context.ts'
-import type { Homes } from '../../../core/homes/homes.ts'
+import type { CartContext } from '../module.ts'
 
 /** Fetches and merges a member's replica. Returns whether the response counts toward the read quorum. */
 type Pull = (user: UserId, member: MemberId, timeoutMs: number) => Promise<boolean>
@@ -18,12 +17,10 @@ const deadWaitMs = 200
 /** The quorum read with which a new home server collects a cart's replicas before serving it. */
 export class Takeover {
   readonly #context: CartContext
-  readonly #homes: Homes
   readonly #pullFrom: Pull
 
-  constructor(context: CartContext, homes: Homes, pullFrom: Pull) {
+  constructor(context: CartContext, pullFrom: Pull) {
     this.#context = context
-    this.#homes = homes
     this.#pullFrom = pullFrom
   }
 
@@ -34,8 +31,8 @@ export class Takeover {
     const responded = new Set<MemberId>([selfId])
     // Recomputed after each response, because membership may change meanwhile.
     const groups = (): (readonly MemberId[])[] => [
-      this.#homes.serverSet(user),
-      ...this.#homes.earlierSets(user),
+      this.#context.homes.serverSet(user),
+      ...this.#context.homes.earlierSets(user),
     ]
     const others = (): MemberId[] =>
       [...new Set(groups().flat())].filter((member) => member !== selfId && isMember(member))
@@ -102,6 +99,6 @@ export class Takeover {
   }
 
   #allDead(members: readonly MemberId[]): boolean {
-    return members.every((member) => this.#homes.lookup.isKnownDead(member))
+    return members.every((member) => this.#context.homes.lookup.isKnownDead(member))
   }
 }

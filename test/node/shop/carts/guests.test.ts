@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest'
-import type { CartContext } from '../../../../node/shop/carts/context.ts'
+import type { CartContext } from '../../../../node/shop/carts/module.ts'
 import { GuestMerger } from '../../../../node/shop/carts/guests.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
-import type { Homes } from '../../../../node/core/homes/homes.ts'
 import { dayMs } from '../../../../node/util/ids.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -55,13 +54,13 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
     clusterTime: { persistedMs: () => 0 },
     nodeConfig: { guestCartDays: 30 },
     metrics: { add: () => undefined },
+    homes: {
+      isResponsibleFor: () => true,
+      find: async () => ({ home: 'accounts-home' }),
+    },
   } as unknown as CartContext
-  const homes = {
-    isResponsibleFor: () => true,
-    find: async () => ({ home: 'accounts-home' }),
-  } as unknown as Homes
   const store = { get: () => cart } as unknown as CartStore
-  const guests = new GuestMerger(context, homes, store, {} as never)
+  const guests = new GuestMerger(context, store, {} as never)
   guests.start()
   guests.check(cart as unknown as StoredCart)
   await scheduler.runFor(3_000)

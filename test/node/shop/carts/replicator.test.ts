@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest'
-import type { CartContext } from '../../../../node/shop/carts/context.ts'
+import type { CartContext } from '../../../../node/shop/carts/module.ts'
 import { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
 import type { CartItem } from '../../../../node/shop/carts/messages.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
-import type { Homes } from '../../../../node/core/homes/homes.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
@@ -25,14 +24,13 @@ test('many large concurrent edits are split into messages that fit a frame', asy
     clock: new SimClock(scheduler),
     members: { get: () => null, version: () => 1, learn: async () => undefined },
     rpc: { handle: () => undefined, request },
+    homes: { serverSet: () => ['me', 'other'], record: () => null, lookup: { isKnownDead: () => false } },
   } as unknown as CartContext
-  const lookup = { isKnownDead: () => false }
-  const homes = { serverSet: () => ['me', 'other'], record: () => null, lookup } as unknown as Homes
   const store = {
     get: () => ({ delivered: { other: 'before' } }),
     recordAck: () => undefined,
   } as unknown as CartStore
-  const replicator = new CartReplicator(context, homes, store)
+  const replicator = new CartReplicator(context, store)
 
   const change = { before: 'before', after: 'after', delta: new Uint8Array(100_000) }
   const users = Array.from({ length: 150 }, (_, number) => `user ${number}` as UserId)

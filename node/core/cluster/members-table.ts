@@ -14,7 +14,6 @@ import type { Currency } from '../../util/currencies.ts'
 export type ClusterRows = LogRows & {
   readonly members: MemberTable
   readonly timelines: TimelineTable
-  readonly accounts: { newestIndex(): LogIndex; erasedIndex(): LogIndex }
   startFromLog(): void
 }
 /** A member list as used for cart placement, and the list version since which it applies. */

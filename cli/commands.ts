@@ -27,7 +27,7 @@ export const commandGroups = {
   'Other commands': {
     completion: () => import('./commands/completion.ts'),
   },
-} as const satisfies { [group: string]: { [verb: string]: () => Promise<CommandModule> } }
+} as const satisfies { [group: string]: { [name: string]: () => Promise<CommandModule> } }
 
 const loaders: ReadonlyMap<string, () => Promise<CommandModule>> = new Map(
   Object.values(commandGroups).flatMap((group) => Object.entries(group)),

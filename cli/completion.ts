@@ -37,27 +37,27 @@ export function bashScript(commands: ReadonlyMap<string, CliCommand>): string {
       `    ${name}) valued='${listFlags(command.flags, true)}' switches='${listFlags(command.flags, false)}' ;;`,
   )
   return `_souk() {
-  local word="\${COMP_WORDS[COMP_CWORD]}" verb="\${COMP_WORDS[1]}" words= kind= valued= switches= place=0 index
+  local word="\${COMP_WORDS[COMP_CWORD]}" name="\${COMP_WORDS[1]}" words= kind= valued= switches= position=0 index
   COMPREPLY=()
   if [ "$COMP_CWORD" = 1 ]; then
     COMPREPLY=($(compgen -W '${[...commands.keys(), 'help'].join(' ')}' -- "$word"))
     return
   fi
-  case "$verb" in
+  case "$name" in
 ${flags.join('\n')}
   esac
   for ((index = 2; index < COMP_CWORD; index++)); do
     case " $valued " in
       *" \${COMP_WORDS[index]} "*)
         index=$((index + 1))
-        [ "$index" = "$COMP_CWORD" ] && place="\${COMP_WORDS[index - 1]}"
+        [ "$index" = "$COMP_CWORD" ] && position="\${COMP_WORDS[index - 1]}"
         ;;
-      *) case "\${COMP_WORDS[index]}" in -*) ;; *) place=$((place + 1)) ;; esac ;;
+      *) case "\${COMP_WORDS[index]}" in -*) ;; *) position=$((position + 1)) ;; esac ;;
     esac
   done
-  case "$verb $place" in
+  case "$name $position" in
     'help 0') words='${[...commands.keys()].join(' ')}' ;;
-${[...commands].flatMap(([name, verb]) => buildCaseBranches(name, verb)).join('\n')}
+${[...commands].flatMap(([name, command]) => buildCaseBranches(name, command)).join('\n')}
   esac
   case "$word" in -*) words="$valued $switches" kind= ;; esac
   if [ -n "$kind" ]; then

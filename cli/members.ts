@@ -4,7 +4,7 @@ import { fetchClusterStatus } from './client.ts'
 import type { ClusterClient } from './client.ts'
 import { CliError, ReplicationPendingError } from './errors.ts'
 import { Progress } from './terminal.ts'
-import { poll } from './wait.ts'
+import { waitUntil } from './wait.ts'
 
 const toMemberPath = (node: string): string => `/api/admin/cluster/members/${encodeURIComponent(node)}`
 
@@ -68,9 +68,8 @@ export async function retryWhileReplicating<T>(change: () => Promise<T>, timeout
 
 /** Waits until a removed node has seen its removal and handed off all carts and orders. Returns false on timeout. */
 export async function waitForHandOff(nodeUrl: string, timeoutMs: number): Promise<boolean> {
-  const isDone = await poll(async () => {
+  return await waitUntil(async () => {
     const view = await fetchClusterStatus(nodeUrl)
-    return view?.settled === true && view.members.every(({ node }) => node !== view.node) ? true : null
+    return view?.settled === true && view.members.every(({ node }) => node !== view.node)
   }, timeoutMs)
-  return isDone === true
 }

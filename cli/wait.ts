@@ -1,4 +1,5 @@
 import { performance } from 'node:perf_hooks'
+import { Progress } from './terminal.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Fast enough to feel instant, and cheap even when polling 25 nodes. */
@@ -6,19 +7,34 @@ const pollIntervalMs = 50
 /** The poll interval for operations that take minutes. */
 export const slowPollIntervalMs = 500
 
-/** Calls `check` until it returns a value other than null, at least once. Returns null on timeout. */
-export async function poll<T>(
-  check: () => Promise<T | null> | T | null,
+/** Calls `check` until it returns true, at least once. Returns false on timeout. */
+export async function waitUntil(
+  check: () => Promise<boolean> | boolean,
   timeoutMs: number,
   intervalMs = pollIntervalMs,
-): Promise<T | null> {
+): Promise<boolean> {
   const deadlineMs = performance.now() + timeoutMs
-  for (;;) {
-    const result = await check()
-    if (result !== null) return result
-    if (performance.now() >= deadlineMs) return null
+  while (!(await check())) {
+    if (performance.now() >= deadlineMs) return false
     await sleep(intervalMs)
   }
+  return true
+}
+
+/** Waits until `findBlocker` returns null, and shows each blocker as progress. On timeout, returns the last blocker. */
+export async function waitWithProgress(
+  findBlocker: () => Promise<string | null>,
+  timeoutMs: number,
+): Promise<string | null> {
+  const progress = new Progress()
+  let blocker: string | null = null
+  const isClear = async (): Promise<boolean> => {
+    blocker = await findBlocker()
+    if (blocker !== null) progress.show(blocker)
+    return blocker === null
+  }
+  await waitUntil(isClear, timeoutMs, slowPollIntervalMs).finally(() => progress.clear())
+  return blocker
 }
 
 /** Maps `items` with at most `limit` concurrent tasks. The results are in the order of `items`. */

@@ -9,13 +9,13 @@ export const command = defineCommand({
   examples: ['source <(souk completion bash)', 'source <(souk completion zsh)'],
   operands: ['bash|zsh|nodes'],
   flags: { url: clusterFlags.url },
-  async run({ flags, operands: [what], commands: verbs }) {
+  async run({ flags, operands: [what], commands }) {
     if (what === 'nodes') {
       const { members } = await new ClusterClient(flags.url).fetchStatus()
       const names = members.map(({ node }) => node)
       return { json: names, text: names.join('\n') }
     }
-    const text = what === 'zsh' ? zshScript(await verbs()) : bashScript(await verbs())
+    const text = what === 'zsh' ? zshScript(await commands()) : bashScript(await commands())
     return { json: text, text }
   },
 })

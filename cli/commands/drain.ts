@@ -3,9 +3,8 @@ import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { CliError } from '../errors.ts'
 import { updateMember } from '../members.ts'
-import { Progress } from '../terminal.ts'
 import { defineCommand } from '../command.ts'
-import { poll, slowPollIntervalMs } from '../wait.ts'
+import { waitWithProgress } from '../wait.ts'
 
 /** Returns why the node can't be stopped yet, or null if it can. */
 function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {
@@ -16,25 +15,6 @@ function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node
   return others.length === 0
     ? null
     : `${node} may have data that is still being copied to ${others.join(', ')}`
-}
-
-/** Waits until no shopper or data depends on the node. @throws CliError on timeout. */
-async function waitUntilDrained(client: ClusterClient, node: string, timeoutMs: number): Promise<void> {
-  const progress = new Progress()
-  let last = ''
-  const isEmpty = await poll(
-    async () => {
-      const blocker = findDrainBlocker(await client.fetchStatus(), node)
-      if (blocker === null) return true
-      last = blocker
-      progress.show(last)
-      return null
-    },
-    timeoutMs,
-    slowPollIntervalMs,
-  )
-  progress.clear()
-  if (isEmpty === null) throw new CliError(`${last}; draining continues`)
 }
 
 /** `souk drain`: moves a node's shoppers and primary role to other nodes. */
@@ -58,7 +38,11 @@ export const command = defineCommand({
     const member = await updateMember(client, node, { draining: !flags.undo })
     if (flags.undo) return { json: member, text: `${node} accepts shoppers again.` }
     if (flags.wait === null) return { json: member, text: `${node} is draining.` }
-    await waitUntilDrained(client, node, flags.wait)
+    const blocker = await waitWithProgress(
+      async () => findDrainBlocker(await client.fetchStatus(), node),
+      flags.wait,
+    )
+    if (blocker !== null) throw new CliError(`${blocker}; draining continues`)
     return { json: { ...member, users: 0 }, text: `${node} is drained.` }
   },
 })

@@ -2,9 +2,9 @@ import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/statu
 import { duration } from '../../node/process/flag-values.ts'
 import { tryFetch, ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
 import { CliError } from '../errors.ts'
-import { Progress, formatTable } from '../terminal.ts'
+import { formatTable } from '../terminal.ts'
 import { defineCommand } from '../command.ts'
-import { poll, slowPollIntervalMs } from '../wait.ts'
+import { waitWithProgress } from '../wait.ts'
 
 function formatRole({ primary, voter, draining }: MemberStatus): string {
   const role = primary ? 'primary' : voter ? 'voter' : 'member'
@@ -40,23 +40,16 @@ function hasOnlyUnavailableData({ condition: { troubles } }: ClusterView): boole
  * @throws CliError on timeout.
  */
 async function waitUntilHealthy(url: string, timeoutMs: number): Promise<ClusterView> {
-  const progress = new Progress()
-  let last = `no node responds at ${url}`
-  const view = await poll(
-    async () => {
-      const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
-      if (found !== null) last = found.condition.sentence
-      if (ready?.ok === true && found?.condition.state === 'well') return found
-      // Stops early: waiting can't bring back data that no member has.
-      if (found !== null && hasOnlyUnavailableData(found)) return found
-      progress.show(last)
-      return null
-    },
-    timeoutMs,
-    slowPollIntervalMs,
-  )
-  progress.clear()
-  if (view === null) throw new CliError(`the cluster is not healthy yet: ${last}`)
+  let view = null as ClusterView | null
+  const blocker = await waitWithProgress(async () => {
+    const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
+    view = found ?? view
+    const isHealthy = ready?.ok === true && found?.condition.state === 'well'
+    // Stops early: waiting can't bring back data that no member has.
+    if (isHealthy || (found !== null && hasOnlyUnavailableData(found))) return null
+    return view?.condition.sentence ?? `no node responds at ${url}`
+  }, timeoutMs)
+  if (blocker !== null || view === null) throw new CliError(`the cluster is not healthy yet: ${blocker}`)
   if (hasOnlyUnavailableData(view)) throw new CliError(`${view.condition.sentence} ${view.condition.remedy}`)
   return view
 }

@@ -57,7 +57,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#options = outer
     const { stores, transport } = options
     prepareStores(stores)
-    this.#rpc = new RpcRouter(selfId, transport)
+    this.#rpc = new RpcRouter(selfId, transport, options.logger)
     this.#incarnations = new IncarnationTracker({
       ...options,
       superseded: (reason) => this.#onRollbackDetected(reason),

@@ -38,7 +38,7 @@ const stopWaitMs = 30_000
 /** Timeout for replicating a leaving node's images, and again for handing off its carts. */
 const handOffWaitMs = 10 * 60_000
 
-type Target = { readonly directory: string; readonly record: ClusterRecord; readonly place: LocalNode }
+type Target = { readonly directory: string; readonly record: ClusterRecord; readonly local: LocalNode }
 
 /** Loads the cluster in the data directory. @throws CliError if there is none, or it conflicts with the options. */
 export function openCluster(options: Options): { directory: string; record: ClusterRecord } {
@@ -66,8 +66,8 @@ async function allowReplacement(client: ClusterClient, name: string, isConfirmed
 
 function openNode(options: Options, name: string): Target {
   const { directory, record } = openCluster(options)
-  const place = listNodes(directory, record).find((candidate) => candidate.name === name)
-  if (place !== undefined) return { directory, record, place }
+  const local = listNodes(directory, record).find((candidate) => candidate.name === name)
+  if (local !== undefined) return { directory, record, local }
   const names = record.nodes.map((index) => `n${index}`).join(' ')
   throw new CliError(`there is no node ${name} in ${directory}; it has ${names}`)
 }
@@ -75,37 +75,33 @@ function openNode(options: Options, name: string): Target {
 /** Runs a command that acts on one node. */
 export async function runNodeCommand(options: Options, command: NodeCommand, name: string): Promise<void> {
   const target = openNode(options, name)
-  const { directory, place } = target
+  const { directory, local } = target
   switch (command) {
     case 'start':
       await withLock(directory, () => start(target))
       return waitServing(target)
     case 'resume':
-      if (!signalNode(place, 'SIGCONT')) throw new CliError(`${name} is not running; use start`)
+      if (!signalNode(local, 'SIGCONT')) throw new CliError(`${name} is not running; use start`)
       return waitServing(target)
     case 'stop':
-      await stop(place)
+      await stop(local)
       return waitShopTakeover(target)
     case 'kill':
-      await killNode(place)
+      await killNode(local)
       return waitShopTakeover(target)
     case 'pause':
-      return pauseNode(place)
+      return pauseNode(local)
     case 'wipe':
       return withLock(directory, () => wipe(options, target))
     case 'remove':
       return remove(options, target)
     case 'logs':
-      return showLog(place, options)
-    default: {
-      const never: never = command
-      return never
-    }
+      return showLog(local, options)
   }
 }
 
-async function waitServing({ directory, record, place }: Target): Promise<void> {
-  await waitReady(readyWaitMs, place)
+async function waitServing({ directory, record, local }: Target): Promise<void> {
+  await waitReady(readyWaitMs, local)
   await waitShop(directory, record)
 }
 
@@ -116,22 +112,22 @@ async function waitShopTakeover({ directory, record }: Target): Promise<void> {
   if (nodes.some(({ state }) => state === 'ready')) await waitShop(directory, record)
 }
 
-async function start({ directory, record, place }: Target): Promise<void> {
-  if (livePid(place) === null) await checkPorts(directory, record, [place])
-  await launch(directory, record, place)
+async function start({ directory, record, local }: Target): Promise<void> {
+  if (livePid(local) === null) await checkPorts(directory, record, [local])
+  await launch(directory, record, local)
 }
 
 /** Sends SIGTERM, then SIGCONT in case the node is paused. On timeout, kills the node (which loses no data) and throws. */
-async function stop(place: LocalNode): Promise<void> {
-  if (signalNode(place, 'SIGTERM')) {
-    signalNode(place, 'SIGCONT')
-    if (!(await waitForExit(place, stopWaitMs))) {
-      await killNode(place)
-      throw new CliError(`${place.name} did not stop within ${stopWaitMs / 1000} s and was killed`)
+async function stop(local: LocalNode): Promise<void> {
+  if (signalNode(local, 'SIGTERM')) {
+    signalNode(local, 'SIGCONT')
+    if (!(await waitForExit(local, stopWaitMs))) {
+      await killNode(local)
+      throw new CliError(`${local.name} did not stop within ${stopWaitMs / 1000} s and was killed`)
     }
-    progress(`${place.name} stopped`)
+    progress(`${local.name} stopped`)
     // Deleting the pid file marks the node as stopped instead of dead, unless it was restarted concurrently.
-    if (livePid(place) === null) rmSync(place.pidFile, { force: true })
+    if (livePid(local) === null) rmSync(local.pidFile, { force: true })
   }
 }
 
@@ -139,30 +135,30 @@ async function stop(place: LocalNode): Promise<void> {
  * Kills a node and empties its directory. If the other voters form a quorum, the node is marked as replaceable. Otherwise
  * it is removed from the cluster first, because no membership change could commit without it.
  */
-async function wipe(options: Options, { directory, record, place }: Target): Promise<void> {
+async function wipe(options: Options, { directory, record, local }: Target): Promise<void> {
   const { view, nodes } = await clusterStatus(directory, record)
   const voters = view?.members.filter(({ voter }) => voter).map(({ node }): string => node) ?? []
   const left = nodes.filter(
-    (node) => node.state === 'ready' && node.place.name !== place.name && voters.includes(node.place.name),
+    (node) => node.state === 'ready' && node.local.name !== local.name && voters.includes(node.local.name),
   )
   // If no node responds, any node with data may be a voter.
-  const isVoter = view === null ? hasData(place) : voters.includes(place.name)
+  const isVoter = view === null ? hasData(local) : voters.includes(local.name)
   const isNeeded = isVoter && left.length <= voters.length / 2
   if (isNeeded) {
     const [through] = left
-    if (through !== undefined) await leave(createClient(directory, through.place), place.name, options.yes)
+    if (through !== undefined) await leave(createClient(directory, through.local), local.name, options.yes)
     else if (!options.yes)
       throw new ConfirmationRequiredError(
-        `no other voter is ready: catalog, orders and accounts may be lost with the disk of ${place.name}; ` +
+        `no other voter is ready: catalog, orders and accounts may be lost with the disk of ${local.name}; ` +
           'pass --yes to confirm, then start over with up --fresh',
       )
   }
-  await killNode(place)
-  const witness = nodes.find((node) => node.state === 'ready' && node.place.name !== place.name)
+  await killNode(local)
+  const witness = nodes.find((node) => node.state === 'ready' && node.local.name !== local.name)
   if (witness !== undefined && !isNeeded)
-    await allowReplacement(createClient(directory, witness.place), place.name, options.yes)
-  rmSync(place.directory, { recursive: true, force: true })
-  mkdirSync(place.directory, { mode: 0o700 })
+    await allowReplacement(createClient(directory, witness.local), local.name, options.yes)
+  rmSync(local.directory, { recursive: true, force: true })
+  mkdirSync(local.directory, { mode: 0o700 })
 }
 
 /** Stops all nodes. @throws CliError if a node hangs, after stopping the others. */
@@ -188,41 +184,41 @@ export async function add(options: Options): Promise<void> {
     await checkPorts(directory, record, [added])
     writeRecord(directory, record)
     await launch(directory, record, added)
-    return { directory, record, place: added }
+    return { directory, record, local: added }
   })
   await waitServing(target)
 }
 
 /** Removes a node from the cluster, waits for its hand-off, and only then deletes its files. */
-async function remove(options: Options, { directory, record, place }: Target): Promise<void> {
-  if (record.nodes.length === 1) throw new CliError(`${place.name} is the only node; use down, or up --fresh`)
+async function remove(options: Options, { directory, record, local }: Target): Promise<void> {
+  if (record.nodes.length === 1) throw new CliError(`${local.name} is the only node; use down, or up --fresh`)
   const ready = (await clusterStatus(directory, record)).nodes.filter(({ state }) => state === 'ready')
-  const through = ready.find((node) => node.place.index !== place.index)
+  const through = ready.find((node) => node.local.index !== local.index)
   if (through === undefined)
-    throw new CliError(`no other node is ready to remove ${place.name} from the cluster`)
-  const responds = (await fetchClusterStatus(place.url)) !== null
-  await leave(createClient(directory, through.place), place.name, options.yes)
+    throw new CliError(`no other node is ready to remove ${local.name} from the cluster`)
+  const responds = (await fetchClusterStatus(local.url)) !== null
+  await leave(createClient(directory, through.local), local.name, options.yes)
   // Deleting the directory before the hand-off completes would lose data that only this node has.
-  if (responds && !(await waitForHandOff(place.url, handOffWaitMs)))
+  if (responds && !(await waitForHandOff(local.url, handOffWaitMs)))
     throw new CliError(
-      `${place.name} left the cluster, but still has carts to hand off; retry later, or kill it first to discard them`,
+      `${local.name} left the cluster, but still has carts to hand off; retry later, or kill it first to discard them`,
     )
   await withLock(directory, async () => {
-    await stop(place)
-    for (const path of [place.directory, place.logFile, `${place.logFile}.1`, place.pidFile]) {
+    await stop(local)
+    for (const path of [local.directory, local.logFile, `${local.logFile}.1`, local.pidFile]) {
       rmSync(path, { recursive: true, force: true })
     }
     const now = openCluster(options).record
-    writeRecord(directory, { ...now, nodes: now.nodes.filter((index) => index !== place.index) })
+    writeRecord(directory, { ...now, nodes: now.nodes.filter((index) => index !== local.index) })
   })
 }
 
 /** Prints the node's log to stdout, or to stderr with `--json`. */
-async function showLog(place: LocalNode, options: Options): Promise<void> {
-  if (!existsSync(place.logFile)) throw new CliError(`${place.name} has no log yet`)
+async function showLog(local: LocalNode, options: Options): Promise<void> {
+  if (!existsSync(local.logFile)) throw new CliError(`${local.name} has no log yet`)
   const follow = options.follow ? ['-F'] : []
   const output = options.json ? 2 : 1
-  const child = spawn('tail', ['-n', '+1', ...follow, '--', place.logFile], { stdio: ['ignore', output, 2] })
+  const child = spawn('tail', ['-n', '+1', ...follow, '--', local.logFile], { stdio: ['ignore', output, 2] })
   const [code] = (await once(child, 'exit')) as [number | null]
-  if (code !== 0 && code !== null) throw new CliError(`can't read ${place.logFile}`)
+  if (code !== 0 && code !== null) throw new CliError(`can't read ${local.logFile}`)
 }

@@ -2,7 +2,7 @@ import Database from 'better-sqlite3'
 import { getErrorCode, CliError } from '../../cli/errors.ts'
 import { progress } from './progress.ts'
 import { getClusterFiles } from './directory.ts'
-import { poll } from '../../cli/wait.ts'
+import { waitUntil } from '../../cli/wait.ts'
 
 /** The lock is held while nodes start, which takes about a minute for 25 nodes on 2 cores. */
 const lockWaitMs = 120_000
@@ -16,14 +16,13 @@ export async function withLock<T>(directory: string, task: () => Promise<T>): Pr
   const database = new Database(getClusterFiles(directory).lock, { timeout: 0 })
   let isWaitReported = false
   try {
-    const locked = await poll(() => {
+    const locked = await waitUntil(() => {
       if (tryLock(database)) return true
       if (!isWaitReported) progress(`waiting for another launch-cluster.sh that is busy in ${directory}`)
       isWaitReported = true
-      return null
+      return false
     }, lockWaitMs)
-    if (locked === null)
-      throw new CliError(`another launch-cluster.sh is still busy in ${directory}; try again`)
+    if (!locked) throw new CliError(`another launch-cluster.sh is still busy in ${directory}; try again`)
     return await task()
   } finally {
     database.close()

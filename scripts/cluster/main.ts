@@ -9,13 +9,13 @@ import { up } from './up.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
 
 async function runCommand(options: Options): Promise<void> {
-  const { command: verb } = options
-  if ('node' in verb) return runNodeCommand(options, verb.kind, verb.node)
-  switch (verb.kind) {
+  const { command } = options
+  if ('node' in command) return runNodeCommand(options, command.kind, command.node)
+  switch (command.kind) {
     case 'help':
       return
     case 'up':
-      return up(options, verb.count)
+      return up(options, command.count)
     case 'status':
       openCluster(options)
       return
@@ -24,17 +24,13 @@ async function runCommand(options: Options): Promise<void> {
     case 'down':
       // `down` is idempotent, because a cleanup script may run twice.
       return readRecord(resolveDirectory(options.data)) === null ? undefined : down(options)
-    default: {
-      const never: never = verb
-      return never
-    }
   }
 }
 
 /** Prints the status: as JSON after any command with `--json`, otherwise as a table after `up`, `status` and `add`. */
 async function report(options: Options): Promise<void> {
-  const { command: verb } = options
-  const tabular = verb.kind === 'up' || verb.kind === 'status' || verb.kind === 'add'
+  const { command } = options
+  const tabular = command.kind === 'up' || command.kind === 'status' || command.kind === 'add'
   if (!options.json && !tabular) return
   const directory = resolveDirectory(options.data)
   const record = readRecord(directory)

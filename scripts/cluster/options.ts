@@ -76,17 +76,18 @@ const basePortMax = 65_535 - 1000 - nodeIndexMax
 /** Parses the launcher's arguments. Options may precede or follow the command. @throws UsageError */
 export function parseOptions(args: readonly string[]): Options {
   const { values, positionals } = splitCommandLine(flags, args)
-  const verb: LauncherCommand = values.help === true ? { kind: 'help' } : parseCommand(positionals)
-  if (values.fresh === true && verb.kind !== 'up') throw new UsageError('--fresh is only valid with up')
-  if (values['no-sample'] === true && verb.kind !== 'up')
+  const command: LauncherCommand = values.help === true ? { kind: 'help' } : parseCommand(positionals)
+  if (values.fresh === true && command.kind !== 'up') throw new UsageError('--fresh is only valid with up')
+  if (values['no-sample'] === true && command.kind !== 'up')
     throw new UsageError('--no-sample is only valid with up')
-  if (values.follow === true && verb.kind !== 'logs') throw new UsageError('--follow is only valid with logs')
-  if (values.yes === true && verb.kind !== 'remove' && verb.kind !== 'wipe')
+  if (values.follow === true && command.kind !== 'logs')
+    throw new UsageError('--follow is only valid with logs')
+  if (values.yes === true && command.kind !== 'remove' && command.kind !== 'wipe')
     throw new UsageError('--yes is only valid with remove and wipe')
   const { data = '.souk' } = values
   if (data === '') throw new UsageError('--data needs a directory')
   return {
-    command: verb,
+    command,
     data,
     basePort: parseNumber('--base-port', values['base-port'], basePortMax),
     eligible: parseNumber('--eligible', values.eligible, nodeIndexMax),
@@ -103,12 +104,12 @@ function parseCommand(positionals: readonly string[]): LauncherCommand {
   if (first === 'help') return { kind: 'help' }
   if (first === 'up') return parseUp(rest)
   if (/^[+-]?\d/.test(first)) return parseUp(positionals)
-  const plain = clusterCommands.find((verb) => verb === first)
+  const plain = clusterCommands.find((name) => name === first)
   if (plain !== undefined) {
     if (rest.length > 0) throw new UsageError(`${plain} takes no argument, got ${rest.join(' ')}`)
     return { kind: plain }
   }
-  const kind = nodeCommands.find((verb) => verb === first)
+  const kind = nodeCommands.find((name) => name === first)
   if (kind === undefined) throw new UsageError(`unknown command ${first}`)
   const [node, ...extra] = rest
   if (node === undefined) throw new UsageError(`${kind} needs a node, such as n1`)

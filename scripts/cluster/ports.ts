@@ -2,7 +2,7 @@ import { createServer } from 'node:net'
 import { getErrorCode, CliError } from '../../cli/errors.ts'
 import { listNodes, type ClusterRecord, type LocalNode } from './directory.ts'
 import { livePid } from './process.ts'
-import { poll } from '../../cli/wait.ts'
+import { waitUntil } from '../../cli/wait.ts'
 
 const host = '127.0.0.1'
 /** On a busy machine, the kernel may take a second to close the sockets of a killed process. */
@@ -27,11 +27,11 @@ export async function checkPorts(
   if (listNodes(directory, record).every((node) => livePid(node) === null))
     wanted.unshift({ port: record.basePort, use: 'shop' })
   let taken: string[] = []
-  const free = async (): Promise<true | null> => {
+  const free = async (): Promise<boolean> => {
     taken = await takenPorts(wanted)
-    return taken.length === 0 ? true : null
+    return taken.length === 0
   }
-  if ((await poll(free, releaseWaitMs)) === true) return
+  if (await waitUntil(free, releaseWaitMs)) return
   throw new CliError(
     `${taken.join('\n  ')}\n  nothing was started; free it, or use another --base-port and --data`,
   )

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { getErrorCode, CliError } from '../../cli/errors.ts'
 import type { LocalNode } from './directory.ts'
-import { poll } from '../../cli/wait.ts'
+import { waitUntil } from '../../cli/wait.ts'
 
 type ProcessState =
   | { readonly kind: 'running'; readonly pid: number }
@@ -117,7 +117,7 @@ export function signalNode(node: LocalNode, signal: NodeJS.Signals): boolean {
 
 /** Waits for the node's process to exit. Returns false on timeout. */
 export async function waitForExit(node: LocalNode, timeoutMs: number): Promise<boolean> {
-  return (await poll(() => (livePid(node) === null ? true : null), timeoutMs)) === true
+  return await waitUntil(() => livePid(node) === null, timeoutMs)
 }
 
 /** Sends SIGKILL and waits for the process to exit, if there is one. @throws CliError on timeout. */
@@ -126,14 +126,14 @@ export async function killNode(node: LocalNode): Promise<void> {
   signalNode(node, 'SIGKILL')
   if (!(await waitForExit(node, signalWaitMs))) throw new CliError(`${node.name} survives SIGKILL`)
   // Until its last thread exits, the kernel still routes connections to the process's listening socket.
-  const isTakenDown = (): true | null =>
-    pid === null || threadStates(pid).every((state) => state === 'Z' || state === 'X') ? true : null
-  await poll(isTakenDown, signalWaitMs)
+  const isTakenDown = (): boolean =>
+    pid === null || threadStates(pid).every((state) => state === 'Z' || state === 'X')
+  await waitUntil(isTakenDown, signalWaitMs)
 }
 
 /** Sends SIGSTOP and waits until every thread has stopped. @throws CliError if the node is not running. */
 export async function pauseNode(node: LocalNode): Promise<void> {
   if (!signalNode(node, 'SIGSTOP')) throw new CliError(`${node.name} is not running`)
-  const paused = (): true | null => (processState(node).kind === 'paused' ? true : null)
-  if ((await poll(paused, signalWaitMs)) === null) throw new CliError(`${node.name} did not stop on SIGSTOP`)
+  const paused = (): boolean => processState(node).kind === 'paused'
+  if (!(await waitUntil(paused, signalWaitMs))) throw new CliError(`${node.name} did not stop on SIGSTOP`)
 }

@@ -19,7 +19,7 @@ import { getErrorCode, CliError } from '../../cli/errors.ts'
 import { progress } from './progress.ts'
 import { fetchNodeName, isReady } from './http.ts'
 import { livePid, processState, signalNode } from './process.ts'
-import { mapBounded, poll } from '../../cli/wait.ts'
+import { mapBounded, waitUntil } from '../../cli/wait.ts'
 
 /** The readiness timeout of `start`, `resume` and `add`. */
 export const readyWaitMs = 30_000
@@ -95,7 +95,7 @@ export async function launch(
     writeFileSync(node.pidFile, `${child.pid}\n`, { mode: 0o600 })
     // Until exec completes, the process does not have the node's arguments and `livePid` would not recognize it.
     const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null
-    await poll(() => (livePid(node) !== null || hasEnded() ? true : null), execWaitMs)
+    await waitUntil(() => livePid(node) !== null || hasEnded(), execWaitMs)
     progress(`started ${node.name} (pid ${child.pid}) at ${node.url}`)
   } finally {
     closeSync(log)
@@ -147,13 +147,13 @@ function rotateLog(node: LocalNode): void {
 async function findLateNode(timeoutMs: number, nodes: readonly LocalNode[]): Promise<LocalNode | null> {
   const waiting = [...nodes]
   // Probes one node at a time, to leave the CPU to the starting nodes.
-  const areReady = await poll(async () => {
+  const areReady = await waitUntil(async () => {
     const ended = waiting.find((node) => livePid(node) === null)
     if (ended !== undefined) throw new CliError(`${ended.name} exited while starting:\n${logTail(ended)}`)
     while (waiting[0] !== undefined && (await isReady(waiting[0]))) waiting.shift()
-    return waiting.length === 0 ? true : null
+    return waiting.length === 0
   }, timeoutMs)
-  return areReady === true ? null : (waiting[0] ?? null)
+  return areReady ? null : (waiting[0] ?? null)
 }
 
 /** Waits until all given nodes are ready. @throws CliError on timeout, or if a process exits. */
@@ -167,9 +167,8 @@ export async function waitReady(timeoutMs: number, ...nodes: readonly LocalNode[
 export async function waitShop(directory: string, record: ClusterRecord): Promise<void> {
   const shop = `http://${shopAddress(record)}`
   const names = listNodes(directory, record).map(({ name }) => name)
-  const isServed = async (): Promise<true | null> =>
-    names.includes((await fetchNodeName(shop)) ?? '') ? true : null
-  if ((await poll(isServed, shopWaitMs)) === null)
+  const isServed = async (): Promise<boolean> => names.includes((await fetchNodeName(shop)) ?? '')
+  if (!(await waitUntil(isServed, shopWaitMs)))
     progress(
       `no node responds at ${shop}: another process uses this port; stop it, or use the nodes' own URLs`,
     )

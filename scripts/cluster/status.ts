@@ -1,4 +1,5 @@
 /** The state of a node's process. */
+import { formatTable } from '../../cli/terminal.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { fetchClusterView, isReady } from './http.ts'
@@ -9,7 +10,7 @@ type Role = 'primary' | 'voter' | 'member' | 'not admitted' | 'unknown'
 
 /** The process state of a node, and its view of the cluster if it is ready. */
 export type NodeStatus = {
-  readonly place: LocalNode
+  readonly local: LocalNode
   readonly pid: number | null
   readonly state: NodeState
   readonly view: ClusterView | null
@@ -31,10 +32,10 @@ export async function clusterStatus(directory: string, record: ClusterRecord): P
 async function nodeStatus(node: LocalNode): Promise<NodeStatus> {
   const process = processState(node)
   if (process.kind !== 'running') {
-    return { place: node, pid: 'pid' in process ? process.pid : null, state: process.kind, view: null }
+    return { local: node, pid: 'pid' in process ? process.pid : null, state: process.kind, view: null }
   }
   const [ready, view] = await Promise.all([isReady(node), fetchClusterView(node)])
-  return { place: node, pid: process.pid, state: ready ? 'ready' : 'starting', view: ready ? view : null }
+  return { local: node, pid: process.pid, state: ready ? 'ready' : 'starting', view: ready ? view : null }
 }
 
 /**
@@ -49,7 +50,7 @@ export function pickLatestView(nodes: readonly NodeStatus[]): Pick<ClusterStatus
     if (newer || (view.term === best?.term && best.primary === null)) best = view
   }
   const runs = nodes.some(
-    ({ place, state }) => place.name === best?.primary?.node && (state === 'ready' || state === 'starting'),
+    ({ local, state }) => local.name === best?.primary?.node && (state === 'ready' || state === 'starting'),
   )
   return { view: best, primary: runs ? (best?.primary?.node ?? null) : null }
 }
@@ -66,7 +67,7 @@ function findRole(status: ClusterStatus, name: string): Role {
 export function statusJson(directory: string, record: ClusterRecord, status: ClusterStatus): string {
   return JSON.stringify({
     shop: `http://${shopAddress(record)}`,
-    nodes: status.nodes.map(({ place, pid, state }) => ({ node: place.name, url: place.url, pid, state })),
+    nodes: status.nodes.map(({ local, pid, state }) => ({ node: local.name, url: local.url, pid, state })),
     primary: status.primary,
     adminTokenFile: getClusterFiles(directory).adminToken,
   })
@@ -74,19 +75,16 @@ export function statusJson(directory: string, record: ClusterRecord, status: Clu
 
 /** Formats the status as a table. */
 export function statusTable(directory: string, record: ClusterRecord, status: ClusterStatus): string {
-  const rows = status.nodes.map(({ place, pid, state }) => [
-    place.name,
-    place.url,
+  const rows = status.nodes.map(({ local, pid, state }) => [
+    local.name,
+    local.url,
     pid === null ? '-' : String(pid),
-    findRole(status, place.name),
+    findRole(status, local.name),
     state,
   ])
-  const all = [['NODE', 'URL', 'PID', 'ROLE', 'STATE'], ...rows]
-  const widths = [0, 1, 2, 3].map((column) => Math.max(...all.map((row) => row[column]?.length ?? 0)))
-  const lines = all.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '))
   return [
     `http://${shopAddress(record)} is the shop; /cluster operations console, /admin administration, /docs API reference`,
     `admin token: ${getClusterFiles(directory).adminToken}`,
-    ...lines,
+    formatTable([['NODE', 'URL', 'PID', 'ROLE', 'STATE'], ...rows]),
   ].join('\n')
 }

@@ -25,7 +25,7 @@ import { killNode, livePid } from './process.ts'
 import { launch, launchAll, listIgnoredVariables, readyWaitUpMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
 import { importFile } from '../../cli/upload.ts'
-import { poll } from '../../cli/wait.ts'
+import { waitUntil } from '../../cli/wait.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 
 /** Allows for a few log entries per voter change, plus catching up with the catalog. */
@@ -54,10 +54,10 @@ export async function up(options: Options, count: number): Promise<void> {
 
 /** Waits until all nodes have the imported catalog, so that the status table shows no node catching up. */
 async function waitSameCatalog(nodes: readonly LocalNode[]): Promise<void> {
-  await poll(async () => {
+  await waitUntil(async () => {
     const views = await Promise.all(nodes.map(fetchClusterView))
     const versions = new Set(views.map((view) => view?.catalog.version ?? -1))
-    return versions.size === 1 && !versions.has(-1) ? true : null
+    return versions.size === 1 && !versions.has(-1)
   }, readyWaitUpMs)
   await waitReady(readyWaitUpMs, ...nodes)
 }
@@ -127,7 +127,7 @@ function describeMissing({ members, primary }: ClusterView, nodes: readonly Loca
 async function waitVoters(directory: string, record: ClusterRecord): Promise<void> {
   const nodes = listNodes(directory, record)
   let problem = ''
-  const isComplete = async (): Promise<true | null> => {
+  const isComplete = async (): Promise<boolean> => {
     const known = new Set<string>()
     // Stops at the first problem, to leave the CPU to the nodes.
     for (const node of nodes) {
@@ -135,11 +135,11 @@ async function waitVoters(directory: string, record: ClusterRecord): Promise<voi
       if (view !== null) known.add(toMembershipKey(view))
       const lack = view === null ? 'does not respond' : describeMissing(view, nodes)
       problem = `${node.name} ${lack ?? 'does not agree with the others'}`
-      if (lack !== null || known.size > 1) return null
+      if (lack !== null || known.size > 1) return false
     }
     return true
   }
-  if ((await poll(isComplete, votersWaitMs)) === null)
+  if (!(await waitUntil(isComplete, votersWaitMs)))
     throw new CliError(`the cluster is not complete after ${votersWaitMs / 1000} s: ${problem}`)
 }
 
@@ -153,7 +153,7 @@ async function loadSample(directory: string): Promise<void> {
   if (through === undefined) throw new CliError('no node is ready to import the sample catalog')
   const file = { path: fileURLToPath(sampleCatalog), type: 'text/csv', isDryRun: false, by: null } as const
   const { created, updated, unchanged, rejected } = await importFile(
-    createClient(directory, through.place),
+    createClient(directory, through.local),
     file,
   )
   if (rejected.length > 0) throw new CliError(`the sample catalog was rejected: ${JSON.stringify(rejected)}`)

@@ -37,10 +37,13 @@ afterAll(async () => {
 })
 
 async function souk(name: string, ...args: string[]): Promise<CommandResult> {
-  const verb = await loadCommand(name)
-  if (verb === null) throw new Error(`no verb ${name}`)
+  const command = await loadCommand(name)
+  if (command === null) throw new Error(`no command ${name}`)
   const environment = { SOUK_URL: url, SOUK_ADMIN_TOKEN_FILE: file('token') }
-  const answer = await verb.run({ ...parseCommandLine(verb, args, environment), commands: loadCommands })
+  const answer = await command.run({
+    ...parseCommandLine(command, args, environment),
+    commands: loadCommands,
+  })
   return answer ?? { json: null, text: '' }
 }
 
@@ -203,7 +206,7 @@ test('an API key can be created, used within its role, and revoked', async () =>
   const asClerk = ['--admin-token-file', file('clerk')]
   expect((await souk('import', file('new.csv'), ...asClerk)).text).toMatch(/^0 created/)
   await expect(souk('primary', ...asClerk)).rejects.toThrow(
-    /needs a key with the role operator; yours is catalog/,
+    /requires an API key with the role operator; yours is catalog/,
   )
   await expect(souk('key', 'Bob', '--role', 'reader', '--for', '999999999d')).rejects.toThrow(
     '--for: at most',

@@ -55,7 +55,7 @@ afterEach(() => {
 describe('the command line', () => {
   test('defaults to up 3 in ./.souk', () => {
     expect(parseOptions([])).toEqual({
-      verb: { kind: 'up', count: 3 },
+      command: { kind: 'up', count: 3 },
       data: '.souk',
       basePort: null,
       eligible: null,
@@ -76,8 +76,8 @@ describe('the command line', () => {
     [['logs', 'n1', '--follow'], { kind: 'logs', node: 'n1' }],
     [['down'], { kind: 'down' }],
     [['-h'], { kind: 'help' }],
-  ])('%j', (args, verb) => {
-    expect(parseOptions(args).command).toEqual(verb)
+  ])('%j', (args, command) => {
+    expect(parseOptions(args).command).toEqual(command)
   })
 
   test('accepts options before and after the command', () => {
@@ -129,13 +129,13 @@ describe('the data directory', () => {
     ensureSecrets(directory, [])
     const { secret } = getClusterFiles(directory)
     const before = readFileSync(secret, 'utf8')
-    const place = getNode(directory, fresh, 1)
-    mkdirSync(place.directory)
-    writeFileSync(join(place.directory, 'log.db'), '')
-    ensureSecrets(directory, [place])
+    const local = getNode(directory, fresh, 1)
+    mkdirSync(local.directory)
+    writeFileSync(join(local.directory, 'log.db'), '')
+    ensureSecrets(directory, [local])
     expect(readFileSync(secret, 'utf8')).toBe(before)
     rmSync(secret)
-    expect(() => ensureSecrets(directory, [place])).toThrow(/cluster-secret is missing/)
+    expect(() => ensureSecrets(directory, [local])).toThrow(/cluster-secret is missing/)
   })
 
   test('is rejected if it has foreign files, and --fresh deletes only the launcher’s files', () => {
@@ -220,19 +220,19 @@ describe("a node's arguments", () => {
 })
 
 describe('the state of a process', () => {
-  const place = (): ReturnType<typeof getNode> => getNode(directory, fresh, 1)
+  const local = (): ReturnType<typeof getNode> => getNode(directory, fresh, 1)
 
   test('is stopped without a pid file, and dead with a stale one', () => {
-    expect(processState(place())).toEqual({ kind: 'stopped' })
+    expect(processState(local())).toEqual({ kind: 'stopped' })
     for (const text of ['4194304999', 'nonsense', '']) {
-      writeFileSync(place().pidFile, text)
-      expect(processState(place())).toEqual({ kind: 'dead' })
+      writeFileSync(local().pidFile, text)
+      expect(processState(local())).toEqual({ kind: 'dead' })
     }
   })
 
   test('is dead if another program has reused the pid', () => {
-    writeFileSync(place().pidFile, `${process.pid}\n`)
-    expect(processState(place())).toEqual({ kind: 'dead' })
+    writeFileSync(local().pidFile, `${process.pid}\n`)
+    expect(processState(local())).toEqual({ kind: 'dead' })
   })
 })
 
@@ -240,7 +240,7 @@ describe('the status', () => {
   const view = (term: number, primary: string | null): ClusterView =>
     ({ term, primary: primary && { node: primary, url: '' }, members: [] }) as unknown as ClusterView
   const node = (index: number, state: NodeState, seen: ClusterView | null): NodeStatus => ({
-    place: getNode(directory, fresh, index),
+    local: getNode(directory, fresh, index),
     pid: 1,
     state,
     view: seen,

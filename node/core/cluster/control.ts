@@ -43,7 +43,7 @@ export type MemberPatch = {
 type ClusterControlOptions = Environment & {
   members: Pick<Members, 'byName' | 'get' | 'list' | 'take' | 'version'>
   log: LogClient
-  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  rpc: RpcRouter
   failureDetector: Pick<FailureDetector, 'alive'>
   replication: Replication
   raftDriver: RaftDriver

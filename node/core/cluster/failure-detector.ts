@@ -115,6 +115,12 @@ export class FailureDetector {
     return id === this.#options.selfId || (this.#peers.get(id)?.alive ?? false)
   }
 
+  /** Returns the other members that are considered alive. */
+  livePeers(): MemberId[] {
+    const { members, selfId } = this.#options
+    return members.list().flatMap(({ id }) => (id !== selfId && this.alive(id) ? [id] : []))
+  }
+
   /** Returns why a member is down, or null if it is alive or this node has not been up long enough to tell. */
   absence(id: MemberId): Absence | null {
     if (this.alive(id)) return null

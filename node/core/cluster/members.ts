@@ -29,7 +29,7 @@ type MembersOptions = Environment & {
   clusterTime: Pick<ClusterClock, 'introduced'>
   transport: Transport
   stores: ClusterStores
-  rpc: Pick<RpcRouter, 'request' | 'connected'>
+  rpc: RpcRouter
   raftDriver: Pick<RaftDriver, 'applied'>
 }
 

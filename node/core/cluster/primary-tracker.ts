@@ -23,7 +23,7 @@ const diskFullRetryDelayMs = 500
 /** The dependencies of `PrimaryTracker`. */
 export type PrimaryTrackerOptions = Environment & {
   incarnations: IncarnationTracker
-  rpc: Pick<RpcRouter, 'request'>
+  rpc: RpcRouter
   stores: ClusterStores
   members: Pick<Members, 'get'>
   raftDriver: RaftDriver

@@ -29,7 +29,7 @@ const snapshotRetryDelayMs = 1_000
 type ReconcilerOptions = SelfOptions & {
   shop: ClusterRows
   stores: ClusterStores
-  rpc: Pick<RpcRouter, 'handle' | 'disconnected'>
+  rpc: RpcRouter
   members: Pick<Members, 'changed' | 'get' | 'list'>
   failureDetector: Pick<FailureDetector, 'alive' | 'get'>
   draining: DrainTracker

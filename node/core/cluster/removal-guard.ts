@@ -1,5 +1,5 @@
 import type { Environment } from '../../util/environment.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
 import type { RpcRouter } from '../network/rpc.ts'
@@ -20,7 +20,7 @@ const requestTimeoutMs = 2_500
 export type RemovalGuardContext = Environment & {
   readonly members: Pick<Members, 'list'>
   readonly replication: Replication
-  readonly rpc: Pick<RpcRouter, 'request'>
+  readonly rpc: RpcRouter
   readonly failureDetector: Pick<FailureDetector, 'alive'>
 }
 
@@ -30,14 +30,9 @@ async function requestReport(
   { id, node }: MemberRecord,
   comparedWith: MemberId | null,
 ): Promise<BacklogReport[]> {
-  try {
-    const options = { timeoutMs: requestTimeoutMs }
-    const { backlogs } = await rpc.request(id, backlogsRpc, { comparedWith }, options)
-    return [{ node, backlogs: backlogs && replication.describe(backlogs) }]
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    return failureDetector.alive(id) ? [{ node, backlogs: null }] : []
-  }
+  const response = await rpc.tryRequest(id, backlogsRpc, { comparedWith }, { timeoutMs: requestTimeoutMs })
+  if (response === null) return failureDetector.alive(id) ? [{ node, backlogs: null }] : []
+  return [{ node, backlogs: response.backlogs && replication.describe(response.backlogs) }]
 }
 
 /**

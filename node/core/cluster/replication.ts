@@ -22,7 +22,7 @@ type ReplicationOptions = {
   readonly selfId: MemberId
   readonly draining: Pick<DrainTracker, 'ownTrouble'>
   readonly members: Pick<Members, 'isRemoved'>
-  readonly rpc: Pick<RpcRouter, 'handle'>
+  readonly rpc: RpcRouter
   readonly failureDetector: Pick<FailureDetector, 'report'>
 }
 

@@ -1,4 +1,4 @@
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
 import type { CancelTimer } from '../../util/clock.ts'
@@ -76,13 +76,8 @@ export class LivenessProbe {
   async ping(member: MemberId): Promise<boolean> {
     const { clock, rpc } = this.#context
     const sentAtMs = clock.monotonicMs()
-    try {
-      await rpc.request(member, pingRpc, {}, { timeoutMs: pingTimeoutMs })
-      return true
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      // If this process stalled, the timeout says nothing about the member.
-      return clock.monotonicMs() - sentAtMs > pingTimeoutMs + stallToleranceMs
-    }
+    if ((await rpc.tryRequest(member, pingRpc, {}, { timeoutMs: pingTimeoutMs })) !== null) return true
+    // If this process stalled, the timeout says nothing about the member.
+    return clock.monotonicMs() - sentAtMs > pingTimeoutMs + stallToleranceMs
   }
 }

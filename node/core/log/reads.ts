@@ -37,7 +37,7 @@ type VoterQuery = { readonly kind: string }
 
 /** The dependencies of `LogClient` and `VoterReads`. */
 export type LogClientOptions = Environment & {
-  rpc: Pick<RpcRouter, 'request' | 'handle'>
+  rpc: RpcRouter
   failureDetector: { alive(member: MemberId): boolean }
   checks: CommandChecks
   clusterTime: Pick<ClusterClock, 'advance'>

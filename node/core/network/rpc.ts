@@ -1,5 +1,6 @@
+import type { Logger } from '../../util/clock.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { assert } from '../../util/errors.ts'
+import { assert, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { GossipVerdict, Protocol, Rpc, Topic } from './messages.ts'
 import type { PeerInfo, RequestOptions, Transport } from './port.ts'
@@ -8,6 +9,7 @@ import type { PeerInfo, RequestOptions, Transport } from './port.ts'
 export class RpcRouter {
   readonly #selfId: MemberId
   readonly #transport: Pick<Transport, 'publish' | 'request'>
+  readonly #logger: Logger
   readonly #handlers = new Map<string, (from: MemberId, request: never) => Promise<unknown>>()
   readonly #subscribers = new Map<string, (message: never, from: MemberId) => GossipVerdict>()
   /** Emits when a member has completed the handshake, including after each reconnect. */
@@ -15,7 +17,8 @@ export class RpcRouter {
   /** Emits when the last connection to a member closes. */
   readonly disconnected = new Emitter<[peer: MemberId]>()
 
-  constructor(selfId: MemberId, transport: Pick<Transport, 'publish' | 'request'>) {
+  constructor(selfId: MemberId, transport: Pick<Transport, 'publish' | 'request'>, logger: Logger) {
+    this.#logger = logger
     this.#selfId = selfId
     this.#transport = transport
   }
@@ -32,6 +35,22 @@ export class RpcRouter {
         ? this.dispatch(to, kind, request)
         : this.#transport.request(to, { kind, ...request }, options)
     return response as Promise<Response>
+  }
+
+  /** Like `request`, but logs a SoukError, such as a timeout, at debug level and returns null. */
+  async tryRequest<Request, Response>(
+    to: MemberId,
+    rpc: Rpc<Request, Response>,
+    request: NoInfer<Request>,
+    options: RequestOptions,
+  ): Promise<Response | null> {
+    try {
+      return await this.request(to, rpc, request, options)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      this.#logger.debug({ member: to, kind: rpc.kind, reason: error.message }, 'an RPC failed')
+      return null
+    }
   }
 
   /** Registers the only handler of an RPC. A SoukError that it throws is sent to the caller. */

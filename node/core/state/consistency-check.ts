@@ -21,7 +21,7 @@ const requestTimeoutMs = 2_000
 const repairCooldownMs = 30 * 60_000
 
 type ConsistencyCheckerOptions = Environment & {
-  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  rpc: RpcRouter
   shop: ShopDatabase
   log: Pick<LogClient, 'freshCommandId' | 'propose'>
   clusterTime: ClusterTime
@@ -85,15 +85,10 @@ export class ConsistencyChecker {
   }
 
   async #fetchDigest(voter: MemberId, mark: StateDigest): Promise<Digest | null> {
-    const { selfId, rpc, logger } = this.#options
+    const { selfId, rpc } = this.#options
     if (voter === selfId) return mark.digest
-    try {
-      const response = await rpc.request(voter, stateDigestRpc, { mark }, { timeoutMs: requestTimeoutMs })
-      return response.digest
-    } catch (error) {
-      logger.debug({ voter, reason: String(error) }, 'could not fetch a voter’s state digest')
-      return null
-    }
+    const response = await rpc.tryRequest(voter, stateDigestRpc, { mark }, { timeoutMs: requestTimeoutMs })
+    return response?.digest ?? null
   }
 
   #resolveMismatch(

@@ -32,7 +32,7 @@ type BackupContext = Core<unknown, { readonly carts: CartTable }> & {
   readonly snapshots: Pick<SnapshotTransfer, 'read' | 'snapshotStore'>
   readonly catalog: Pick<CatalogService, 'waitForVersion'>
   readonly images: Pick<ImageService, 'file'>
-  readonly imageMaintenance: Pick<ImageMaintenance, 'named'>
+  readonly imageMaintenance: Pick<ImageMaintenance, 'listReferenced'>
   readonly imageSync: Pick<ImageSync, 'listAll'>
 }
 
@@ -115,7 +115,7 @@ export class BackupService {
     const { catalog, imageSync, images, imageMaintenance } = this.#context
     if (!(await catalog.waitForVersion(version)))
       throw noPrimary('the catalog of this node is behind, so it cannot tell which images a backup needs')
-    const referenced = await imageMaintenance.named()
+    const referenced = await imageMaintenance.listReferenced()
     for (const name of referenced.union(await imageSync.listAll())) {
       const file = await images.file(name)
       if (file !== null || referenced.has(name)) yield file

@@ -1,7 +1,6 @@
 import type { Core } from '../../core/wiring.ts'
 import type { CartTable } from '../carts/carts-table.ts'
 import { batches } from '../../util/batches.ts'
-import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, NodeName, UserId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
@@ -121,20 +120,13 @@ export class CartExport {
   }
 
   async #requestPage(member: MemberId, range: PageRequest): Promise<Page | null> {
-    const { clock, logger, rpc } = this.#context
+    const { clock, rpc } = this.#context
+    const options = { timeoutMs: requestTimeoutMs, lane: 'bulk' } as const
     for (let attempt = 1; !this.#unreached.has(member); attempt += 1) {
-      try {
-        const request = { ...range }
-        return await rpc.request(member, backupCartsRpc, request, {
-          timeoutMs: requestTimeoutMs,
-          lane: 'bulk',
-        })
-      } catch (error) {
-        if (!isSoukError(error)) throw error
-        logger.debug({ member, attempt, code: error.code }, 'could not fetch a member’s carts for a backup')
-        if (attempt === attemptsMax) this.#unreached.add(member)
-        else await pause(clock, retryDelayMs)
-      }
+      const page = await rpc.tryRequest(member, backupCartsRpc, range, options)
+      if (page !== null) return page
+      if (attempt === attemptsMax) this.#unreached.add(member)
+      else await pause(clock, retryDelayMs)
     }
     return null
   }

@@ -15,7 +15,7 @@ import { canonicalProduct } from './canonical.ts'
 export type VersionAction = 'apply' | 'stale' | 'gap' | 'agrees' | 'diverged'
 
 /** Compares a received version with the local catalog and returns the action to take. */
-export function decideFeed(input: {
+export function classifyVersion(input: {
   readonly own: CatalogState
   readonly feed: 'log' | 'broadcast'
   readonly record: Pick<CatalogVersionRecord, 'version' | 'previousDigest' | 'digest'>

@@ -129,10 +129,6 @@ function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
       return put(batch, change.handle, before, change.fields)
     case 'merge':
       return put(batch, change.handle, before, mergeFields(change.fields, productBefore))
-    default: {
-      const never: never = change
-      throw new Error(`unknown change ${JSON.stringify(never)}`)
-    }
   }
 }
 

@@ -1,7 +1,7 @@
-import type { LogClient } from '../../core/log/client.ts'
 import type { ProductFacetCounts } from './search/facets.ts'
 import type { ProductLists } from './search/lists.ts'
 import type { ProductRanking } from './search/ranking.ts'
+import type { Core } from '../../core/wiring.ts'
 import type { CatalogRows } from './rows.ts'
 import { synonyms } from './synonyms.ts'
 import type { SettingsService } from '../settings/settings.ts'
@@ -23,16 +23,14 @@ import type {
   ProductQuery,
 } from './queries.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
-import type { CommandId, Handle, NodeName } from '../../util/ids.ts'
+import type { CommandId, Handle } from '../../util/ids.ts'
 import type { CatalogReplicator } from './replicator.ts'
-import type { Clock } from '../../util/clock.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { every } from '../../util/timing.ts'
 import { collectEffects, query } from '../../core/module.ts'
 import { versionCreated } from './apply.ts'
 import { changeCatalog } from './commands.ts'
 import { dryRun } from '../../core/state/apply.ts'
-import type { CommandTable } from '../../core/state/commands.ts'
 
 /** How long a read waits for a catalog version that this node does not have yet. */
 const behindWaitMs = 1_500
@@ -61,19 +59,16 @@ const historyQuery = query('catalog-history', {
   response: z.object({ items: z.array(catalogHistoryEntrySchema), next: text().nullable() }),
 })
 
-type CatalogOptions = {
-  clock: Clock
-  shop: CatalogRows & {
+type CatalogOptions = Core<
+  CatalogRows & {
     readonly lists: ProductLists
     readonly facets: ProductFacetCounts
     readonly ranking: ProductRanking
   }
+> & {
   settings: SettingsService
-  feed: CatalogReplicator
-  log: Pick<LogClient, 'handleQuery' | 'freshCommandId' | 'query' | 'propose'>
+  replicator: CatalogReplicator
   currency: () => Currency
-  nodeConfig: { readonly node: NodeName }
-  commands: CommandTable
 }
 
 /** The catalog service: serves reads from the local replica and proposes changes to the log. */
@@ -122,11 +117,11 @@ export class CatalogService {
   }
 
   version(): number {
-    return this.#options.feed.state().version
+    return this.#options.replicator.state().version
   }
 
   digest(): string {
-    return this.#options.feed.state().digest
+    return this.#options.replicator.state().digest
   }
 
   /** Returns a counter that increases whenever cached product, list or facet results become invalid. */
@@ -181,7 +176,7 @@ export class CatalogService {
    */
   async waitForVersion(version: number): Promise<boolean> {
     if (version <= this.version()) return true
-    if (version > this.#options.feed.highestKnownVersion() + versionsAheadMax) {
+    if (version > this.#options.replicator.highestKnownVersion() + versionsAheadMax) {
       const advice = 'it may be from before a restore or recovery, so discard it'
       throw new SoukError(
         'invalid-request',
@@ -192,7 +187,7 @@ export class CatalogService {
   }
 
   async #waitUntilApplied(version: number, waitMs: number): Promise<boolean> {
-    const own = this.#options.feed.version
+    const own = this.#options.replicator.version
     return (
       version <= this.version() ||
       (own.waiterCount < behindWaitersMax && (await own.reached(version, waitMs)))

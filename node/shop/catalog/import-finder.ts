@@ -1,9 +1,6 @@
-import type { Members } from '../../core/cluster/members.ts'
-import type { FailureDetector } from '../../core/cluster/failure-detector.ts'
+import type { Core } from '../../core/wiring.ts'
 import type { Rpc } from '../../core/network/messages.ts'
-import type { RpcRouter } from '../../core/network/rpc.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
-import type { MemberId } from '../../util/ids.ts'
+import { SoukError } from '../../util/errors.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
 /** Short, because the admin UI polls every second. */
@@ -12,12 +9,7 @@ const requestTimeoutMs = 2_000
 type FindImports = (id: string | null) => readonly object[]
 type ImportPreviewed = (id: string, by: string) => Promise<string | null>
 
-type Options = {
-  readonly selfId: MemberId
-  readonly members: Pick<Members, 'list'>
-  readonly failureDetector: Pick<FailureDetector, 'alive'>
-  readonly rpc: Pick<RpcRouter, 'handle' | 'request'>
-}
+type Options = Pick<Core, 'failureDetector' | 'rpc'>
 
 /** Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all members. */
 export class ImportFinder {
@@ -46,9 +38,7 @@ export class ImportFinder {
   async importPreviewed(id: string, by: string): Promise<string | null> {
     const own = await this.#importOwn(id, by)
     if (own !== null) return own
-    const responses = await Promise.all(
-      this.#listLivePeers().map((member) => this.#tryRequest(member, importPreviewedRpc, { id, by })),
-    )
+    const responses = await this.#requestAll(importPreviewedRpc, { id, by })
     const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
     // A node that did not respond may have started the import.
     if (jobId === null && responses.includes(null))
@@ -60,9 +50,7 @@ export class ImportFinder {
   async find(id: string | null): Promise<object[]> {
     const own = this.#findOwn(id)
     if (id !== null && own.length > 0) return [...own]
-    const found = await Promise.all(
-      this.#listLivePeers().map((member) => this.#tryRequest(member, importJobsRpc, { id })),
-    )
+    const found = await this.#requestAll(importJobsRpc, { id })
     const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
     // A node that did not respond may have the job.
     if (id !== null && all.length === 0 && found.includes(null))
@@ -75,23 +63,15 @@ export class ImportFinder {
     return all
   }
 
-  #listLivePeers(): MemberId[] {
-    const { selfId, members, failureDetector } = this.#context
-    const ids = members.list().map(({ id }) => id)
-    return ids.filter((id) => id !== selfId && failureDetector.alive(id))
-  }
-
-  /** Returns null if the member does not respond. */
-  async #tryRequest<Request, Response>(
-    member: MemberId,
-    rpc: Rpc<Request, Response>,
+  /** Returns the responses of all live peers, with null for each that does not respond. */
+  #requestAll<Request, Response>(
+    called: Rpc<Request, Response>,
     request: Request,
-  ): Promise<Response | null> {
-    try {
-      return await this.#context.rpc.request(member, rpc, request, { timeoutMs: requestTimeoutMs })
-    } catch (error) {
-      if (isSoukError(error)) return null
-      throw error
-    }
+  ): Promise<(Response | null)[]> {
+    const { failureDetector, rpc } = this.#context
+    const options = { timeoutMs: requestTimeoutMs }
+    return Promise.all(
+      failureDetector.livePeers().map((member) => rpc.tryRequest(member, called, request, options)),
+    )
   }
 }

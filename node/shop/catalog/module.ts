@@ -60,14 +60,14 @@ export const catalogModule = defineModule({
     const catalog = new CatalogService({
       ...core,
       settings,
-      feed: catalogReplicator,
+      replicator: catalogReplicator,
       currency: () => core.members.currency() ?? initialCurrency(core.nodeConfig.currency),
     })
     const { scrubber } = catalogReplicator
     core.catalogHooks.attach({
       waitForVersion: (version) => catalog.waitForVersion(version),
       problem: () => scrubber.problem(),
-      reportCorruption: (reason) => scrubber.damaged(reason),
+      reportCorruption: (reason) => scrubber.markDamaged(reason),
     })
     return { catalogReplicator, catalog, imports: new ImportFinder(core) }
   },

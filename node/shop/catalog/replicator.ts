@@ -1,14 +1,6 @@
-import type { Environment } from '../../util/environment.ts'
-import type { Announcer } from '../../core/cluster/announcements.ts'
-import type { DrainTracker } from '../../core/cluster/draining.ts'
-import type { PrimaryTracker } from '../../core/cluster/primary-tracker.ts'
-import type { Readiness } from '../../core/cluster/readiness.ts'
-import type { Replication } from '../../core/cluster/replication.ts'
-import type { Members } from '../../core/cluster/members.ts'
-import type { FailureDetector } from '../../core/cluster/failure-detector.ts'
-import type { RpcRouter } from '../../core/network/rpc.ts'
+import type { Core } from '../../core/wiring.ts'
 import type { CatalogRows } from './rows.ts'
-import { CatalogDivergenceError, applyVersion, decideFeed } from './apply-broadcast.ts'
+import { CatalogDivergenceError, applyVersion, classifyVersion } from './apply-broadcast.ts'
 import { Watermark } from '../../util/timing.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { LagTracker } from '../../util/lag.ts'
@@ -20,7 +12,6 @@ import type { GossipVerdict } from '../../core/network/messages.ts'
 import { catalogPullRpc, catalogTopic, versionsPerPullMax } from './messages.ts'
 import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import { CatalogScrubber } from './scrubber.ts'
-import type { RaftDriver } from '../../core/log/driver.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { collectEffects } from '../../core/module.ts'
 import { versionCreated } from './apply.ts'
@@ -38,31 +29,9 @@ const behindAfterMs = 2_000
 /** Maximum number of broadcast digests retained until the log delivers their versions. */
 const pendingDigestsMax = 256
 
-/** Dependencies of `CatalogReplicator`. */
-export type CatalogReplicatorOptions = Environment & {
-  rpc: RpcRouter
-  shop: CatalogRows
-  members: Pick<Members, 'get' | 'heard' | 'isRemoved' | 'list'>
-  failureDetector: Pick<FailureDetector, 'alive' | 'get' | 'heard' | 'report'>
-  primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
-  raftDriver: Pick<RaftDriver, 'applied' | 'haltDiverged' | 'isPrimary'>
-  announcer: Pick<Announcer, 'heard' | 'soon'>
-  readiness: Readiness
-  replication: Pick<Replication, 'register'>
-  draining: Pick<DrainTracker, 'because'>
-  snapshots: {
-    /** True while a snapshot is being pulled, during which no version may be applied. */
-    holdsCatalog(): boolean
-    /** Pulls a catalog snapshot. `isRight` may reject the offered version and digest. */
-    pullCatalog(from: MemberId, isRight?: (offer: CatalogState) => Promise<boolean>): Promise<void>
-  }
-  /** Terminates the node after a storage failure. */
-  fatal: (error: unknown) => void
-}
-
 /** Keeps the local catalog up to date: voters and learners from the log, other members by broadcast and pull. */
 export class CatalogReplicator {
-  readonly #options: CatalogReplicatorOptions
+  readonly #options: Core<CatalogRows>
   readonly scrubber: CatalogScrubber
   readonly #pendingDigests = new Map<CatalogVersion, Digest>()
   readonly version: Watermark
@@ -74,7 +43,7 @@ export class CatalogReplicator {
   #pulling = false
   #isPullDue = false
 
-  constructor(options: CatalogReplicatorOptions) {
+  constructor(options: Core<CatalogRows>) {
     this.#options = options
     this.version = new Watermark(options.clock, () => this.#state.version)
     this.#state = options.shop.versions.current()
@@ -86,9 +55,13 @@ export class CatalogReplicator {
     })
     options.raftDriver.applied.on((batch) => this.#onApplied(batch))
     options.shop.replaced.on(() => this.refresh())
-    options.announcer.heard.on((said) => this.observeVersion(said.catalogVersion, said.catalogDigest))
-    options.failureDetector.heard.on((said) => this.observeVersion(said.catalogVersion, said.catalogDigest))
-    options.members.heard.on((said) => this.observeVersion(said.catalogVersion))
+    options.announcer.heard.on((message) =>
+      this.observeVersion(message.catalogVersion, message.catalogDigest),
+    )
+    options.failureDetector.heard.on((message) =>
+      this.observeVersion(message.catalogVersion, message.catalogDigest),
+    )
+    options.members.heard.on((message) => this.observeVersion(message.catalogVersion))
     options.failureDetector.report(() => ({
       catalogVersion: this.#state.version,
       catalogDigest: this.#state.digest,
@@ -169,7 +142,7 @@ export class CatalogReplicator {
     if (members.get(from) === null) return 'ignore'
     this.#announcedVersion.observe(record.version)
     const feed = this.#options.primaryTracker.followsLog() ? 'log' : 'broadcast'
-    const decision = decideFeed({ own: this.#state, feed, record })
+    const decision = classifyVersion({ own: this.#state, feed, record })
     switch (decision) {
       case 'apply':
         return !this.#options.snapshots.holdsCatalog() && this.#apply(record) ? 'accept' : 'ignore'
@@ -298,7 +271,7 @@ export class CatalogReplicator {
         return
       }
       for (const record of response.versions) {
-        const decision = decideFeed({ own: this.#state, feed: 'broadcast', record })
+        const decision = classifyVersion({ own: this.#state, feed: 'broadcast', record })
         if (decision === 'stale') continue
         if (decision === 'diverged') {
           this.#reportDivergence(record.version, `a pull from ${source}`)
@@ -315,13 +288,11 @@ export class CatalogReplicator {
    * Picks a random live member with a newer (`more`) or at least equal (`same`) version. The primary is the last resort.
    */
   #pickSource(wanted: 'more' | 'same' = 'more'): MemberId | null {
-    const { members, failureDetector, selfId } = this.#options
+    const { failureDetector } = this.#options
     const primary = this.#options.primaryTracker.primary()?.id ?? null
     const least = this.#state.version + (wanted === 'more' ? 1 : 0)
-    const ahead = members
-      .list()
-      .map((member) => member.id)
-      .filter((id) => id !== selfId && failureDetector.alive(id))
+    const ahead = failureDetector
+      .livePeers()
       .filter((id) => id === primary || (failureDetector.get(id)?.catalogVersion ?? 0) >= least)
     const others = ahead.filter((id) => id !== primary)
     const candidates = others.length > 0 ? others : ahead

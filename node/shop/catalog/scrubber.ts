@@ -1,8 +1,5 @@
-import type { Environment } from '../../util/environment.ts'
 import { pause } from '../../util/timing.ts'
-import type { PrimaryTracker } from '../../core/cluster/primary-tracker.ts'
-import type { RaftDriver } from '../../core/log/driver.ts'
-import type { RpcRouter } from '../../core/network/rpc.ts'
+import type { Core } from '../../core/wiring.ts'
 import type { CatalogRows } from './rows.ts'
 import { RunningDigest, emptyDigest } from '../../util/digest.ts'
 import { isSoukError } from '../../util/errors.ts'
@@ -31,22 +28,11 @@ const requestTimeoutMs = 2_000
 /** Voters that must agree on a digest. A single voter could itself be corrupt. */
 const agreeingVotersMin = 2
 
-type DigestReport = { readonly digest: Digest | null; readonly isSound: boolean }
-
-type CatalogScrubberOptions = Environment & {
-  rpc: Pick<RpcRouter, 'handle' | 'request'>
-  shop: CatalogRows
-  primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'voters'>
-  raftDriver: Pick<RaftDriver, 'haltDiverged'>
+type CatalogScrubberOptions = Core<CatalogRows> & {
   /** Returns this node's catalog version and digest. */
   state: () => CatalogState
   /** Returns the member to pull a snapshot from. */
   source: () => MemberId | null
-  snapshots: {
-    /** Pulls a catalog snapshot, and installs it only if `isRight` accepts its version and digest. */
-    pullCatalog(from: MemberId, isRight: (offer: CatalogState) => Promise<boolean>): Promise<void>
-  }
-  fatal: (error: unknown) => void
 }
 
 /**
@@ -100,7 +86,7 @@ export class CatalogScrubber {
   }
 
   /** Marks this non-voter's rows as corrupt, so that a snapshot replaces them even if their digest matches. */
-  damaged(reason: string): void {
+  markDamaged(reason: string): void {
     this.#isDamaged = true
     this.#problem ??= reason
     this.#schedule(0)
@@ -238,23 +224,17 @@ export class CatalogScrubber {
 
   /** Returns the digest at `version` on which enough freshly scrubbed voters agree, or null if there is none. */
   async #findAgreedDigest(version: CatalogVersion): Promise<Digest | null> {
-    const { selfId, primaryTracker } = this.#options
+    const { selfId, primaryTracker, rpc } = this.#options
     const others = primaryTracker.voters().filter((id) => id !== selfId)
-    const reports = await Promise.all(others.map((voter) => this.#requestDigest(voter, version)))
-    const digests = reports.flatMap(({ digest, isSound }) => (isSound && digest !== null ? [digest] : []))
+    const reports = await Promise.all(
+      others.map((voter) =>
+        rpc.tryRequest(voter, catalogDigestRpc, { version }, { timeoutMs: requestTimeoutMs }),
+      ),
+    )
+    const digests = reports.flatMap((report) => (report?.isSound === true ? (report.digest ?? []) : []))
     const [first] = digests
     const isAgreed = digests.length >= Math.min(agreeingVotersMin, others.length)
     return first !== undefined && isAgreed && digests.every((digest) => digest === first) ? first : null
-  }
-
-  async #requestDigest(voter: MemberId, version: CatalogVersion): Promise<DigestReport> {
-    const { rpc, logger } = this.#options
-    try {
-      return await rpc.request(voter, catalogDigestRpc, { version }, { timeoutMs: requestTimeoutMs })
-    } catch (error) {
-      logger.debug({ voter, reason: String(error) }, 'failed to get the catalog digest of a voter')
-      return { digest: null, isSound: false }
-    }
   }
 
   /** Returns true if the last scrub is recent. Otherwise starts a scrub, so that the peer's retry can succeed. */

@@ -1,8 +1,8 @@
-/** The types of events that the shop publishes to integrations. */
 import { z } from 'zod'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { orderRecordSchema } from '../orders/order.ts'
 
+/** The types of events that the shop publishes to integrations. */
 export const eventTypes = [
   'order.placed',
   'order.refused',

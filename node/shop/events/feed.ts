@@ -135,7 +135,7 @@ export class EventFeed {
       if (events.length >= limit || sizeBytes >= pageSizeBytesMax) break
       next = row.number
       if (!matchesTypeFilter(types, row.type)) continue
-      const event = this.eventOf(row)
+      const event = this.toEvent(row)
       sizeBytes += estimateSize(event)
       events.push(event)
     }
@@ -143,7 +143,7 @@ export class EventFeed {
   }
 
   /** Builds an event from its row and the current state of its subject. */
-  eventOf({ number, at_ms: atMs, type, subject, statuses }: EventRow): ShopEvent {
+  toEvent({ number, at_ms: atMs, type, subject, statuses }: EventRow): ShopEvent {
     const { orders, accounts, products, timelines } = this.#context.stores.shop
     const event = { number, at: formatInstant(atMs), type, subject }
     if (type.startsWith('order.')) {

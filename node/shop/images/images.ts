@@ -1,7 +1,6 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { noPrimary } from '../../util/timing.ts'
-import type { ResponseOf } from '../../core/network/messages.ts'
 import type { ImageContext } from './module.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import type { ImageInventory } from './inventory.ts'
@@ -9,8 +8,8 @@ import { imageSizeBytesMax } from './image.ts'
 import type { ImageName, ImageSize } from './image.ts'
 import { imageGetRpc, imageStoreRpc } from './messages.ts'
 
-/** Enough to send 4 MB over a slow link between data centers. */
-const sendTimeoutMs = 10_000
+/** The timeout is enough to send 4 MB over a slow link between data centers. */
+const transferOptions = { timeoutMs: 10_000, lane: 'bulk' } as const
 /** Overall deadline of an upload or fetch, for which a client is waiting. */
 const operationTimeoutMs = 15_000
 /** Applies even with `--cart-acks 1`, because a removed member hands off its carts but not its images. */
@@ -40,7 +39,7 @@ export class ImageService {
       return {}
     })
     context.rpc.handle(imageGetRpc, async (_from, { picture }) => {
-      const file = await this.readOwn(picture)
+      const file = await this.readLocal(picture)
       return { file: file === null ? null : Buffer.from(file).toString('base64') }
     })
   }
@@ -78,7 +77,7 @@ export class ImageService {
     while (acks < Math.max(replicasMin, wanted) && others.length > 0 && clock.monotonicMs() < endMs) {
       const member = others.shift() as MemberId
       try {
-        await rpc.request(member, imageStoreRpc, request, { timeoutMs: sendTimeoutMs, lane: 'bulk' })
+        await rpc.request(member, imageStoreRpc, request, transferOptions)
         acks += 1
       } catch (error) {
         if (!isSoukError(error)) throw error
@@ -89,7 +88,7 @@ export class ImageService {
     // This node may have been removed without knowing it yet. Peers would then never fetch its only copy.
     if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
       throw noPrimary('no other member accepted the image; upload it again')
-    if (acks < wanted) logger.warn({ picture: name, acks, wanted }, 'a new image is under-replicated')
+    if (acks < wanted) logger.warn({ image: name, acks, wanted }, 'a new image is under-replicated')
     return { acks, wanted }
   }
 
@@ -111,11 +110,11 @@ export class ImageService {
 
   /** Returns the image file from the local disk or a peer, or null if no member provides it. */
   async file(name: ImageName): Promise<Uint8Array | null> {
-    return (await this.readOwn(name)) ?? (await this.fetch(name, this.#context.clusterTime.nowMs())).file
+    return (await this.readLocal(name)) ?? (await this.fetch(name, this.#context.clusterTime.nowMs())).file
   }
 
   /** Reads and verifies the local file. If it is missing, corrupt or unreadable, schedules a new fetch and returns null. */
-  async readOwn(name: ImageName): Promise<Uint8Array | null> {
+  async readLocal(name: ImageName): Promise<Uint8Array | null> {
     const { logger, imageStorage } = this.#context
     const wasHeld = this.#inventory.has(name)
     let reason: string
@@ -127,7 +126,7 @@ export class ImageService {
       reason = String(error)
     }
     if (!wasHeld) return null
-    logger.warn({ picture: name, reason }, 'an image file is unusable; fetching it again')
+    logger.warn({ image: name, reason }, 'an image file is unusable; fetching it again')
     this.#inventory.discard(name)
     return null
   }
@@ -142,49 +141,35 @@ export class ImageService {
   }
 
   async #fetchFromPeers(name: ImageName, neededAtMs: number): Promise<FetchResult> {
-    const { clock, logger } = this.#context
+    const { clock, logger, rpc } = this.#context
     const endMs = clock.monotonicMs() + operationTimeoutMs
     const denied = new Set<MemberId>()
     for (const member of this.#rankPeers()) {
       if (clock.monotonicMs() > endMs) break
-      const response = await this.#requestImage(member, name)
+      const response = await rpc.tryRequest(member, imageGetRpc, { picture: name }, transferOptions)
       if (response === null) continue
       const file = Buffer.from(response.file ?? '', 'base64')
       if (!isValidImageFile(name, file)) {
-        if (response.file !== null) logger.warn({ member, picture: name }, 'a member sent a corrupt image')
+        if (response.file !== null) logger.warn({ member, image: name }, 'a member sent a corrupt image')
         denied.add(member)
         continue
       }
       // The image can still be served if the local disk is full.
       await this.#inventory.write(name, file, neededAtMs).catch((error: unknown) => {
-        logger.warn({ picture: name, reason: String(error) }, 'failed to store a fetched image')
+        logger.warn({ image: name, reason: String(error) }, 'failed to store a fetched image')
       })
       return { file, isAbsent: false }
     }
     return { file: null, isAbsent: this.#rankPeers().every((member) => denied.has(member)) }
   }
 
-  /** Returns null if the member does not respond. */
-  async #requestImage(member: MemberId, picture: ImageName): Promise<ResponseOf<typeof imageGetRpc> | null> {
-    const { logger, rpc } = this.#context
-    try {
-      const options = { timeoutMs: sendTimeoutMs, lane: 'bulk' } as const
-      return await rpc.request(member, imageGetRpc, { picture }, options)
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      logger.debug({ member, picture, reason: error.message }, 'failed to fetch an image from a member')
-      return null
-    }
-  }
-
   /** Returns the live peers in random order, those in other zones first. */
   #rankPeers(): MemberId[] {
     const { members, failureDetector, random, selfId } = this.#context
     const zone = members.get(selfId)?.zone
-    const ranked = members
-      .list()
-      .filter(({ id }) => id !== selfId && failureDetector.alive(id))
-      .map((member) => ({ id: member.id, rank: random.next() + (member.zone === zone ? 1 : 0) }))
+    const ranked = failureDetector
+      .livePeers()
+      .map((id) => ({ id, rank: random.next() + (members.get(id)?.zone === zone ? 1 : 0) }))
     return ranked.toSorted((one, other) => one.rank - other.rank).map(({ id }) => id)
   }
 

@@ -15,9 +15,9 @@ const scrubPauseMs = 50
 export class ImageMaintenance {
   readonly #context: ImageContext
   readonly #inventory: ImageInventory
-  readonly #images: Pick<ImageService, 'readOwn'>
+  readonly #images: ImageService
 
-  constructor(context: ImageContext, inventory: ImageInventory, images: Pick<ImageService, 'readOwn'>) {
+  constructor(context: ImageContext, inventory: ImageInventory, images: ImageService) {
     this.#context = context
     this.#inventory = inventory
     this.#images = images
@@ -38,13 +38,13 @@ export class ImageMaintenance {
   async #scrub(): Promise<void> {
     await this.#inventory.load()
     for (const { name } of this.#inventory.all().take(this.#inventory.count)) {
-      await this.#images.readOwn(name)
+      await this.#images.readLocal(name)
       await pause(this.#context.clock, scrubPauseMs)
     }
   }
 
   /** Returns all images that products and settings currently reference. */
-  async named(): Promise<Set<ImageName>> {
+  async listReferenced(): Promise<Set<ImageName>> {
     const names = new Set<ImageName>()
     for await (const { name } of findReferences(this.#context)) names.add(name)
     return names
@@ -54,7 +54,7 @@ export class ImageMaintenance {
   async collectGarbage(): Promise<void> {
     const { clusterTime, logger } = this.#context
     await this.#inventory.load()
-    const referenced = await this.named()
+    const referenced = await this.listReferenced()
     const nowMs = clusterTime.persistedMs()
     let deleted = 0
     for (const { name, neededAtMs } of this.#inventory.all()) {

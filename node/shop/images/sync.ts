@@ -35,7 +35,7 @@ type Listing = { readonly cursor: string | null; readonly announced: string | un
 export class ImageSync {
   readonly #context: ImageContext
   readonly #inventory: ImageInventory
-  readonly #images: Pick<ImageService, 'fetch' | 'readOwn'>
+  readonly #images: ImageService
   readonly #rounds: CoalescedTask
   readonly #listings = new Map<MemberId, Listing>()
   /** The fetch queue. Wanting an image again replaces its entry object, which an in-flight fetch detects. */
@@ -56,11 +56,7 @@ export class ImageSync {
   #window = 1
   #isReportedBehind = false
 
-  constructor(
-    context: ImageContext,
-    inventory: ImageInventory,
-    images: Pick<ImageService, 'fetch' | 'readOwn'>,
-  ) {
+  constructor(context: ImageContext, inventory: ImageInventory, images: ImageService) {
     this.#context = context
     this.#inventory = inventory
     this.#images = images
@@ -124,7 +120,7 @@ export class ImageSync {
   /** Returns all images on this node or any live member, referenced or not, for a backup. */
   async listAll(): Promise<Set<ImageName>> {
     await this.#inventory.load()
-    await this.#listPeers(this.#livePeers())
+    await this.#listPeers(this.#context.failureDetector.livePeers())
     const names = new Set(this.#wanted.keys())
     for (const { name } of this.#inventory.all()) names.add(name)
     return names
@@ -142,13 +138,10 @@ export class ImageSync {
       this.#scanned !== this.#context.catalogReplicator.state().version ||
       this.#wanted.size > 0 ||
       (this.#absent.size > 0 && this.#reviewed === null) ||
-      this.#livePeers().some((id) => this.#context.failureDetector.get(id) === null || this.#hasNewImages(id))
+      this.#context.failureDetector
+        .livePeers()
+        .some((id) => this.#context.failureDetector.get(id) === null || this.#hasNewImages(id))
     )
-  }
-
-  #livePeers(): MemberId[] {
-    const { members, failureDetector, selfId } = this.#context
-    return members.list().flatMap(({ id }) => (id !== selfId && failureDetector.alive(id) ? [id] : []))
   }
 
   #hasNewImages(member: MemberId): boolean {
@@ -180,7 +173,7 @@ export class ImageSync {
     const { clock, logger, failureDetector } = this.#context
     try {
       await this.#inventory.load()
-      await this.#listPeers(this.#livePeers().filter((id) => this.#hasNewImages(id)))
+      await this.#listPeers(this.#context.failureDetector.livePeers().filter((id) => this.#hasNewImages(id)))
       await this.#scanCatalog()
       if (await this.#fetchWindow()) return this.#rounds.schedule()
       if (this.#isReviewDue()) await this.#review()
@@ -262,7 +255,8 @@ export class ImageSync {
   /** Returns the number of bytes transferred. On failure, moves the image to the back of the queue and returns null. */
   async #fetch(image: StoredImage): Promise<number | null> {
     const { name, neededAtMs } = image
-    if (!this.#inventory.has(name) && (await this.#images.readOwn(name)) !== null) this.#inventory.adopt(name)
+    if (!this.#inventory.has(name) && (await this.#images.readLocal(name)) !== null)
+      this.#inventory.adopt(name)
     const result = this.#inventory.has(name) ? null : await this.#images.fetch(name, neededAtMs)
     const latest = this.#wanted.get(name) ?? image
     this.#wanted.delete(name)
@@ -295,7 +289,7 @@ export class ImageSync {
       referenced.add(name)
       if (products.size < productsLoggedMax) products.add(readOwner())
     }
-    const areAllAlive = this.#livePeers().length >= members.list().length - 1
+    const areAllAlive = this.#context.failureDetector.livePeers().length >= members.list().length - 1
     for (const name of this.#absent.keys())
       if (areAllAlive && !referenced.has(name)) this.#absent.delete(name)
     this.#reviewed = version

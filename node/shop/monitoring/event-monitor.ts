@@ -1,4 +1,3 @@
-import { isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
 import type { SelfReport } from './event.ts'
@@ -168,20 +167,14 @@ export class EventMonitor {
 
   /** Fetches the events and stats from before this node's start from one live member. */
   async #backfill(): Promise<void> {
-    const { members, failureDetector, rpc, clusterEvents, statsHistory, selfId, clock, logger } =
-      this.#options
-    const other = members.list().find(({ id }) => id !== selfId && failureDetector.alive(id))
+    const { members, failureDetector, rpc, clusterEvents, statsHistory, clock } = this.#options
+    const [other] = failureDetector.livePeers()
     if (this.#backfillsLeft === 0 || other === undefined || !members.selfIsMember()) return
     this.#backfillsLeft -= 1
-    try {
-      const response = await rpc.request(other.id, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
-      if (clock.isStopped) return
-      this.#backfillsLeft = 0
-      clusterEvents.backfill(response.events)
-      if (response.history !== undefined) statsHistory.backfill(response.history)
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      logger.debug({ from: other.node, reason: error.message }, 'could not fetch a member’s recent events')
-    }
+    const response = await rpc.tryRequest(other, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
+    if (response === null || clock.isStopped) return
+    this.#backfillsLeft = 0
+    clusterEvents.backfill(response.events)
+    if (response.history !== undefined) statsHistory.backfill(response.history)
   }
 }

@@ -25,7 +25,7 @@ const rowsPerRead = 500
 
 /** The dependencies of the webhook services. */
 export type WebhookContext = Core<FeedRows & { readonly webhooks: ProgressTable }> & {
-  readonly feed: Pick<EventFeed, 'eventOf' | 'read'>
+  readonly feed: Pick<EventFeed, 'toEvent' | 'read'>
   readonly settings: SettingsService
   readonly post: Post
   readonly checkUrl: CheckUrl
@@ -192,8 +192,8 @@ export class WebhookDispatcher {
   /** Enqueues the next feed events that match the webhook's filter. */
   #fillQueue(name: string, { events: types }: Webhook, queue: DeliveryQueue): void {
     const { events } = this.#context.stores.shop
-    const { capacity: room } = queue
-    if (room === 0 || queue.cursor >= events.newest()) return
+    const { capacity } = queue
+    if (capacity === 0 || queue.cursor >= events.newest()) return
     const before = events.oldest() - 1
     if (queue.cursor < before) {
       this.#context.logger.error(
@@ -203,22 +203,22 @@ export class WebhookDispatcher {
       queue.enqueue([], before)
     }
     const wanted: EventRow[] = []
-    let { cursor: place } = queue
-    for (const row of events.after(place, rowsPerRead)) {
-      if (wanted.length === room) break
-      place = row.number
+    let { cursor } = queue
+    for (const row of events.after(cursor, rowsPerRead)) {
+      if (wanted.length === capacity) break
+      cursor = row.number
       if (matchesTypeFilter(types, row.type)) wanted.push(row)
     }
-    queue.enqueue(wanted, place)
-    if (wanted.length < room) this.#scheduleDispatch()
+    queue.enqueue(wanted, cursor)
+    if (wanted.length < capacity) this.#scheduleDispatch()
   }
 
   #send(name: string, webhook: Webhook, queue: DeliveryQueue, number: number): void {
-    const { feed, sender: sending, clusterTime, random, clock } = this.#context
+    const { feed, sender, clusterTime, random, clock } = this.#context
     const row = this.#findEventRow(number)
     // The event has expired from the feed, which retains two million events.
     if (row === undefined) return void queue.recordOutcome(number, 'accepted', clusterTime.nowMs(), 0)
-    void sending.send(name, webhook, feed.eventOf(row)).then((delivery) => {
+    void sender.send(name, webhook, feed.toEvent(row)).then((delivery) => {
       if (clock.isStopped || this.#subscriptions.get(name)?.queue !== queue) return
       const outcome = classifyDelivery(delivery)
       const isGone = outcome === 'gone'
@@ -249,10 +249,10 @@ export class WebhookDispatcher {
   }
 
   #disable(name: string, why: string): void {
-    const { disable: switchOff, logger } = this.#context
+    const { disable, logger } = this.#context
     if (this.#disabling.has(name)) return
     this.#disabling.add(name)
-    switchOff(name, why)
+    disable(name, why)
       .then(
         () => logger.warn({ webhook: name, why }, 'disabled a webhook'),
         // The next failed delivery tries again.

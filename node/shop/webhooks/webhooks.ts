@@ -1,6 +1,5 @@
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { SoukError } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
-import type { MemberId } from '../../util/ids.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import { WebhookDispatcher } from './dispatcher.ts'
@@ -30,11 +29,11 @@ export class WebhookService {
   constructor(context: WebhookContext) {
     this.#context = context
     this.#sender = new WebhookSender(context)
-    const switchOff = async (name: string, why: string): Promise<void> => {
+    const disable = async (name: string, why: string): Promise<void> => {
       const off = { at: formatInstant(context.clock.wallMs()), why }
       await this.#update(name, (webhook) => (webhook === null ? null : { ...webhook, off }))
     }
-    this.#dispatcher = new WebhookDispatcher({ ...context, sender: this.#sender, disable: switchOff })
+    this.#dispatcher = new WebhookDispatcher({ ...context, sender: this.#sender, disable })
     context.settings.onChange(() => this.#sender.retainOnly(new Set(Object.keys(this.#all()))))
     context.rpc.handle(webhookReportRpc, async (_from, { name }) => this.#report(name))
   }
@@ -185,24 +184,13 @@ export class WebhookService {
 
   /** Collects reports from all responding members. The primary has the state, and former primaries have past deliveries. */
   async #collectReports(name: string | null): Promise<Report[]> {
-    const { selfId, members, failureDetector } = this.#context
-    const others = members.list().filter(({ id }) => id !== selfId && failureDetector.alive(id))
-    const reports = await Promise.all(others.map(({ id }) => this.#requestReport(id, name)))
+    const { failureDetector, rpc } = this.#context
+    const reports = await Promise.all(
+      failureDetector
+        .livePeers()
+        .map((id) => rpc.tryRequest(id, webhookReportRpc, { name }, { timeoutMs: requestTimeoutMs })),
+    )
     return [this.#report(name), ...reports.filter((report) => report !== null)]
-  }
-
-  async #requestReport(member: MemberId, name: string | null): Promise<Report | null> {
-    try {
-      return await this.#context.rpc.request(
-        member,
-        webhookReportRpc,
-        { name },
-        { timeoutMs: requestTimeoutMs },
-      )
-    } catch (error) {
-      if (isSoukError(error)) return null
-      throw error
-    }
   }
 }
 

@@ -79,7 +79,7 @@ export const catalogMutants: readonly Mutant[] = [
     scenario: gapInBroadcasts,
     violation: /P7: the rows of n4 are not those of version/,
     apply: () => {
-      mutate(broadcast, 'decideFeed', (decide, input) => {
+      mutate(broadcast, 'classifyVersion', (decide, input) => {
         const decision = decide(input)
         return decision === 'gap' && input.feed === 'broadcast' ? 'apply' : decision
       })

@@ -26,7 +26,7 @@ type AdmissionOptions = SelfOptions & {
   readonly clusterTime: Pick<ClusterClock, 'nowMs'>
   readonly stores: ClusterStores
   readonly fields: MessageFields
-  readonly rpc: Pick<RpcRouter, 'handle' | 'request'>
+  readonly rpc: RpcRouter
   readonly members: Members
   readonly failureDetector: Pick<FailureDetector, 'alive'>
   readonly log: LogClient

@@ -37,7 +37,7 @@ const silent: DialResult = { kind: 'silent' }
 
 type DiscoveryOptions = SelfOptions & {
   transport: Transport
-  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  rpc: RpcRouter
   stores: ClusterStores
   members: Members
   log: Pick<LogClient, 'primary'>

@@ -3,10 +3,10 @@
  * that disagrees with the majority stops serving its rows until a snapshot replaces them. Each node acts only on its own
  * result.
  */
+import { isSoukError } from '../../../util/errors.ts'
 import type { CatalogHooks } from '../../catalog-hooks.ts'
 import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
 import type { Environment } from '../../../util/environment.ts'
-import { isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every, pause } from '../../../util/timing.ts'
 import type { RaftDriver } from '../../log/driver.ts'
@@ -37,7 +37,7 @@ const requestTimeoutMs = 2_000
 type RangeRequest = RequestOf<typeof scrubRangeRpc>
 
 type ScrubberOptions = Environment & {
-  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  rpc: RpcRouter
   shop: ShopDatabase
   failureDetector: { alive(member: MemberId): boolean }
   draining: { isTaking(member: MemberId): boolean }
@@ -125,7 +125,9 @@ export class Scrubber {
     const { clock, raftDriver, draining, failureDetector, selfId, primaryTracker } = this.#options
     const successor = primaryTracker.voters().find((voter) => voter !== selfId && draining.isTaking(voter))
     if (raftDriver.isPrimary() && successor !== undefined) {
-      await this.#nullOnError(raftDriver.transfer(successor))
+      await raftDriver.transfer(successor).catch((error: unknown) => {
+        if (!isSoukError(error)) throw error
+      })
       await pause(clock, pollIntervalMs)
     }
     const primary = primaryTracker.primary()?.id ?? selfId
@@ -218,20 +220,8 @@ export class Scrubber {
   async #request(voter: MemberId, request: RangeRequest): Promise<Sample | null> {
     const { rpc, failureDetector } = this.#options
     if (!failureDetector.alive(voter)) return null
-    const response = await this.#nullOnError(
-      rpc.request(voter, scrubRangeRpc, request, { timeoutMs: requestTimeoutMs }),
-    )
+    const response = await rpc.tryRequest(voter, scrubRangeRpc, request, { timeoutMs: requestTimeoutMs })
     return response?.sample ?? null
-  }
-
-  async #nullOnError<T>(response: Promise<T>): Promise<T | null> {
-    try {
-      return await response
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      this.#options.logger.debug({ reason: error.message }, 'a voter did not respond to the scrubber')
-      return null
-    }
   }
 
   /** Samples a range. Halted voters respond too: their intact ranges may be needed to outvote a second corrupt voter. */
@@ -277,9 +267,7 @@ export class Scrubber {
     while (raftDriver.halted !== null) {
       const primary = primaryTracker.primary()?.id ?? selfId
       const request = { withinMs: Math.floor(clock.monotonicMs() - sinceMs) }
-      const response = await this.#nullOnError(
-        rpc.request(primary, scrubVerifyRpc, request, { timeoutMs: requestTimeoutMs }),
-      )
+      const response = await rpc.tryRequest(primary, scrubVerifyRpc, request, { timeoutMs: requestTimeoutMs })
       const isVerified = response?.isVerified === true && primaryTracker.primary()?.id === primary
       if (isVerified && raftDriver.halted !== null) return raftDriver.haltDiverged(reason, { repair: true })
       await pause(clock, pollIntervalMs)

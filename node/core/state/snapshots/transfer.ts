@@ -40,7 +40,7 @@ type Receiving = {
 }
 
 type SnapshotTransferOptions = Environment & {
-  rpc: Pick<RpcRouter, 'handle' | 'request'>
+  rpc: RpcRouter
   shop: ShopDatabase
   limits: Limits
   snapshotStore: SnapshotStore

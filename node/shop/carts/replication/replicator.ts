@@ -131,7 +131,7 @@ export class CartReplicator {
     const request = { items: [...items], membersVersion: members.version() }
     try {
       if (member === selfId) return (await this.#handlePush(selfId, request)).acks
-      const response = await rpc.request(member, cartPushRpc, { ...request }, { timeoutMs, lane })
+      const response = await rpc.request(member, cartPushRpc, request, { timeoutMs, lane })
       await Promise.all(response.records.map(({ user, record }) => this.#context.homes.adopt(user, record)))
       this.recordAcks(items, response.acks)
       await members.learn(response.membersVersion, member)

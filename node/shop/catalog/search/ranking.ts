@@ -158,8 +158,8 @@ export class ProductRanking {
   }
 
   /** Splits a compound word into two indexed words: "tshirt" becomes "t shirt" if a product has "T-Shirt". */
-  #splitCompound({ normalized: plain }: QueryWord): string | null {
-    const letters = Array.from(plain)
+  #splitCompound({ normalized }: QueryWord): string | null {
+    const letters = Array.from(normalized)
     for (let length = 1; length < letters.length; length += 1) {
       const parts = `${letters.slice(0, length).join('')} ${letters.slice(length).join('')}`
       if (this.#hasPhrase(parts)) return parts

@@ -41,9 +41,9 @@ export class SortedIndex<K extends string | number = string | number> {
 
   /** Removes the ids flagged in `isChanged`, then sorts `present` and merges it in. */
   update(isChanged: Uint8Array | null, present: readonly number[]): void {
-    const { getKey: keyOf, compareKeys, getHandle: handleOf } = this.#options
+    const { getKey, compareKeys, getHandle } = this.#options
     const compare = (a: number, b: number): number =>
-      compareKeys(keyOf(a), keyOf(b)) || compareTexts(handleOf(a), handleOf(b))
+      compareKeys(getKey(a), getKey(b)) || compareTexts(getHandle(a), getHandle(b))
     const added = Int32Array.from(present).sort(compare)
     const unchanged = this.#without(isChanged)
     this.#ids = unchanged.length === 0 ? added : this.#merge(unchanged, added)
@@ -100,7 +100,7 @@ export class SortedIndex<K extends string | number = string | number> {
 
   /** Negative if the product sorts before the position. The caller has validated the key's type. */
   #compareToPosition(id: number, { key, id: handle }: CursorPosition): number {
-    const { getKey: keyOf, compareKeys, getHandle: handleOf } = this.#options
-    return compareKeys(keyOf(id), key as K) || compareTexts(handleOf(id), handle)
+    const { getKey, compareKeys, getHandle } = this.#options
+    return compareKeys(getKey(id), key as K) || compareTexts(getHandle(id), handle)
   }
 }

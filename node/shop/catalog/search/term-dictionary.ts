@@ -29,11 +29,11 @@ export class TermDictionary {
   }
 
   /** Returns, for each term id, how that term matches the query word (see `matchKinds`). */
-  match({ normalized: plain, forms, isPrefix: isBeginning }: QueryWord): Uint8Array {
+  match({ normalized, forms, isPrefix }: QueryWord): Uint8Array {
     const found = new Uint8Array(this.words.length)
-    if (isBeginning)
+    if (isPrefix)
       for (const [code, word] of this.words.entries())
-        if (word.startsWith(plain)) found[code] = matchKinds.prefix
+        if (word.startsWith(normalized)) found[code] = matchKinds.prefix
     for (const form of forms) {
       const code = this.#codes.get(form)
       if (code !== undefined) found[code] = matchKinds.exact
@@ -42,25 +42,22 @@ export class TermDictionary {
   }
 
   /** Returns the closest word by edit distance, or null. Ties go to the word in more products, then alphabetically. */
-  findCorrection(
-    { normalized: plain, isPrefix: isBeginning }: QueryWord,
-    productCounts: Int32Array,
-  ): string | null {
-    const edits = editDistanceMax(plain.length)
-    if (edits === 0 || !correctable.test(plain)) return null
-    const letters = toLetterMask(plain)
+  findCorrection({ normalized, isPrefix }: QueryWord, productCounts: Int32Array): string | null {
+    const edits = editDistanceMax(normalized.length)
+    if (edits === 0 || !correctable.test(normalized)) return null
+    const letters = toLetterMask(normalized)
     let best: { word: string; cost: number; count: number } | null = null
     for (const [code, word] of this.words.entries()) {
       const count = productCounts[code] ?? 0
       const known = this.#letterMasks[code] ?? 0
       if (count === 0 || known === 0) continue
       // A cheap lower bound on the edit distance. The query may be a prefix, so only letters missing from `word` count.
-      if (countBits(letters & ~known) > edits || plain.length > word.length + edits) continue
-      const { whole, prefix: begun } = editDistance(plain, word)
-      if ((isBeginning ? begun : whole) > edits) continue
+      if (countBits(letters & ~known) > edits || normalized.length > word.length + edits) continue
+      const { whole, prefix } = editDistance(normalized, word)
+      if ((isPrefix ? prefix : whole) > edits) continue
       // Typos in the first letter are rare, so they cost more.
       const cost =
-        Math.min(2 * whole, isBeginning ? 2 * begun + 1 : Infinity) + (plain[0] === word[0] ? 0 : 1)
+        Math.min(2 * whole, isPrefix ? 2 * prefix + 1 : Infinity) + (normalized[0] === word[0] ? 0 : 1)
       if (best !== null && cost > best.cost) continue
       const isBetter =
         best === null || cost < best.cost || count > best.count || (count === best.count && word < best.word)

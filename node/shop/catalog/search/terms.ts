@@ -139,10 +139,10 @@ function toCompoundEntry(words: readonly string[]): SynonymEntry {
 /** Builds the FTS5 MATCH expression that requires all terms. Words are quoted, so no input causes a syntax error. */
 export function toMatchExpression(terms: readonly Term[]): string {
   const quoted = (word: string): string => `"${word}"`
-  const toWordExpression = ({ typed, normalized: own, forms, isPrefix: isBeginning }: QueryWord): string => {
+  const toWordExpression = ({ typed, normalized: own, forms, isPrefix }: QueryWord): string => {
     // Omits forms that the prefix already covers, because each form adds query time.
-    const others = forms.filter((form) => (isBeginning ? !form.startsWith(own) : form !== own))
-    return `(${[quoted(typed) + (isBeginning ? '*' : ''), ...others.map(quoted)].join(' OR ')})`
+    const others = forms.filter((form) => (isPrefix ? !form.startsWith(own) : form !== own))
+    return `(${[quoted(typed) + (isPrefix ? '*' : ''), ...others.map(quoted)].join(' OR ')})`
   }
   return terms
     .map(

@@ -4,6 +4,7 @@ import { defineApplication } from '../../../../node/core/application.ts'
 import { defineModule } from '../../../../node/core/module.ts'
 import { rpc } from '../../../../node/core/network/messages.ts'
 import { RpcRouter } from '../../../../node/core/network/rpc.ts'
+import type { Logger } from '../../../../node/util/clock.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 
 const schemas = { request: z.object({}), response: z.object({}) }
@@ -22,7 +23,11 @@ test('an application rejects an RPC kind that is defined twice', () => {
 
 test('every listed RPC needs a handler, and every handled RPC must be listed', () => {
   const echo = rpc('echo', schemas)
-  const router = new RpcRouter('n1' as MemberId, { publish: () => undefined, request: async () => ({}) })
+  const router = new RpcRouter(
+    'n1' as MemberId,
+    { publish: () => undefined, request: async () => ({}) },
+    console as Logger,
+  )
   expect(() => router.checkComplete({ rpcs: { echo }, topics: {} })).toThrow('echo')
   router.handle(echo, async () => ({}))
   router.checkComplete({ rpcs: { echo }, topics: {} })

@@ -3,26 +3,31 @@ import { RpcRouter } from '../../../../node/core/network/rpc.ts'
 import { expect, test } from 'vitest'
 import { ImportFinder } from '../../../../node/shop/catalog/import-finder.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import type { Logger } from '../../../../node/util/clock.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 
 type Node = { id: MemberId; finder: ImportFinder; rpc: RpcRouter; isUp: boolean }
+
+const logger = { debug: () => undefined } as unknown as Logger
 
 /** Creates connected nodes with one import job each. */
 function nodes(...names: string[]): Node[] {
   const all: Node[] = names.map((name) => {
     const context = {
-      selfId: name as MemberId,
-      members: { list: () => all.map(({ id }) => ({ id })) },
       // The failure detector takes a while to notice a crash.
-      failureDetector: { alive: () => true },
-      rpc: new RpcRouter(name as MemberId, {
-        publish: () => undefined,
-        request: async (to, { kind, ...request }) => {
-          const asked = all.find(({ id, isUp }) => id === to && isUp)
-          if (asked === undefined) throw new SoukError('internal', 'not connected')
-          return await asked.rpc.dispatch(name as MemberId, kind, request)
+      failureDetector: { livePeers: () => names.filter((other) => other !== name) },
+      rpc: new RpcRouter(
+        name as MemberId,
+        {
+          publish: () => undefined,
+          request: async (to, { kind, ...request }) => {
+            const asked = all.find(({ id, isUp }) => id === to && isUp)
+            if (asked === undefined) throw new SoukError('internal', 'not connected')
+            return await asked.rpc.dispatch(name as MemberId, kind, request)
+          },
         },
-      }),
+        logger,
+      ),
     }
     const finder = new ImportFinder(context as unknown as ConstructorParameters<typeof ImportFinder>[0])
     finder.register(

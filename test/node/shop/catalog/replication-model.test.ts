@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import {
   CatalogDivergenceError,
   applyVersion,
-  decideFeed,
+  classifyVersion,
 } from '../../../../node/shop/catalog/apply-broadcast.ts'
 import type { VersionAction } from '../../../../node/shop/catalog/apply-broadcast.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
@@ -85,9 +85,9 @@ test('a non-voter applies every version up to the first gap, in any delivery ord
           const record = records[place]
           if (record === undefined) continue
           const expected = expectedAction(own, record.version)
-          expect(decideFeed({ own: shop.versions.current(), feed: 'broadcast', record })).toBe(expected)
+          expect(classifyVersion({ own: shop.versions.current(), feed: 'broadcast', record })).toBe(expected)
           // A node that applies the log treats the next version as a gap, and compares its digest later.
-          expect(decideFeed({ own: shop.versions.current(), feed: 'log', record })).toBe(
+          expect(classifyVersion({ own: shop.versions.current(), feed: 'log', record })).toBe(
             expected === 'apply' ? 'gap' : expected,
           )
           // Applying a version that should be rejected leaves no trace.

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import {
   CatalogDivergenceError,
   applyVersion,
-  decideFeed,
+  classifyVersion,
 } from '../../../../node/shop/catalog/apply-broadcast.ts'
 import type { VersionAction } from '../../../../node/shop/catalog/apply-broadcast.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
@@ -38,7 +38,7 @@ const cases: [string, number, string, string, 'log' | 'broadcast', VersionAction
 
 test.each(cases)('%s', (_name, version, previous, result, feed, expected) => {
   const record = { version, previousDigest: digest(previous), digest: digest(result) }
-  expect(decideFeed({ own, feed, record })).toBe(expected)
+  expect(classifyVersion({ own, feed, record })).toBe(expected)
 })
 
 describe('applyVersion', () => {
@@ -60,7 +60,7 @@ describe('applyVersion', () => {
     const { records, primary } = history()
     const { shop } = memoryStores()
     for (const record of records) {
-      expect(decideFeed({ own: shop.versions.current(), feed: 'broadcast', record })).toBe('apply')
+      expect(classifyVersion({ own: shop.versions.current(), feed: 'broadcast', record })).toBe('apply')
       // Round-trips through JSON, as on the wire.
       const received = JSON.parse(JSON.stringify(record)) as CatalogVersionRecord
       shop.transaction((tables) => applyVersion(tables, received))

@@ -36,11 +36,11 @@ async function timeToOrder(shopper: ApiShopper, node: string): Promise<number> {
   const startedMs = performance.now()
   const order = { method: 'POST', json: { hash: '*' }, key: randomUUID() }
   while (performance.now() - startedMs < giveUpMs) {
-    const answer = await Promise.race([
+    const response = await Promise.race([
       shopper.at(node, '/api/orders', order).catch(() => null),
       sleep(attemptTimeoutMs, null),
     ])
-    if (answer?.status === 201) return performance.now() - startedMs
+    if (response?.status === 201) return performance.now() - startedMs
     await sleep(retryIntervalMs)
   }
   throw new Error(`no order within ${giveUpMs} ms`)

@@ -120,7 +120,7 @@ class Connection {
   readonly #socket: Socket
   readonly #host: string
   #received = ''
-  #settle: { resolve: (answer: HttpResponse) => void; reject: (error: Error) => void } | null = null
+  #settle: { resolve: (response: HttpResponse) => void; reject: (error: Error) => void } | null = null
 
   private constructor(socket: Socket, host: string) {
     this.#socket = socket
@@ -145,7 +145,7 @@ class Connection {
     return !this.#socket.destroyed
   }
 
-  ask(path: string, { method = 'GET', headers = {}, json }: HttpRequest): Promise<HttpResponse> {
+  send(path: string, { method = 'GET', headers = {}, json }: HttpRequest): Promise<HttpResponse> {
     const body = json === undefined ? '' : JSON.stringify(json)
     const length = Buffer.byteLength(body)
     const content =
@@ -201,9 +201,9 @@ export async function sendRequest(
   let connection = free.pop()
   while (connection?.isOpen === false) connection = free.pop()
   connection ??= await Connection.open(base)
-  const answer = await connection.ask(path, request)
+  const response = await connection.send(path, request)
   free.push(connection)
-  return answer
+  return response
 }
 
 /** Sends a request, and throws unless the response has `status`. */
@@ -225,14 +225,14 @@ export async function getJson<T>(url: string): Promise<T> {
 }
 
 /** Forks a script in `processes/` that exits with this process. Resolves with its first IPC message. */
-export async function start<T>(file: string, argument: string): Promise<{ child: ChildProcess; said: T }> {
+export async function start<T>(file: string, argument: string): Promise<{ child: ChildProcess; message: T }> {
   const path = fileURLToPath(new URL(`processes/${file}`, import.meta.url))
   const child = fork(path, [argument], { env: { ...process.env, ...profiling() } })
   child.on('exit', (code) => {
     if (code !== null && code > 0) throw new Error(`${file} ended with ${code}`)
   })
-  const [said] = (await once(child, 'message')) as [T]
-  return { child, said }
+  const [message] = (await once(child, 'message')) as [T]
+  return { child, message }
 }
 
 /** Starts a baseline server, which reports its port. */
@@ -240,8 +240,8 @@ export async function startServer(
   file: string,
   database: string,
 ): Promise<{ base: string; stop: () => void }> {
-  const { child, said } = await start<number>(file, database)
-  return { base: `http://127.0.0.1:${said}`, stop: () => child.kill() }
+  const { child, message } = await start<number>(file, database)
+  return { base: `http://127.0.0.1:${message}`, stop: () => child.kill() }
 }
 
 /** Returns the value of an unlabeled metric. Throws if the node does not export it. */
@@ -298,12 +298,12 @@ export async function putLamp(
     price: { amount, currency: 'USD' },
   }))
   const options = [{ name: 'Size', values: skus.slice(0, sizes) }]
-  const answer = await expect(200, cluster.url(at), '/api/admin/products/lamp', {
+  const response = await expect(200, cluster.url(at), '/api/admin/products/lamp', {
     method: 'PUT',
     headers: cluster.adminHeaders(),
     json: { title: 'Lamp', options, variants },
   })
-  return getHeader(answer, 'souk-catalog-version') ?? ''
+  return getHeader(response, 'souk-catalog-version') ?? ''
 }
 
 export type Guest = { readonly authorization: string; home: string }
@@ -332,9 +332,9 @@ export function addition({ authorization }: Guest, number: number): HttpRequest 
 }
 
 export async function addLamp(guest: Guest, number: number, at = guest.home): Promise<void> {
-  const answer = await expect(200, at, '/api/cart/items', addition(guest, number))
+  const response = await expect(200, at, '/api/cart/items', addition(guest, number))
   // Rebalancing may have moved the guest to another home server.
-  guest.home = getHeader(answer, 'souk-home')?.split(' ')[1] ?? guest.home
+  guest.home = getHeader(response, 'souk-home')?.split(' ')[1] ?? guest.home
 }
 
 /** Returns the process ids of the running nodes by name. */

@@ -91,13 +91,13 @@ export const fullLoad = benchmark({
     await onCluster({ nodes, sample: true }, async (cluster, names) => {
       const samples: Sample[] = []
       const terms: number[] = []
-      const look = watch(pollIntervalMs, async () => {
+      const stopPolling = watch(pollIntervalMs, async () => {
         const views = names.map((name) => getJson<{ term: number }>(cluster.url(name, '/api/cluster')))
         terms.push(Math.max(...(await Promise.all(views)).map(({ term }) => term)))
       })
       const options = { nodes: names, minutes, shoppers, pauseMs: 0 }
       await visit(cluster, options, (sample) => samples.push(sample))
-      await look()
+      await stopPolling()
       const elections = (terms.at(-1) ?? 0) - (terms[0] ?? 0)
       report.add('elections', '', [elections], { target: { below: 1 } })
       for (const [kind, of] of Map.groupBy(samples, (sample) => sample.kind)) {

@@ -23,7 +23,7 @@ async function measure(isBare: boolean, works: readonly Workload[]): Promise<Wor
   const nodes = await repeat(3, async (place) => {
     const p2p = `127.0.0.1:${await freePort()}`
     const opening: LogNodeOptions = { directory: join(directory, `n${place}`), p2p, secret: key, isBare }
-    const { child, said: id } = await start<MemberId>('log-node.ts', JSON.stringify(opening))
+    const { child, message: id } = await start<MemberId>('log-node.ts', JSON.stringify(opening))
     return { child, id, p2p }
   })
   for (const { child } of nodes) child.send(nodes.map(({ id, p2p }) => ({ id, p2p })))

@@ -33,7 +33,11 @@ const priceFar = 10_000_000
 /** Each kind is reported separately, because a cached page costs little more than a rejection. */
 const kinds = ['page', 'search', 'addition'] as const
 type Kind = (typeof kinds)[number]
-type Sample = { readonly kind: Kind; readonly answer: 'done' | 'refused' | 'other'; readonly tookMs: number }
+type Sample = {
+  readonly kind: Kind
+  readonly response: 'done' | 'refused' | 'other'
+  readonly tookMs: number
+}
 type Round = { readonly samples: readonly Sample[]; readonly seconds: number }
 
 /** The workload for one node: 3/8 cached pages, 3/8 unique searches and 2/8 cart additions. */
@@ -54,7 +58,7 @@ class Shoppers {
     const number = (this.#number += 1)
     const kind: Kind = number % 4 === 0 ? 'addition' : number % 8 < 4 ? 'page' : 'search'
     const guest = this.#guests[number % this.#guests.length] as Guest
-    const asked = {
+    const request = {
       page: () => sendRequest(this.#base, `/api/products/${this.#handles[number % this.#handles.length]}`),
       search: () =>
         sendRequest(
@@ -63,14 +67,14 @@ class Shoppers {
         ),
       addition: () => sendRequest(this.#base, '/api/cart/items', addition(guest, number)),
     }[kind]()
-    const answer = await asked.then(
+    const response = await request.then(
       (given) => {
         if (given.status === 200) return 'done'
         return given.status === 503 && getHeader(given, 'retry-after') !== undefined ? 'refused' : 'other'
       },
       () => 'other' as const,
     )
-    this.#samples.push({ kind, answer, tookMs: performance.now() - dueMs })
+    this.#samples.push({ kind, response, tookMs: performance.now() - dueMs })
   }
 
   /** Closed loop: each connection sends its next request when the last one completes. */
@@ -96,16 +100,16 @@ class Shoppers {
   }
 }
 
-const selectSamples = ({ samples }: Round, answer: Sample['answer'], kind?: Kind): readonly Sample[] =>
-  samples.filter((sample) => sample.answer === answer && (kind === undefined || sample.kind === kind))
+const selectSamples = ({ samples }: Round, response: Sample['response'], kind?: Kind): readonly Sample[] =>
+  samples.filter((sample) => sample.response === response && (kind === undefined || sample.kind === kind))
 
 /** Summarizes the matching samples as throughput and p99 latency. */
 function computeLoad(
   round: Round,
-  answer: Sample['answer'],
+  response: Sample['response'],
   kind?: Kind,
 ): { perSecond: number; p99Ms: number } {
-  const samples = selectSamples(round, answer, kind)
+  const samples = selectSamples(round, response, kind)
   const tookMs = samples.map((sample) => sample.tookMs)
   return { perSecond: samples.length / round.seconds, p99Ms: quantile(tookMs, 0.99) }
 }

@@ -82,9 +82,9 @@ function computeLatencies(samples: readonly Sample[]): Latency[] {
 }
 
 function addSizes(report: Report, moments: readonly Moment[], nodes: readonly string[], what: string): void {
-  const pointsOf = (node: string): Point[] =>
+  const toPoints = (node: string): Point[] =>
     moments.map((moment) => ({ x: moment.hours, y: moment.nodes[node]?.sizes[what] ?? NaN }))
-  const trends = nodes.map((node) => fitTrend(pointsOf(node)))
+  const trends = nodes.map((node) => fitTrend(toPoints(node)))
   const means = trends.map(({ mean }) => mean)
   const slopes = trends.map(({ slope }) => slope)
   const most = Math.max(...trends.map(({ growthPercent }) => growthPercent))

@@ -147,8 +147,12 @@ async function run({ inFlight, seconds }: Workload): Promise<void> {
   const flushesBefore = await countFlushes()
   const { tookMs, ...done } = await load(inFlight, { seconds }, commit)
   const flushes = (await countFlushes()) - flushesBefore
-  const answer: WorkloadResult = { ...done, p50Ms: median(tookMs), entriesPerFlush: tookMs.length / flushes }
-  process.send?.(answer)
+  const response: WorkloadResult = {
+    ...done,
+    p50Ms: median(tookMs),
+    entriesPerFlush: tookMs.length / flushes,
+  }
+  process.send?.(response)
 }
 
 // The state machine halts at an unknown command, which would hang the benchmark.

@@ -38,7 +38,7 @@ test('twelve seconds of chaos violate no guarantee', async ({ task }) => {
     only: [...kinds, ...more],
     abilities: () => true,
     command: `npm run chaos -- --nodes ${nodes} --minutes ${minutes} --seed ${seed}`,
-    say: () => undefined,
+    print: () => undefined,
   })
   task.meta.missing = missing
   if (violations.length > 0) console.error(`${renderMarkdown(summary)}\nhistory and logs are in ${directory}`)

@@ -35,11 +35,11 @@ async function allPages<T>(cluster: ChaosCluster, host: Host, path: string): Pro
   let cursor: string | null = ''
   while (cursor !== null) {
     const more: string = cursor === '' ? '' : `&cursor=${encodeURIComponent(cursor)}`
-    const answer = await sendRequest(`${host.url}${path}&limit=${pageSize}${more}`, {
+    const response = await sendRequest(`${host.url}${path}&limit=${pageSize}${more}`, {
       token: cluster.adminToken,
     })
-    if (answer.status !== 200) throw new Error(`${path} at ${host.name} returned ${answer.status}`)
-    const page = answer.json as { items: T[]; next: string | null }
+    if (response.status !== 200) throw new Error(`${path} at ${host.name} returned ${response.status}`)
+    const page = response.json as { items: T[]; next: string | null }
     found.push(...page.items)
     cursor = page.next
   }
@@ -65,15 +65,15 @@ async function recordCatalogAndOrders(cluster: ChaosCluster, views: readonly Vie
 async function completeCart(cluster: ChaosCluster, token: string): Promise<CartSeen | null> {
   let cart: CartSeen | null = null
   let turn = 0
-  const look = async (): Promise<string | null> => {
+  const readCart = async (): Promise<string | null> => {
     const host = cluster.hosts[turn % cluster.hosts.length] as Host
     turn += 1
-    const answer = await sendRequest(`${host.url}/api/cart`, { token })
-    if (answer.status !== 200) return `${answer.status} ${answer.problem} at ${host.name}`
-    cart = cartSeen(answer.json as CartDocument)
+    const response = await sendRequest(`${host.url}/api/cart`, { token })
+    if (response.status !== 200) return `${response.status} ${response.problem} at ${host.name}`
+    cart = cartSeen(response.json as CartDocument)
     return cart.complete ? null : `incomplete at ${cart.home}`
   }
-  await until('the cart is complete', look, cartTimeoutMs)
+  await until('the cart is complete', readCart, cartTimeoutMs)
   return cart
 }
 
@@ -90,8 +90,8 @@ async function recordCart(
   const copies: { [node: string]: string } = {}
   for (const { node } of set) {
     const path = `/api/admin/carts/${user}?local=true`
-    const answer = await sendRequest(`${cluster.host(node).url}${path}`, { token: adminToken })
-    const document = answer.json as (CartDocument & { ordering: unknown[] }) | null
+    const response = await sendRequest(`${cluster.host(node).url}${path}`, { token: adminToken })
+    const document = response.json as (CartDocument & { ordering: unknown[] }) | null
     const items = (document?.items ?? []).map(({ sku, quantity }) => `${quantity} ${sku}`).sort()
     copies[node] = [...items, ...(document?.ordering ?? []).map((one) => JSON.stringify(one))].join(', ')
   }

@@ -108,8 +108,8 @@ export type Attempt = {
   readonly outcome: Outcome
   readonly status: number | null
   readonly problem: string | null
-  readonly asked: RecordedRequest
-  readonly answered: RecordedResponse
+  readonly input: RecordedRequest
+  readonly output: RecordedResponse
 }
 
 /** A `live` node is fully available. A `draining` or `full` node serves reads, but server sets cannot rely on it. */
@@ -235,7 +235,7 @@ type FinalLine =
       readonly type: 'final'
       readonly of: 'program'
       readonly program: 'reader' | 'webhook'
-      readonly heard: readonly ReceivedEvent[]
+      readonly received: readonly ReceivedEvent[]
       readonly atMs: number
     }
   /** The acknowledged images that a node does not serve, and how many were acknowledged. */
@@ -276,9 +276,9 @@ export type Operation = {
   readonly calledMs: number
   readonly returnedMs: number
   readonly outcome: Outcome
-  readonly asked: RecordedRequest
+  readonly input: RecordedRequest
   /** The response of the successful attempt, or else of the last one. */
-  readonly answered: RecordedResponse
+  readonly output: RecordedResponse
   readonly last: Attempt
   readonly attempts: readonly Attempt[]
 }
@@ -300,8 +300,8 @@ function toOperation(attempts: readonly Attempt[]): Operation {
     calledMs: first.calledMs,
     returnedMs: last.returnedMs,
     outcome: combineOutcomes(attempts),
-    asked: first.asked,
-    answered: last.answered,
+    input: first.input,
+    output: last.output,
     last,
     attempts,
   }

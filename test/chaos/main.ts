@@ -85,7 +85,7 @@ async function run(): Promise<number> {
     only,
     abilities: (name) => !without.includes(name),
     command,
-    say: (text) => console.error(`chaos: ${text}`),
+    print: (text) => console.error(`chaos: ${text}`),
   })
   console.log(renderMarkdown(summary))
   const share = minutes / 10

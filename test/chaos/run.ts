@@ -39,7 +39,7 @@ type RunOptions = {
   readonly abilities: (name: AbilityName) => boolean
   /** The command line that repeats the run. */
   readonly command: string
-  readonly say: (text: string) => void
+  readonly print: (text: string) => void
 }
 
 type RunResult = {
@@ -109,14 +109,14 @@ class Run {
   }
 
   async perform(): Promise<void> {
-    const { nodes, minutes, say, only } = this.#options
+    const { nodes, minutes, print, only } = this.#options
     await this.#cluster.begin(nodes)
     const administrators = this.#administrators()
     for (const handle of [...this.#wares.steady, ...this.#wares.fleeting])
       await administrators[0]?.put(handle)
     await this.#programs.registerWebhook()
     this.#makeShoppers()
-    say(`${nodes} nodes are up; ${minutes} minutes of chaos begin`)
+    print(`${nodes} nodes are up; ${minutes} minutes of chaos begin`)
     const scene = new Scene({
       cluster: this.#cluster,
       random: this.#random.fork('nemesis'),
@@ -125,7 +125,7 @@ class Run {
     })
     const timer = setTimeout(() => (this.#isOver = true), minutes * 60_000)
     const progress = setInterval(() => {
-      say(`${scene.faults} faults, ${this.#cluster.recorder.operations} operations`)
+      print(`${scene.faults} faults, ${this.#cluster.recorder.operations} operations`)
     }, progressIntervalMs)
     try {
       await this.#work(administrators, new Nemesis(scene, only))
@@ -134,11 +134,11 @@ class Run {
       clearTimeout(timer)
       clearInterval(progress)
     }
-    say('everything heals')
+    print('everything heals')
     await recordEnd(this.#cluster, this.#shoppers)
     await this.#images.record()
     await this.#programs.record()
-    say('a backup is restored twice')
+    print('a backup is restored twice')
     await restoreTwice(this.#cluster)
   }
 

@@ -103,14 +103,14 @@ function faultRows(history: History): Row[] {
 export function summarize(history: History, abilities: Abilities | null, violations: Violation[]): Summary {
   const timeline = new Timeline(history)
   const { counted, late } = cartChanges(history, timeline)
-  const told = Object.entries(abilities ?? {}).map(([name, { available, why }]): [string, string] => [
+  const reported = Object.entries(abilities ?? {}).map(([name, { available, why }]): [string, string] => [
     name,
     available ? why : `not here: ${why}`,
   ])
   return {
     command: history.run.command,
     seconds: Math.round(Math.max(0, ...history.attempts.map(({ returnedMs }) => returnedMs)) / 1_000),
-    abilities: Object.fromEntries(told),
+    abilities: Object.fromEntries(reported),
     faults: listFaultSpans(history).length,
     operations: history.operations.length,
     attempts: history.attempts.length,
@@ -140,7 +140,7 @@ export function renderMarkdown(summary: Summary): string {
   const abilities = Object.entries(summary.abilities).map(([name, what]) => `- ${name}: ${what}`)
   const found = violations
     .slice(0, violationsShown)
-    .map(({ promise, text, atMs }) => `- **${promise}** at ${(atMs / 1_000).toFixed(1)} s: ${text}`)
+    .map(({ guarantee, text, atMs }) => `- **${guarantee}** at ${(atMs / 1_000).toFixed(1)} s: ${text}`)
   const more = violations.length - found.length
   return [
     `# Chaos: ${violations.length === 0 ? 'clean' : `${violations.length} violations`}`,

@@ -47,7 +47,7 @@ const crashesMax = 500
 /** A sweep can miss a short step. Each further sweep draws different delays. */
 const sweepsMax = 6
 
-type PlaceResult = { answer: PlaceOrderResult | null; failed: boolean }
+type PlaceResult = { response: PlaceOrderResult | null; failed: boolean }
 type Round = {
   readonly user: UserId
   readonly id: OrderId
@@ -96,17 +96,17 @@ class CrashSweep {
   /** Places one order and crashes `victim` at the given point. Returns false if the order had completed by then. */
   async round(victim: Victim, after: Moment, at: number): Promise<boolean> {
     const round = await this.#prepare(victim, `${victim} ${after} ${at}`)
-    const answered: PlaceResult = { answer: null, failed: false }
+    const result: PlaceResult = { response: null, failed: false }
     const { disk, api } = round.incarnations.home
     if (this.way === 'frozen') this.#failOnce(round.incarnations.home)
-    const first = this.#victimOf(round)
+    const first = this.#getVictim(round)
     const firstDisk = first === round.home ? disk : round.incarnations.primary.disk
     if (after === 'write' && at > 0) firstDisk.failAtWrite(at, { kind: 'kill', after: true })
     api.orders.place(round.user, { key: round.key, hash: '*' }).then(
-      (answer) => (answered.answer = answer),
-      () => (answered.failed = true),
+      (response) => (result.response = response),
+      () => (result.failed = true),
     )
-    const isOver = (): boolean => answered.answer !== null && this.#reached(round) === 'over'
+    const isOver = (): boolean => result.response !== null && this.#reached(round) === 'over'
     if (after === 'event') await this.#step(at)
     else if (at > 0) await this.cluster.until(() => !first.isUp || isOver(), settleLimitMs)
     const wasOver = after === 'event' ? isOver() : first.isUp && at > 0
@@ -117,7 +117,7 @@ class CrashSweep {
     await this.cluster.runFor(downMs)
     for (const host of killed) host.start()
     // Every other shopper never retries. The cluster must then complete the order by itself, or leave no trace of it.
-    await this.#check(round, answered, at % 2 === 0)
+    await this.#check(round, result, at % 2 === 0)
     return !wasOver
   }
 
@@ -135,12 +135,14 @@ class CrashSweep {
     for (let event = 0; event < count; event += 1) await this.cluster.scheduler.step()
   }
 
-  #victimOf({ victim, home, primary }: Round): Host {
+  #getVictim({ victim, home, primary }: Round): Host {
     return victim === 'primary' ? primary : home
   }
 
   #primary(): Host {
-    const found = this.cluster.incarnations().find(({ life }) => life.replica.parts.raftDriver.isPrimary())
+    const found = this.cluster
+      .incarnations()
+      .find(({ incarnation }) => incarnation.replica.parts.raftDriver.isPrimary())
     if (found === undefined) throw new Error('there is no primary')
     return found.host
   }
@@ -166,7 +168,10 @@ class CrashSweep {
       )
       await this.#settle([user.id])
       this.rounds += 1
-      const incarnations = { home: home.life as SimIncarnation, primary: primary.life as SimIncarnation }
+      const incarnations = {
+        home: home.incarnation as SimIncarnation,
+        primary: primary.incarnation as SimIncarnation,
+      }
       return { user: user.id, id: computeOrderId(user.id, key), key, home, primary, victim, incarnations }
     }
   }
@@ -183,7 +188,11 @@ class CrashSweep {
     if (isDecided) return 'decided at the primary'
     if (isLogged(incarnations.primary, id)) return 'in the log of the primary'
     const others = this.cluster.incarnations().filter(({ host }) => host !== home)
-    if (others.some(({ life }) => storedCart(life.stores.local, user)?.intents().some(isOf) === true))
+    if (
+      others.some(
+        ({ incarnation }) => storedCart(incarnation.stores.local, user)?.intents().some(isOf) === true,
+      )
+    )
       return 'intent on another disk'
     return inOutbox ? 'intent in outbox and cart at home' : 'nothing'
   }
@@ -202,27 +211,29 @@ class CrashSweep {
     if (!settled) cluster.violation(`progress: not settled: ${why}`)
   }
 
-  async #check(round: Round, answered: PlaceResult, comesBack: boolean): Promise<void> {
+  async #check(round: Round, result: PlaceResult, comesBack: boolean): Promise<void> {
     const { cluster, client } = this
     const { user, id, key } = round
     if (comesBack) {
       const again = client.callHome(user, (api) => api.orders.place(user, { key, hash: '*' }))
       const { outcome } = await cluster.scheduler.settle(again, settleLimitMs)
-      if (outcome.kind === 'done') answered.answer = this.#checkRetry(round, answered.answer, outcome.value)
+      if (outcome.kind === 'done') result.response = this.#checkRetry(round, result.response, outcome.value)
       else if (outcome.kind === 'refused') cluster.violation(`P2: ${key} ended with ${outcome.fault.code}`)
     }
     await this.#settle([user])
-    const stored = voters(cluster.incarnations()).map(({ life }) => life.stores.shop.orders.get(id))
+    const stored = voters(cluster.incarnations()).map(({ incarnation }) =>
+      incarnation.stores.shop.orders.get(id),
+    )
     const texts = new Set(stored.map((order) => JSON.stringify(order)))
     const order = stored[0] ?? null
     if (texts.size !== 1) cluster.violation(`P2: voters differ about ${key}: ${[...texts].join(' | ')}`)
-    if (order === null && (comesBack || answered.answer !== null))
-      cluster.violation(`P3: ${key} got the response ${answered.answer?.order.status}, and there is no order`)
-    if (order !== null) this.#checkPlaced(round, order, answered)
+    if (order === null && (comesBack || result.response !== null))
+      cluster.violation(`P3: ${key} got the response ${result.response?.order.status}, and there is no order`)
+    if (order !== null) this.#checkPlaced(round, order, result)
     const lamps = cluster
       .incarnations()
-      .map(({ life }) =>
-        life.api.carts.localView(user)?.items.reduce((sum, { quantity }) => sum + quantity, 0),
+      .map(({ incarnation }) =>
+        incarnation.api.carts.localView(user)?.items.reduce((sum, { quantity }) => sum + quantity, 0),
       )
     const wanted = order === null ? 1 : 0
     if (lamps.some((count) => count !== wanted))
@@ -238,14 +249,14 @@ class CrashSweep {
     return now
   }
 
-  #checkPlaced({ user, key }: Round, order: OrderRecord, { answer }: PlaceResult): void {
+  #checkPlaced({ user, key }: Round, order: OrderRecord, { response }: PlaceResult): void {
     const { cluster } = this
     if (order.status !== 'placed' || order.total !== 5)
       cluster.violation(`P2: ${key} is ${order.status} ${order.reason ?? ''} of ${order.total}`)
-    if (answer !== null && answer.order.number !== null && answer.order.number !== order.number)
-      cluster.violation(`P2: ${key} got the response ${answer.order.number}, and is ${order.number}`)
-    const { life } = voters(cluster.incarnations())[0] as { life: SimIncarnation }
-    const all = life.stores.shop.orders.page({ user, limit: 10 }).items
+    if (response !== null && response.order.number !== null && response.order.number !== order.number)
+      cluster.violation(`P2: ${key} got the response ${response.order.number}, and is ${order.number}`)
+    const { incarnation } = voters(cluster.incarnations())[0] as { incarnation: SimIncarnation }
+    const all = incarnation.stores.shop.orders.page({ user, limit: 10 }).items
     if (all.length !== 1) cluster.violation(`P4: ${user} has ${all.length} orders`)
   }
 }
@@ -257,14 +268,14 @@ process.on('unhandledRejection', (error) => {
 
 async function sweep(run: CrashSweep, victim: Victim, after: Moment, only: number | null): Promise<number> {
   for (let at = only ?? 0; at < crashesMax; at += 1) {
-    const goesOn = await run.round(victim, after, at)
+    const shouldContinue = await run.round(victim, after, at)
     for (const violation of [...run.cluster.violations.splice(0), ...unhandled.splice(0).map(String)]) {
       console.log(`${run.way}, ${victim}, after ${after} ${at} FAILED: ${violation}`)
       const again = `--seed ${run.cluster.options.seed} --way ${run.way} --victim '${victim}' --after ${after} --at ${at}`
       console.log(`  replay: scripts/with-node node test/sim/order-steps.ts ${again}`)
       process.exitCode = 1
     }
-    if (!goesOn || only !== null) return at
+    if (!shouldContinue || only !== null) return at
   }
   throw new Error('an order does not end')
 }

@@ -217,9 +217,9 @@ class Simulation {
     void this.nemesis.run(shouldContinue)
     await cluster.until(() => !shouldContinue(), faultPhaseMaxMs)
     const allEnd = await this.#checkWithOneNodeDown()
-    const allAnswered = await cluster.until(() => over, settleLimitMs)
-    if (!allAnswered) cluster.violation('progress: the clients’ last requests get no response')
-    return allEnd && allAnswered
+    const allResponded = await cluster.until(() => over, settleLimitMs)
+    if (!allResponded) cluster.violation('progress: the clients’ last requests get no response')
+    return allEnd && allResponded
   }
 
   /** Heals all but one node, and checks that every pending order is still decided (P3) and every cart is served (P5). */
@@ -257,7 +257,7 @@ class Simulation {
     const { cluster } = this
     const configs = cluster
       .incarnations()
-      .map(({ life }) => life.replica.parts.raftDriver.config.voters.length)
+      .map(({ incarnation }) => incarnation.replica.parts.raftDriver.config.voters.length)
     // With two voters, the quorum needs both.
     if (Math.min(...configs) < 3 || breaksMajority(cluster, host)) return false
     return findSoleReplicas(cluster, host, this.#users()).length === 0
@@ -288,12 +288,12 @@ class Simulation {
   }
 
   async #checkEventConsumers(): Promise<void> {
-    const { cluster, consumers: programs } = this
-    if (!(await cluster.until(() => programs.missing() === null, webhookLimitMs)))
-      cluster.violation(`P11: ${programs.missing()} ${webhookLimitMs} ms after everything healed`)
-    if (!(await cluster.finish(programs.readAll(), settleLimitMs)))
+    const { cluster, consumers } = this
+    if (!(await cluster.until(() => consumers.missing() === null, webhookLimitMs)))
+      cluster.violation(`P11: ${consumers.missing()} ${webhookLimitMs} ms after everything healed`)
+    if (!(await cluster.finish(consumers.readAll(), settleLimitMs)))
       cluster.violation('progress: the feed can’t be read in a healthy cluster')
-    programs.check()
+    consumers.check()
   }
 
   /** Restores two randomly chosen backups, possibly the same one. */

@@ -10,35 +10,35 @@ import type { Checker, Violation } from './violation.ts'
 const revocationDelayMs = 1_000
 
 function checkRejections({ attempts }: History): Violation[] {
-  return attempts.flatMap(({ kind, status, node, asked, returnedMs }) => {
+  return attempts.flatMap(({ kind, status, node, input, returnedMs }) => {
     if (status === null || status === 503 || status === 429) return []
     if (kind === 'malformed' && (status < 400 || status >= 500))
-      return [{ promise: 'P9', text: `${asked.what} got ${status} by ${node}`, atMs: returnedMs }]
+      return [{ guarantee: 'P9', text: `${input.what} got ${status} by ${node}`, atMs: returnedMs }]
     if (kind === 'intrusion' && ![401, 403, 404].includes(status))
-      return [{ promise: 'P10', text: `${asked.what} got ${status} by ${node}`, atMs: returnedMs }]
+      return [{ guarantee: 'P10', text: `${input.what} got ${status} by ${node}`, atMs: returnedMs }]
     return []
   })
 }
 
 function checkUserIsolation({ attempts }: History): Violation[] {
   return attempts.flatMap((attempt) => {
-    const { asked, answered, outcome, node, returnedMs, kind } = attempt
-    if (outcome !== 'ok' || asked.user === undefined || kind === 'log-on' || kind === 'register') return []
-    const { cart, order, orders: list } = answered
+    const { input, output, outcome, node, returnedMs, kind } = attempt
+    if (outcome !== 'ok' || input.user === undefined || kind === 'log-on' || kind === 'register') return []
+    const { cart, order, orders: list } = output
     const seen = [cart?.user, order?.user, ...(list ?? []).map(({ user }) => user)]
-    const other = seen.find((user) => user !== undefined && user !== asked.user)
+    const other = seen.find((user) => user !== undefined && user !== input.user)
     if (other === undefined) return []
-    return [{ promise: 'P10', text: `${node} showed ${asked.user} the data of ${other}`, atMs: returnedMs }]
+    return [{ guarantee: 'P10', text: `${node} showed ${input.user} the data of ${other}`, atMs: returnedMs }]
   })
 }
 
 /** Checks revocations, but only while every node was reachable. A partitioned or stopped node learns of them later. */
 function checkRevocations(history: History, timeline: Timeline): Violation[] {
   const ended = new Map<string, number>()
-  for (const { kind, outcome, asked, returnedMs } of history.operations)
-    if (kind === 'log-off' && outcome === 'ok' && asked.key !== undefined) ended.set(asked.key, returnedMs)
-  const isLate = ({ kind, outcome, asked, calledMs }: Attempt): boolean => {
-    const endedMs = ended.get(asked.key ?? '')
+  for (const { kind, outcome, input, returnedMs } of history.operations)
+    if (kind === 'log-off' && outcome === 'ok' && input.key !== undefined) ended.set(input.key, returnedMs)
+  const isLate = ({ kind, outcome, input, calledMs }: Attempt): boolean => {
+    const endedMs = ended.get(input.key ?? '')
     return (
       kind === 'session' &&
       outcome === 'ok' &&
@@ -47,21 +47,21 @@ function checkRevocations(history: History, timeline: Timeline): Violation[] {
       timeline.hasAtMostUnavailable(0, endedMs - revocationDelayMs, calledMs)
     )
   }
-  return history.attempts.filter(isLate).map(({ node, asked, returnedMs }) => ({
-    promise: 'P10',
-    text: `${node} accepted a revoked session of ${asked.user}`,
+  return history.attempts.filter(isLate).map(({ node, input, returnedMs }) => ({
+    guarantee: 'P10',
+    text: `${node} accepted a revoked session of ${input.user}`,
     atMs: returnedMs,
   }))
 }
 
 /** Reports unexpected 5xx responses. */
 function internalErrors({ attempts }: History): Violation[] {
-  return attempts.flatMap(({ status, node, kind, answered, returnedMs }) =>
+  return attempts.flatMap(({ status, node, kind, output, returnedMs }) =>
     status === 500
       ? [
           {
-            promise: 'P9',
-            text: `${kind} got 500 by ${node}: ${answered.detail}`,
+            guarantee: 'P9',
+            text: `${kind} got 500 by ${node}: ${output.detail}`,
             atMs: returnedMs,
           },
         ]

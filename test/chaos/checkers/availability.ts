@@ -28,17 +28,17 @@ function stalledMs({ stalls }: History, fromMs: number, toMs: number): number {
 
 function checkCatalogReads(history: History, timeline: Timeline): Violation[] {
   const isFailure = (attempt: Attempt): boolean => {
-    const { kind, node, status, problem, asked, calledMs, returnedMs } = attempt
+    const { kind, node, status, problem, input, calledMs, returnedMs } = attempt
     if (kind !== 'catalog.list' && kind !== 'catalog.read') return false
     if (status !== null && successStatuses.has(status)) return false
     // `behind` is correct if the client demanded a version that the node does not have yet.
-    if (problem === 'behind' && asked.seenVersion !== undefined) return false
+    if (problem === 'behind' && input.seenVersion !== undefined) return false
     if (stalledMs(history, calledMs, returnedMs) > stalledReadMs) return false
     return timeline.isServing(node, calledMs, returnedMs)
   }
   return history.attempts.filter(isFailure).map((attempt) => ({
-    promise: 'progress',
-    text: `a read of the catalog at live ${attempt.node} returned ${attempt.status} ${attempt.problem ?? attempt.answered.detail ?? ''}`,
+    guarantee: 'progress',
+    text: `a read of the catalog at live ${attempt.node} returned ${attempt.status} ${attempt.problem ?? attempt.output.detail ?? ''}`,
     atMs: attempt.returnedMs,
   }))
 }
@@ -50,19 +50,19 @@ type ReportedSet = { readonly atMs: number; readonly set: readonly string[] }
  * since.
  */
 function serverSets(history: History): (user: string, atMs: number) => readonly string[] | null {
-  const told = new Map<string, ReportedSet[]>()
-  for (const { answered, returnedMs } of history.attempts) {
-    if (answered.user === undefined || answered.serverSet === undefined) continue
-    const sets = told.get(answered.user) ?? []
-    sets.push({ atMs: returnedMs, set: answered.serverSet })
-    told.set(answered.user, sets)
+  const reported = new Map<string, ReportedSet[]>()
+  for (const { output, returnedMs } of history.attempts) {
+    if (output.user === undefined || output.serverSet === undefined) continue
+    const sets = reported.get(output.user) ?? []
+    sets.push({ atMs: returnedMs, set: output.serverSet })
+    reported.set(output.user, sets)
   }
   const came = new Map<string, number>()
   for (const { node, atMs } of history.nodes) came.set(node, Math.min(came.get(node) ?? atMs, atMs))
   const lost = history.nodes.filter(({ condition }) => condition === 'wiped' || condition === 'removed')
   const membersChangedMs = [...came.values(), ...lost.map(({ atMs }) => atMs)]
   return (user, atMs) => {
-    const newest = told.get(user)?.findLast((one) => one.atMs <= atMs)
+    const newest = reported.get(user)?.findLast((one) => one.atMs <= atMs)
     if (newest === undefined || membersChangedMs.some((ms) => ms > newest.atMs && ms <= atMs)) return null
     return newest.set
   }
@@ -77,14 +77,14 @@ type CartChanges = {
 /** Returns the cart changes that missed their deadline, among those that the guarantee covers. */
 export function cartChanges(history: History, timeline: Timeline): CartChanges {
   const limitMs = limits.cartChangeMs * history.run.patience
-  const setOf = serverSets(history)
+  const findServerSet = serverSets(history)
   const changes = history.operations.filter(({ kind }) =>
     (cartChangeKinds as readonly string[]).includes(kind),
   )
-  const counted = changes.filter(({ asked, calledMs, returnedMs }) => {
+  const counted = changes.filter(({ input, calledMs, returnedMs }) => {
     const untilMs = Math.min(returnedMs, calledMs + limitMs)
     if (timeline.hasAtMostUnavailable(1, calledMs, untilMs)) return true
-    const set = setOf(asked.user ?? '', untilMs)
+    const set = findServerSet(input.user ?? '', untilMs)
     return set !== null && timeline.hasAvailable(set, 2, calledMs, untilMs)
   })
   const late = counted.filter((operation) => isLate(history, operation, operation.calledMs, limitMs))
@@ -107,11 +107,11 @@ function checkCartLatency(history: History, timeline: Timeline): Violation[] {
   const allowed = Math.max(1, Math.floor(counted * (1 - limits.cartChangeShare)))
   if (late.length <= allowed) return []
   const worst = late.toSorted((a, b) => b.returnedMs - b.calledMs - (a.returnedMs - a.calledMs)).slice(0, 10)
-  const told = worst.map(
+  const reported = worst.map(
     ({ number, calledMs, returnedMs }) => `${number} (${Math.round(returnedMs - calledMs)} ms)`,
   )
-  const text = `${late.length} of ${counted} cart changes took too long, ${allowed} allowed: operations ${told.join(', ')}`
-  return [{ promise: 'progress', text, atMs: late[0]?.returnedMs ?? 0 }]
+  const text = `${late.length} of ${counted} cart changes took too long, ${allowed} allowed: operations ${reported.join(', ')}`
+  return [{ guarantee: 'progress', text, atMs: late[0]?.returnedMs ?? 0 }]
 }
 
 /** The refusals that require a complete cart. */
@@ -123,8 +123,8 @@ const cartRefusals: ReadonlySet<string | null> = new Set(['cart-changed', 'empty
  */
 function respondedAtMs({ last, attempts, returnedMs }: Operation): number {
   if (!cartRefusals.has(last.problem)) return returnedMs
-  const told = attempts.find(({ answered }) => answered.detail?.startsWith('not all of the cart is known'))
-  return told?.returnedMs ?? returnedMs
+  const reported = attempts.find(({ output }) => output.detail?.startsWith('not all of the cart is known'))
+  return reported?.returnedMs ?? returnedMs
 }
 
 /** Returns the time spent waiting on unavailable nodes, which depends only on the client's timeout. */
@@ -141,11 +141,11 @@ export function lateOrders(history: History, timeline: Timeline): { operation: O
     const { kind, calledMs } = operation
     const returnedMs = respondedAtMs(operation)
     if (kind !== 'order.place') return []
-    const calmMs = timeline.stableMajoritySince(returnedMs)
+    const stableMs = timeline.stableMajoritySince(returnedMs)
     // The home server is needed too, so at most one node may be down.
-    if (calmMs === null || !timeline.hasAtMostUnavailable(1, Math.max(calledMs, calmMs), returnedMs))
+    if (stableMs === null || !timeline.hasAtMostUnavailable(1, Math.max(calledMs, stableMs), returnedMs))
       return []
-    const beganMs = Math.max(calledMs, calmMs)
+    const beganMs = Math.max(calledMs, stableMs)
     const sinceMs = beganMs + timeOnDownNodesMs(timeline, operation, beganMs)
     if (!isLate(history, { returnedMs }, sinceMs, limitMs)) return []
     return [{ operation, tookMs: returnedMs - sinceMs }]
@@ -154,7 +154,7 @@ export function lateOrders(history: History, timeline: Timeline): { operation: O
 
 function checkOrderLatency(history: History, timeline: Timeline): Violation[] {
   return lateOrders(history, timeline).map(({ operation, tookMs }) => ({
-    promise: 'progress',
+    guarantee: 'progress',
     text: `order (operation ${operation.number} of ${operation.process}) was not accepted for ${Math.round(tookMs)} ms although a quorum was connected: ${operation.last.status} ${operation.last.problem ?? ''}`,
     atMs: operation.returnedMs,
   }))

@@ -8,7 +8,7 @@ import type { Entry, Stamp } from '../../sim/clients/cart-model.ts'
 import { cartChangeKinds } from '../history.ts'
 import type { CartSeen, History, NodeLine, Operation, OrderSeen } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
-import { finalOrders, orderOf, wasPlaced } from './orders.ts'
+import { finalOrders, getOrder, wasPlaced } from './orders.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /**
@@ -24,21 +24,21 @@ type PendingOrder = { readonly id: string; readonly operation: Operation }
  * Whether an order may have reserved the entry. A home server hides it until it learns the decision, and it may then
  * return.
  */
-function mayBeReserved({ removals: endings, wasReserved: wasHeld }: Entry): boolean {
-  return wasHeld || endings.some(({ order, sold }) => order !== null && !sold)
+function mayBeReserved({ removals, wasReserved }: Entry): boolean {
+  return wasReserved || removals.some(({ order, sold }) => order !== null && !sold)
 }
 
 /** Whether the response shows the quantity of `sku` that the removal should leave. */
-function showsRequestedQuantity({ kind, asked, answered }: Operation, sku: Sku): boolean {
-  const left = answered.cart?.items.find((item) => item.sku === sku)?.quantity ?? 0
-  return left === (kind === 'cart.set' ? asked.quantity : 0)
+function showsRequestedQuantity({ kind, input, output }: Operation, sku: Sku): boolean {
+  const left = output.cart?.items.find((item) => item.sku === sku)?.quantity ?? 0
+  return left === (kind === 'cart.set' ? input.quantity : 0)
 }
 
 /** Replays the sequential operations of one client, as a guest and possibly later as an account. */
 class Replay {
   readonly #name: string
   readonly #timeline: Timeline
-  readonly #kept: Map<string, OrderSeen>
+  readonly #stored: Map<string, OrderSeen>
   readonly #found: Violation[] = []
   readonly #models = new Map<string, CartModel>()
   /** Orders that were sent and have no known decision. */
@@ -51,10 +51,10 @@ class Replay {
   readonly #beganMs = new Map<number, number | null>()
   #lastMs = 0
 
-  constructor(name: string, timeline: Timeline, kept: Map<string, OrderSeen>) {
+  constructor(name: string, timeline: Timeline, stored: Map<string, OrderSeen>) {
     this.#name = name
     this.#timeline = timeline
-    this.#kept = kept
+    this.#stored = stored
   }
 
   get found(): Violation[] {
@@ -81,24 +81,24 @@ class Replay {
   }
 
   #take(operation: Operation): void {
-    const { kind, outcome, asked, answered } = operation
+    const { kind, outcome, input, output } = operation
     if ((cartChangeKinds as readonly string[]).includes(kind)) return this.#change(operation)
     switch (kind) {
       case 'cart.view':
-        if (outcome === 'ok') this.#see(operation, answered.cart)
+        if (outcome === 'ok') this.#see(operation, output.cart)
         return
       case 'order.place':
         return this.#order(operation)
       case 'register':
       case 'log-on':
-        if (outcome === 'ok' && asked.guest !== undefined)
-          this.#model(answered.user).mergeGuest(this.#model(asked.guest))
+        if (outcome === 'ok' && input.guest !== undefined)
+          this.#model(output.user).mergeGuest(this.#model(input.guest))
         return
       case 'order.read':
       case 'order.list':
       case 'order.cancel':
-        for (const order of [answered.order, ...(answered.orders ?? [])])
-          if (order !== undefined && outcome === 'ok') this.#learn(order, asked.user, operation.returnedMs)
+        for (const order of [output.order, ...(output.orders ?? [])])
+          if (order !== undefined && outcome === 'ok') this.#learn(order, input.user, operation.returnedMs)
         return
       default:
         return
@@ -106,14 +106,14 @@ class Replay {
   }
 
   #change(operation: Operation): void {
-    const { kind, outcome, asked, answered, number } = operation
-    const model = this.#model(asked.user)
-    const skus = kind === 'cart.clear' ? 'all' : ((asked.sku ?? '') as Sku)
+    const { kind, outcome, input, output, number } = operation
+    const model = this.#model(input.user)
+    const skus = kind === 'cart.clear' ? 'all' : ((input.sku ?? '') as Sku)
     const removal: Removal | null = kind === 'cart.add' ? null : model.beginRemoval(skus)
-    const adds = (kind === 'cart.add' || kind === 'cart.set') && (asked.quantity ?? 0) > 0
+    const adds = (kind === 'cart.add' || kind === 'cart.set') && (input.quantity ?? 0) > 0
     const entry =
       adds && skus !== 'all'
-        ? model.beginAddition(skus, asked.quantity ?? 0, asked.key ?? String(number))
+        ? model.beginAddition(skus, input.quantity ?? 0, input.key ?? String(number))
         : null
     if (outcome === 'fail') {
       if (entry !== null) entry.refused = true
@@ -128,7 +128,7 @@ class Replay {
     const stamp = this.#stamp(operation)
     if (removal !== null) model.confirmRemoval(this.#narrowRemoval(operation, removal), stamp, true)
     if (entry !== null) entry.stamp = stamp
-    this.#see(operation, answered.cart)
+    this.#see(operation, output.cart)
   }
 
   /**
@@ -136,8 +136,8 @@ class Replay {
    * and the retry at the next one was deduplicated. If that is possible, only entries missing from the response count.
    */
   #narrowRemoval(operation: Operation, { ending, entries }: Removal): Removal {
-    const { answered, calledMs, returnedMs } = operation
-    if (answered.cart?.complete !== true) return { ending, entries: [] }
+    const { output, calledMs, returnedMs } = operation
+    if (output.cart?.complete !== true) return { ending, entries: [] }
     if (this.#hadSingleCompleteHome(calledMs, returnedMs)) return { ending, entries }
     return {
       ending,
@@ -159,9 +159,9 @@ class Replay {
   }
 
   #stamp(operation: Operation): Stamp {
-    const { answered, calledMs, returnedMs } = operation
-    const home = answered.cart?.home ?? ''
-    const strong = (answered.acks ?? 0) >= 2
+    const { output, calledMs, returnedMs } = operation
+    const home = output.cart?.home ?? ''
+    const strong = (output.acks ?? 0) >= 2
     const before = this.#epoch
     if (home !== this.#home) {
       this.#epoch += 1
@@ -172,20 +172,20 @@ class Replay {
     this.#lastMs = returnedMs
     // A home server that learns of a takeover before it responds names its successor and marks the cart incomplete. Either
     // of them may have the change.
-    if (operation.kind !== 'cart.view' && answered.cart?.complete !== true)
+    if (operation.kind !== 'cart.view' && output.cart?.complete !== true)
       return { epoch: before, node: '' as NodeName, atMs: returnedMs, strong }
     return { epoch: this.#epoch, node: home as NodeName, atMs: returnedMs, strong }
   }
 
   #see(operation: Operation, cart: CartSeen | undefined): void {
     if (cart === undefined) return
-    const { asked, calledMs, returnedMs, number } = operation
+    const { input, calledMs, returnedMs, number } = operation
     const { epoch, node } = this.#stamp(operation)
     const isChange = operation.kind !== 'cart.view'
     // A change's response reflects the state at its return, a read only the state at its call.
     const view = { epoch, node, complete: cart.complete, requestedAtMs: isChange ? returnedMs : calledMs }
     const what = `operation ${number} of ${this.#name}`
-    this.#compare(asked.user, cart, returnedMs, what, (model, sku) => model.limits(sku, view))
+    this.#compare(input.user, cart, returnedMs, what, (model, sku) => model.limits(sku, view))
   }
 
   #compare(
@@ -193,31 +193,31 @@ class Replay {
     cart: CartSeen,
     atMs: number,
     what: string,
-    boundsOf: (model: CartModel, sku: Sku) => { least: number; most: number },
+    computeBounds: (model: CartModel, sku: Sku) => { least: number; most: number },
   ): void {
     const model = this.#model(user)
     const shown = new Map(cart.items.map(({ sku, quantity }) => [sku as Sku, quantity]))
     for (const sku of new Set([...model.skus(), ...shown.keys()])) {
       const quantity = shown.get(sku) ?? 0
-      const { least, most } = boundsOf(model, sku)
+      const { least, most } = computeBounds(model, sku)
       const where = `${what}: ${quantity} of ${sku} at ${cart.home}`
       if (quantity < least)
-        this.#found.push({ promise: 'P5', text: `${where}, at least ${least} were acknowledged`, atMs })
+        this.#found.push({ guarantee: 'P5', text: `${where}, at least ${least} were acknowledged`, atMs })
       if (quantity > most)
-        this.#found.push({ promise: 'P6', text: `${where}, at most ${most} can be there`, atMs })
+        this.#found.push({ guarantee: 'P6', text: `${where}, at most ${most} can be there`, atMs })
     }
   }
 
   #order(operation: Operation): void {
-    const { asked, answered, outcome, returnedMs } = operation
-    const id = orderOf(operation)
+    const { input, output, outcome, returnedMs } = operation
+    const id = getOrder(operation)
     if (!this.#known.has(id)) {
       // On every attempt: if one has no effect, the next orders whatever is in the cart by then.
-      this.#model(asked.user).beginRemoval('all', id as OrderId)
+      this.#model(input.user).beginRemoval('all', id as OrderId)
       this.#open.set(id, { id, operation })
     }
-    if (outcome === 'ok' && answered.order !== undefined)
-      return this.#learn(answered.order, asked.user, returnedMs)
+    if (outcome === 'ok' && output.order !== undefined)
+      return this.#learn(output.order, input.user, returnedMs)
     const { status, problem } = operation.last
     if (status === 409) this.#undone(id, problem ?? '')
   }
@@ -239,18 +239,22 @@ class Replay {
     this.#open.delete(id)
     this.#known.add(id)
     const held = reason !== 'cart-changed' && reason !== 'empty-cart'
-    this.#model(asking.operation.asked.user).orderUndone(id as OrderId, held)
+    this.#model(asking.operation.input.user).orderUndone(id as OrderId, held)
   }
 
   /** Checks the final cart after convergence, when only unacknowledged operations remain uncertain. */
   end(user: string, cart: CartSeen, atMs: number): void {
     for (const { id, operation } of this.#open.values()) {
-      const kept = this.#kept.get(id)
-      if (kept === undefined || kept.status === 'pending') this.#undone(id, 'never decided')
-      else this.#learn(kept, operation.asked.user, atMs)
+      const stored = this.#stored.get(id)
+      if (stored === undefined || stored.status === 'pending') this.#undone(id, 'never decided')
+      else this.#learn(stored, operation.input.user, atMs)
     }
     if (!cart.complete)
-      this.#found.push({ promise: 'P5', text: `in the end the cart of ${this.#name} is not complete`, atMs })
+      this.#found.push({
+        guarantee: 'P5',
+        text: `in the end the cart of ${this.#name} is not complete`,
+        atMs,
+      })
     this.#compare(user, cart, atMs, `in the end, ${this.#name}`, (model, sku) => model.limits(sku, null))
     this.#conserve(user, cart, atMs)
   }
@@ -261,7 +265,7 @@ class Replay {
     const add = (sku: string, quantity: number): void => void sums.set(sku, (sums.get(sku) ?? 0) + quantity)
     for (const { sku, quantity } of cart.items) add(sku, quantity)
     const users = new Set([...this.#models.keys(), user])
-    for (const order of this.#kept.values())
+    for (const order of this.#stored.values())
       if (users.has(order.user) && wasPlaced(order))
         for (const { sku, quantity } of order.lines) add(sku, quantity)
     // A merged guest's entries are in both models.
@@ -271,20 +275,20 @@ class Replay {
       const most = mine.reduce((sum, entry) => sum + entry.quantity, 0)
       if (quantity > most) {
         const text = `${this.#name} ordered or has ${quantity} of ${sku}, and put in ${most} at most`
-        this.#found.push({ promise: 'P4', text, atMs })
+        this.#found.push({ guarantee: 'P4', text, atMs })
       }
     }
   }
 }
 
 function check(history: History, timeline: Timeline): Violation[] {
-  const kept = finalOrders(history)
+  const stored = finalOrders(history)
   // A change with a single replica may be lost with its disk.
   const losses = history.nodes.filter(({ condition }) => condition === 'wiped' || condition === 'removed')
   const ends = new Map(history.final('cart').map((line) => [line.process, line]))
   const found: Violation[] = []
   for (const [name, operations] of Map.groupBy(history.operations, ({ process }) => process)) {
-    const replay = new Replay(name, timeline, kept)
+    const replay = new Replay(name, timeline, stored)
     replay.run(operations, losses)
     const end = ends.get(name)
     if (end !== undefined) replay.end(end.user, end.cart, end.atMs)
@@ -297,8 +301,8 @@ function check(history: History, timeline: Timeline): Violation[] {
 function unequalReplicas(history: History): Violation[] {
   return history.final('replicas').flatMap(({ user, copies, atMs }) => {
     if (new Set(Object.values(copies)).size <= 1) return []
-    const told = Object.entries(copies).map(([node, content]) => `${node}: ${content}`)
-    return [{ promise: 'P6', text: `replicas of the cart of ${user} differ: ${told.join('; ')}`, atMs }]
+    const reported = Object.entries(copies).map(([node, content]) => `${node}: ${content}`)
+    return [{ guarantee: 'P6', text: `replicas of the cart of ${user} differ: ${reported.join('; ')}`, atMs }]
   })
 }
 

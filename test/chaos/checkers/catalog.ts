@@ -22,7 +22,7 @@ class CatalogCheck {
     this.#writes = history.operations.filter(({ kind }) => writeKinds.has(kind))
     this.#sights = history.attempts.flatMap((attempt) =>
       attempt.outcome === 'ok'
-        ? (attempt.answered.products ?? []).map((product) => ({ product, attempt }))
+        ? (attempt.output.products ?? []).map((product) => ({ product, attempt }))
         : [],
     )
   }
@@ -30,7 +30,7 @@ class CatalogCheck {
   run(): Violation[] {
     this.#checkContents()
     const applied = this.#applied()
-    for (const changes of Map.groupBy(applied, ({ write }) => write.asked.handle ?? '').values())
+    for (const changes of Map.groupBy(applied, ({ write }) => write.input.handle ?? '').values())
       this.#checkChanges(changes)
     this.#checkReads(applied)
     this.#checkNodes()
@@ -38,8 +38,8 @@ class CatalogCheck {
     return this.#found
   }
 
-  #violation(promise: string, text: string, atMs: number): void {
-    this.#found.push({ promise, text, atMs })
+  #violation(guarantee: string, text: string, atMs: number): void {
+    this.#found.push({ guarantee, text, atMs })
   }
 
   /** Checks that product versions and prices map one to one, so that no write was applied twice. */
@@ -64,12 +64,12 @@ class CatalogCheck {
   }
 
   #applied(): Applied[] {
-    const byAmount = new Map(this.#writes.map((write) => [write.asked.amount ?? -1, write]))
+    const byAmount = new Map(this.#writes.map((write) => [write.input.amount ?? -1, write]))
     const applied = new Map<number, Applied>()
     for (const { product, attempt } of this.#sights) {
       const write = byAmount.get(product.amount)
       const what = `${product.handle} at ${product.amount}, read at ${attempt.node}`
-      if (write === undefined || write.asked.handle !== product.handle)
+      if (write === undefined || write.input.handle !== product.handle)
         this.#violation('P7', `no client sent ${what}`, attempt.returnedMs)
       else if (write.calledMs > attempt.returnedMs)
         this.#violation('P7', `${what}, was sent only later`, attempt.returnedMs)
@@ -90,7 +90,7 @@ class CatalogCheck {
    */
   #checkChanges(changes: readonly Applied[]): void {
     for (const { write, version } of changes) {
-      const { ifMatch, handle } = write.asked
+      const { ifMatch, handle } = write.input
       const between = changes.find(
         (other) => ifMatch !== undefined && other.version > ifMatch && other.version < version,
       )
@@ -111,17 +111,17 @@ class CatalogCheck {
 
   /** Checks that a client that sends the version it has seen gets that version or a later one. */
   #checkReads(applied: readonly Applied[]): void {
-    for (const { asked, answered, outcome, node, returnedMs } of this.#history.attempts) {
-      const { seenVersion } = asked
+    for (const { input, output, outcome, node, returnedMs } of this.#history.attempts) {
+      const { seenVersion } = input
       if (seenVersion === undefined || outcome !== 'ok') continue
-      if ((answered.version ?? 0) < seenVersion) {
-        const text = `${node} served version ${answered.version} to a client that had seen ${seenVersion}`
+      if ((output.version ?? 0) < seenVersion) {
+        const text = `${node} served version ${output.version} to a client that had seen ${seenVersion}`
         this.#violation('P7', text, returnedMs)
       }
-      for (const { handle, version } of answered.products ?? []) {
+      for (const { handle, version } of output.products ?? []) {
         const missed = applied.find(
           (change) =>
-            change.write.asked.handle === handle && change.version > version && change.version <= seenVersion,
+            change.write.input.handle === handle && change.version > version && change.version <= seenVersion,
         )
         if (missed === undefined) continue
         const text = `${node} showed ${handle} of version ${version} to a client that had seen ${missed.version}`
@@ -134,11 +134,11 @@ class CatalogCheck {
   #checkNodes(): void {
     const wiped = this.#history.nodes.filter(({ condition }) => condition === 'wiped')
     const samples = [
-      ...this.#history.attempts.map(({ node, calledMs, returnedMs, answered }) => ({
+      ...this.#history.attempts.map(({ node, calledMs, returnedMs, output }) => ({
         node,
         calledMs,
         returnedMs,
-        version: answered.version,
+        version: output.version,
       })),
       ...this.#history.views.map(({ node, calledMs, atMs, catalog }) => ({
         node,
@@ -185,12 +185,12 @@ class CatalogCheck {
     const highest = Math.max(0, ...views.map(({ catalog }) => catalog.version))
     for (const { node, products, atMs } of this.#history.final('products')) {
       for (const { handle, version, amount } of products) {
-        const newest = applied.findLast(({ write }) => write.asked.handle === handle)
+        const newest = applied.findLast(({ write }) => write.input.handle === handle)
         if (newest !== undefined && newest.version > version) {
           const text = `${handle} at ${node} is of version ${version} in the end, ${newest.version} was read`
           this.#violation('P1', text, atMs)
         }
-        const write = this.#writes.find(({ asked }) => asked.amount === amount)
+        const write = this.#writes.find(({ input }) => input.amount === amount)
         if (write === undefined || write.outcome === 'fail')
           this.#violation('P7', `${handle} at ${node} costs ${amount}, which no client sent`, atMs)
       }

@@ -39,18 +39,18 @@ describe('the checkers of chaos runs', () => {
     }
   })
 
-  test.each(everything)('$promise: $what', ({ promise, words, spoil }) => {
-    let spoilt = 0
+  test.each(everything)('$guarantee: $what', ({ guarantee, words, corrupt }) => {
+    let corrupted = 0
     for (let seed = 1; seed <= badSeeds; seed += 1) {
       const lines = new PerfectShop(seed).run()
-      if (!spoil(lines, seededRandom(seed))) continue
-      spoilt += 1
+      if (!corrupt(lines, seededRandom(seed))) continue
+      corrupted += 1
       const found = checkHistory(new History(lines)).filter(
-        (one) => one.promise === promise && words.test(one.text),
+        (one) => one.guarantee === guarantee && words.test(one.text),
       )
       expect({ seed, found: found.length > 0 }).toEqual({ seed, found: true })
     }
-    expect(spoilt).toBeGreaterThan(2)
+    expect(corrupted).toBeGreaterThan(2)
   })
 
   test('a truncated last line is ignored', () => {
@@ -97,13 +97,13 @@ test('an empty run has no violations, but still does not pass', () => {
 })
 
 describe('the timeline of a run', () => {
-  const timelineOf = (more: HistoryLine[]): Timeline => new Timeline(new History([...began, ...more]))
+  const createTimeline = (more: HistoryLine[]): Timeline => new Timeline(new History([...began, ...more]))
 
   test('a quorum must be alive and connected in both directions', () => {
     const dead: HistoryLine = { type: 'node', node: 'n1', condition: 'dead', atMs: 10 }
     const back: HistoryLine = { type: 'node', node: 'n1', condition: 'live', atMs: 30 }
     const cut: HistoryLine = { type: 'cut', pairs: [['n2', 'n3']], atMs: 20 }
-    const timeline = timelineOf([dead, cut, back])
+    const timeline = createTimeline([dead, cut, back])
     expect([5, 15, 25, 35].map((atMs) => timeline.hasMajorityAt(atMs))).toEqual([true, true, false, true])
     expect([15, 25, 35].map((atMs) => timeline.stableMajoritySince(atMs))).toEqual([10, null, 30])
   })
@@ -111,7 +111,7 @@ describe('the timeline of a run', () => {
   test('a node counts as serving unless it is starting, paused or down at any point in the interval', () => {
     const paused: HistoryLine = { type: 'node', node: 'n1', condition: 'paused', atMs: 10 }
     const back: HistoryLine = { type: 'node', node: 'n1', condition: 'live', atMs: 20 }
-    const timeline = timelineOf([paused, back])
+    const timeline = createTimeline([paused, back])
     expect(timeline.isServing('n1', 1, 9)).toBe(true)
     expect(timeline.isServing('n1', 5, 25)).toBe(false)
     expect(timeline.isServing('n1', 20, 25)).toBe(true)
@@ -135,8 +135,8 @@ describe('order latency', () => {
     outcome: 'fail',
     status: 503,
     problem: 'no-home',
-    asked: {},
-    answered: {},
+    input: {},
+    output: {},
     ...more,
   })
   const lateIn = (attempts: Attempt[], more: HistoryLine[] = []): number => {
@@ -144,7 +144,7 @@ describe('order latency', () => {
     return lateOrders(history, new Timeline(history)).length
   }
   const lacking = {
-    answered: { detail: 'not all of the cart is known at this node yet; nothing was ordered' },
+    output: { detail: 'not all of the cart is known at this node yet; nothing was ordered' },
   }
   const refused = { status: 409, problem: 'empty-cart' }
 
@@ -162,7 +162,7 @@ describe('order latency', () => {
 })
 
 describe('carts accessed through any node', () => {
-  const cartOf = (home: string, quantity: number, complete = true): CartSeen => ({
+  const getCart = (home: string, quantity: number, complete = true): CartSeen => ({
     user: 'u',
     home,
     complete,
@@ -181,15 +181,15 @@ describe('carts accessed through any node', () => {
     outcome: 'ok',
     status: 200,
     problem: null,
-    asked: { user: 'u', sku: 'A', quantity: 1, key: String(operations) },
-    answered: { cart, acks: 2 },
+    input: { user: 'u', sku: 'A', quantity: 1, key: String(operations) },
+    output: { cart, acks: 2 },
   })
   const found = (...lines: HistoryLine[]): string[] => {
     const history = new History([...began, ...lines])
-    return carts.check(history, new Timeline(history)).map(({ promise }) => promise)
+    return carts.check(history, new Timeline(history)).map(({ guarantee }) => guarantee)
   }
   const paused: HistoryLine = { type: 'node', node: 'n3', condition: 'paused', atMs: 50 }
-  const added = done('cart.add', 100, cartOf('n2', 1))
+  const added = done('cart.add', 100, getCart('n2', 1))
   const end = (cart: CartSeen): HistoryLine => ({
     type: 'final',
     of: 'cart',
@@ -200,23 +200,23 @@ describe('carts accessed through any node', () => {
   })
 
   test('a removal may miss entries that its home server had not seen, if a node was recently unresponsive', () => {
-    const left = [added, done('cart.remove', 200, cartOf('n2', 1)), done('cart.view', 300, cartOf('n2', 1))]
+    const left = [added, done('cart.remove', 200, getCart('n2', 1)), done('cart.view', 300, getCart('n2', 1))]
     expect(found(...left)).toEqual(['P6', 'P6'])
     expect(found(paused, ...left)).toEqual([])
   })
 
   test('entries missing from the response to a removal must stay removed, even after a node was unresponsive', () => {
-    const back = [added, done('cart.remove', 200, cartOf('n2', 0)), done('cart.view', 300, cartOf('n2', 1))]
+    const back = [added, done('cart.remove', 200, getCart('n2', 0)), done('cart.view', 300, getCart('n2', 1))]
     expect(found(paused, ...back)).toEqual(['P6'])
   })
 
   test('entries that an order may have reserved can return', () => {
-    const order = { ...done('order.place', 150, cartOf('n2', 0)), outcome: 'unknown', answered: {} } as const
+    const order = { ...done('order.place', 150, getCart('n2', 0)), outcome: 'unknown', output: {} } as const
     const back = [
       added,
       order,
-      done('cart.remove', 200, cartOf('n2', 0)),
-      done('cart.view', 300, cartOf('n2', 1)),
+      done('cart.remove', 200, getCart('n2', 0)),
+      done('cart.view', 300, getCart('n2', 1)),
     ]
     expect(found(paused, ...back)).toEqual([])
     expect(found(...back)).toEqual(['P6'])
@@ -225,12 +225,12 @@ describe('carts accessed through any node', () => {
   test('a change whose response names another home server and an incomplete cart is required only after convergence', () => {
     const moved = [
       added,
-      done('cart.add', 200, cartOf('n3', 2, false)),
-      done('cart.view', 300, cartOf('n3', 1)),
+      done('cart.add', 200, getCart('n3', 2, false)),
+      done('cart.view', 300, getCart('n3', 1)),
     ]
     expect(found(...moved)).toEqual([])
-    expect(found(...moved, end(cartOf('n3', 2)))).toEqual([])
-    expect(found(...moved, end(cartOf('n3', 1)))).toEqual(['P5'])
-    expect(found(...moved.with(1, done('cart.add', 200, cartOf('n3', 2))))).toEqual(['P5'])
+    expect(found(...moved, end(getCart('n3', 2)))).toEqual([])
+    expect(found(...moved, end(getCart('n3', 1)))).toEqual(['P5'])
+    expect(found(...moved.with(1, done('cart.add', 200, getCart('n3', 2))))).toEqual(['P5'])
   })
 })

@@ -6,9 +6,9 @@ import type { SeededRandom } from '../../sim/machines/random.ts'
 export type Corruption = (lines: HistoryLine[], random: SeededRandom) => boolean
 export type CorruptionCase = {
   readonly what: string
-  readonly promise: string
+  readonly guarantee: string
   readonly words: RegExp
-  readonly spoil: Corruption
+  readonly corrupt: Corruption
 }
 
 export function findIndexes<T extends HistoryLine>(
@@ -71,7 +71,7 @@ export function isPlaced(attempt: Attempt): boolean {
 
 /** Returns the id of the first order that was acknowledged as placed. */
 export function findPlacedOrderId(lines: readonly HistoryLine[]): string {
-  return lines.find(isAttempt(isPlaced))?.answered.order?.id ?? ''
+  return lines.find(isAttempt(isPlaced))?.output.order?.id ?? ''
 }
 
 export const corruptPlacedOrder =
@@ -80,10 +80,10 @@ export const corruptPlacedOrder =
     corruptFinalOrders(change(findPlacedOrderId(lines)))(lines, random)
 
 export const lostItem = (line: Attempt): Attempt => {
-  const { cart } = line.answered
-  return cart === undefined ? line : { ...line, answered: { ...line.answered, cart: { ...cart, items: [] } } }
+  const { cart } = line.output
+  return cart === undefined ? line : { ...line, output: { ...line.output, cart: { ...cart, items: [] } } }
 }
 
-export function isFullView({ kind, outcome, answered }: Attempt): boolean {
-  return kind === 'cart.view' && outcome === 'ok' && (answered.cart?.items.length ?? 0) > 0
+export function isFullView({ kind, outcome, output }: Attempt): boolean {
+  return kind === 'cart.view' && outcome === 'ok' && (output.cart?.items.length ?? 0) > 0
 }

@@ -4,9 +4,9 @@ import { finalOrders } from './orders.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /** Returns ordering violations. The feed is totally ordered, but webhooks are ordered only per shop order. */
-function findReorderings(program: string, heard: readonly ReceivedEvent[]): string[] {
+function findReorderings(program: string, received: readonly ReceivedEvent[]): string[] {
   const newest = new Map<string, number>()
-  return heard.flatMap(({ id, order }) => {
+  return received.flatMap(({ id, order }) => {
     const line = program === 'reader' ? 'all' : order
     const before = newest.get(line) ?? 0
     newest.set(line, id)
@@ -14,13 +14,13 @@ function findReorderings(program: string, heard: readonly ReceivedEvent[]): stri
   })
 }
 
-function checkConsumer(history: History, program: string, heard: readonly ReceivedEvent[]): string[] {
+function checkConsumer(history: History, program: string, received: readonly ReceivedEvent[]): string[] {
   const orders = finalOrders(history)
-  const known = new Map(heard.map(({ order, status }) => [order, status]))
+  const known = new Map(received.map(({ order, status }) => [order, status]))
   const strangers = [...known.keys()].filter((id) => !orders.has(id))
   const unlike = [...orders.values()].filter(({ id, status }) => known.get(id) !== status)
   return [
-    ...findReorderings(program, heard),
+    ...findReorderings(program, received),
     ...strangers.map((id) => `the ${program} received order ${id}, which does not exist`),
     ...unlike.map(
       ({ id, status }) => `order ${id} is ${status}, and the ${program} knows it as ${known.get(id)}`,
@@ -29,9 +29,9 @@ function checkConsumer(history: History, program: string, heard: readonly Receiv
 }
 
 function check(history: History): Violation[] {
-  return history.final('program').flatMap(({ program, heard, atMs }) => {
-    const found = checkConsumer(history, program, heard)
-    return found.map((text) => ({ promise: 'P11', text, atMs }))
+  return history.final('program').flatMap(({ program, received, atMs }) => {
+    const found = checkConsumer(history, program, received)
+    return found.map((text) => ({ guarantee: 'P11', text, atMs }))
   })
 }
 

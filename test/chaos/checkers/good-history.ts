@@ -29,10 +29,10 @@ type Shopper = { process: string; user: string; cart: Map<string, number>; order
 type PlannedOperation = {
   kind: Kind
   process: string
-  asked: RecordedRequest
+  input: RecordedRequest
   perform: () => OperationResult
 }
-type OperationResult = { status: number; problem?: string; answered: RecordedResponse }
+type OperationResult = { status: number; problem?: string; output: RecordedResponse }
 
 export class PerfectShop {
   readonly lines: HistoryLine[] = []
@@ -64,8 +64,8 @@ export class PerfectShop {
     this.#views()
     for (const sku of skus) this.#do(this.#put(sku), 'always')
     for (const { process, user } of this.#shoppers) {
-      const answered = { user, serverSet }
-      this.#do({ kind: 'guest', process, asked: {}, perform: () => ({ status: 201, answered }) }, 'always')
+      const output = { user, serverSet }
+      this.#do({ kind: 'guest', process, input: {}, perform: () => ({ status: 201, output }) }, 'always')
     }
     for (let count = 0; count < operationsCount; count += 1) this.#step()
     this.#end()
@@ -82,7 +82,7 @@ export class PerfectShop {
     else if (draw < 6) this.#do(this.#browse(), 'always')
     else if (draw === 6) this.#do(this.#order(shopper), 'maybe')
     else if (draw === 7) this.#retryOrder(shopper)
-    else if (draw < 10) this.#do(this.#look(shopper), 'maybe')
+    else if (draw < 10) this.#do(this.#readCart(shopper), 'maybe')
     else this.#do(this.#change(shopper), 'maybe')
   }
 
@@ -91,22 +91,22 @@ export class PerfectShop {
     this.#operations += 1
     this.#nowMs += this.#random.between(1, 40)
     const draw = how === 'always' ? 9 : this.#random.below(12)
-    if (draw === 0) return this.#attempt(doing, { status: 503, problem: 'no-primary', answered: {} }, 'fail')
+    if (draw === 0) return this.#attempt(doing, { status: 503, problem: 'no-primary', output: {} }, 'fail')
     if (draw === 1) {
       const done = doing.perform()
-      this.#attempt(doing, { status: 0, answered: {} }, 'unknown')
+      this.#attempt(doing, { status: 0, output: {} }, 'unknown')
       return this.#attempt(doing, done)
     }
     if (draw === 2) {
       if (this.#random.chance(0.5)) doing.perform()
-      return this.#attempt(doing, { status: 0, answered: {} }, 'unknown')
+      return this.#attempt(doing, { status: 0, output: {} }, 'unknown')
     }
     this.#attempt(doing, doing.perform())
   }
 
   #attempt(
-    { kind, process, asked }: PlannedOperation,
-    { status, problem, answered }: OperationResult,
+    { kind, process, input }: PlannedOperation,
+    { status, problem, output }: OperationResult,
     outcome: Attempt['outcome'] = status < 400 ? 'ok' : 'fail',
   ): void {
     const calledMs = this.#nowMs
@@ -123,8 +123,8 @@ export class PerfectShop {
       outcome,
       status: status === 0 ? null : status,
       problem: problem ?? null,
-      asked,
-      answered: status === 0 ? {} : { version: this.#version, ...answered },
+      input,
+      output: status === 0 ? {} : { version: this.#version, ...output },
     })
   }
 
@@ -133,7 +133,7 @@ export class PerfectShop {
     this.#amounts += 1
     const amount = this.#amounts
     const perform = (): OperationResult => this.#write(handle, amount)
-    return { kind: 'product.put', process: 'admin', asked: { handle, amount }, perform }
+    return { kind: 'product.put', process: 'admin', input: { handle, amount }, perform }
   }
 
   /** Builds a conditional write, sometimes against a stale version. */
@@ -145,31 +145,31 @@ export class PerfectShop {
     const ifMatch = this.#random.chance(0.3) ? current - 1 : current
     const perform = (): OperationResult => {
       if (this.#products.get(handle)?.version === ifMatch) return this.#write(handle, amount)
-      return { status: 412, problem: 'precondition-failed', answered: {} }
+      return { status: 412, problem: 'precondition-failed', output: {} }
     }
-    return { kind: 'product.patch', process: 'admin', asked: { handle, amount, ifMatch }, perform }
+    return { kind: 'product.patch', process: 'admin', input: { handle, amount, ifMatch }, perform }
   }
 
   #write(handle: string, amount: number): OperationResult {
     const known = this.#products.get(handle)
-    if (known?.amount === amount) return { status: 200, answered: { products: [known] } }
+    if (known?.amount === amount) return { status: 200, output: { products: [known] } }
     this.#version += 1
     const product = { handle, version: this.#version, amount }
     this.#products.set(handle, product)
-    return { status: 200, answered: { products: [product] } }
+    return { status: 200, output: { products: [product] } }
   }
 
   #browse(): PlannedOperation {
-    const asked = this.#random.chance(0.5) ? { seenVersion: this.#seenVersion } : {}
+    const input = this.#random.chance(0.5) ? { seenVersion: this.#seenVersion } : {}
     this.#seenVersion = this.#version
     const perform = (): OperationResult => ({
       status: 200,
-      answered: { products: [...this.#products.values()] },
+      output: { products: [...this.#products.values()] },
     })
-    return { kind: 'catalog.list', process: 'reader', asked, perform }
+    return { kind: 'catalog.list', process: 'reader', input, perform }
   }
 
-  #cartOf({ user, cart }: Shopper): CartSeen {
+  #getCart({ user, cart }: Shopper): CartSeen {
     const items = [...cart]
       .filter(([, quantity]) => quantity > 0)
       .map(([sku, quantity]) => ({
@@ -180,10 +180,10 @@ export class PerfectShop {
     return { user, home: 'n1', complete: true, hash: cartHash(items, 'USD'), items }
   }
 
-  #look(shopper: Shopper): PlannedOperation {
+  #readCart(shopper: Shopper): PlannedOperation {
     const { process, user } = shopper
-    const perform = (): OperationResult => ({ status: 200, answered: { cart: this.#cartOf(shopper) } })
-    return { kind: 'cart.view', process, asked: { user }, perform }
+    const perform = (): OperationResult => ({ status: 200, output: { cart: this.#getCart(shopper) } })
+    return { kind: 'cart.view', process, input: { user }, perform }
   }
 
   #change(shopper: Shopper): PlannedOperation {
@@ -206,17 +206,17 @@ export class PerfectShop {
       if (!isDone && kind === 'cart.remove') cart.delete(sku)
       if (!isDone && kind === 'cart.clear') cart.clear()
       isDone = true
-      return { status: 200, answered: { cart: this.#cartOf(shopper), acks: 2 } }
+      return { status: 200, output: { cart: this.#getCart(shopper), acks: 2 } }
     }
-    const asked = { user, sku, quantity, key: `${process}-${shopper.keys}` }
-    return { kind, process, asked, perform }
+    const input = { user, sku, quantity, key: `${process}-${shopper.keys}` }
+    return { kind, process, input, perform }
   }
 
   #order(shopper: Shopper): PlannedOperation {
     const { process, user, cart } = shopper
     shopper.keys += 1
     const key = `${process}-order-${shopper.keys}`
-    const seen = this.#cartOf(shopper)
+    const seen = this.#getCart(shopper)
     const id = computeOrderId(user as UserId, key)
     const perform = (): OperationResult => {
       const isEmpty = seen.items.length === 0
@@ -234,19 +234,19 @@ export class PerfectShop {
         if (!isEmpty) cart.clear()
         shopper.orders.push(order)
       }
-      if (isEmpty) return { status: 409, problem: 'empty-cart', answered: {} }
-      return { status: 201, answered: { order: this.#orders.get(id) as OrderSeen } }
+      if (isEmpty) return { status: 409, problem: 'empty-cart', output: {} }
+      return { status: 201, output: { order: this.#orders.get(id) as OrderSeen } }
     }
-    const asked = { user, key, hash: seen.hash, seen: seen.items }
-    return { kind: 'order.place', process, asked, perform }
+    const input = { user, key, hash: seen.hash, seen: seen.items }
+    return { kind: 'order.place', process, input, perform }
   }
 
   #retryOrder({ process, user, orders }: Shopper): void {
     const placed = orders.filter(({ number }) => number !== null)
     if (placed.length === 0) return
     const order = this.#random.pick(placed)
-    const perform = (): OperationResult => ({ status: 200, answered: { order } })
-    this.#do({ kind: 'order.read', process, asked: { user, order: order.id }, perform }, 'maybe')
+    const perform = (): OperationResult => ({ status: 200, output: { order } })
+    this.#do({ kind: 'order.read', process, input: { user, order: order.id }, perform }, 'maybe')
   }
 
   #kill(): void {
@@ -290,17 +290,17 @@ export class PerfectShop {
     this.#nowMs += 5_000
     const final = { type: 'final', atMs: this.#nowMs } as const
     this.lines.push({ ...final, of: 'views', views: nodes.map((node) => this.#view(node)) })
-    const kept = [...this.#orders.values()]
+    const stored = [...this.#orders.values()]
     for (const node of nodes) {
-      this.lines.push({ ...final, of: 'orders', node, orders: kept })
+      this.lines.push({ ...final, of: 'orders', node, orders: stored })
       this.lines.push({ ...final, of: 'products', node, products: [...this.#products.values()] })
     }
-    const heard = kept.map(({ id, status }, index) => ({ id: index + 1, order: id, status }))
+    const received = stored.map(({ id, status }, index) => ({ id: index + 1, order: id, status }))
     for (const program of ['reader', 'webhook'] as const)
-      this.lines.push({ ...final, of: 'program', program, heard })
+      this.lines.push({ ...final, of: 'program', program, received })
     for (const shopper of this.#shoppers) {
       const { process, user } = shopper
-      const cart = this.#cartOf(shopper)
+      const cart = this.#getCart(shopper)
       this.lines.push({ ...final, of: 'cart', process, user, cart })
       const content = JSON.stringify(cart.items)
       this.lines.push({ ...final, of: 'replicas', user, copies: { n1: content, n2: content } })

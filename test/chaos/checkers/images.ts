@@ -4,7 +4,7 @@ import type { Checker, Violation } from './violation.ts'
 function check(history: History): Violation[] {
   return history.final('images').flatMap(({ node, count, unreadable, atMs }) => {
     const text = `${node} does not serve ${unreadable.length} of ${count} images, such as ${unreadable[0]}`
-    return unreadable.length === 0 ? [] : [{ promise: 'P12', text, atMs }]
+    return unreadable.length === 0 ? [] : [{ guarantee: 'P12', text, atMs }]
   })
 }
 

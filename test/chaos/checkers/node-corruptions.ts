@@ -15,13 +15,13 @@ const isBrowse = isAttempt(({ kind, outcome }) => kind === 'catalog.list' && out
 export const catalogCorruptions: CorruptionCase[] = [
   {
     what: 'a version of a product has two prices',
-    promise: 'P7',
+    guarantee: 'P7',
     words: /costs/,
-    spoil: replaceOne(isBrowse, (line) => ({
+    corrupt: replaceOne(isBrowse, (line) => ({
       ...line,
-      answered: {
-        ...line.answered,
-        products: (line.answered.products ?? []).map((product) => ({
+      output: {
+        ...line.output,
+        products: (line.output.products ?? []).map((product) => ({
           ...product,
           amount: product.amount + 1,
         })),
@@ -30,13 +30,13 @@ export const catalogCorruptions: CorruptionCase[] = [
   },
   {
     what: 'a change was applied twice',
-    promise: 'P1',
+    guarantee: 'P1',
     words: /was applied in version/,
-    spoil: replaceOne(isBrowse, (line) => ({
+    corrupt: replaceOne(isBrowse, (line) => ({
       ...line,
-      answered: {
-        ...line.answered,
-        products: (line.answered.products ?? []).map((product) => ({
+      output: {
+        ...line.output,
+        products: (line.output.products ?? []).map((product) => ({
           ...product,
           version: product.version + 500,
         })),
@@ -45,9 +45,9 @@ export const catalogCorruptions: CorruptionCase[] = [
   },
   {
     what: 'a refused change was made',
-    promise: 'P1',
+    guarantee: 'P1',
     words: /was refused/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const last = lines.findLast(
         isAttempt(({ kind, outcome }) => kind === 'product.put' && outcome === 'ok'),
       )
@@ -56,32 +56,32 @@ export const catalogCorruptions: CorruptionCase[] = [
         if (line.type === 'attempt' && line.operation === last.operation)
           lines[index] = { ...line, outcome: 'fail', status: 503, problem: 'no-primary' }
       })
-      const seen = last.answered.products ?? []
+      const seen = last.output.products ?? []
       const browse = findIndexes(lines, isBrowse)
       const place = browse.find((index) => (lines[index] as Attempt).returnedMs > last.returnedMs)
       if (place === undefined) return false
       const line = lines[place] as Attempt
-      lines[place] = { ...line, answered: { ...line.answered, products: seen } }
+      lines[place] = { ...line, output: { ...line.output, products: seen } }
       return true
     },
   },
   {
     what: 'a conditional change overwrote what its author had not seen',
-    promise: 'P1',
+    guarantee: 'P1',
     words: /was to follow/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const changes = findIndexes(
         lines,
-        isAttempt(({ outcome, asked }) => outcome === 'ok' && asked.amount !== undefined),
+        isAttempt(({ outcome, input }) => outcome === 'ok' && input.amount !== undefined),
       )
       for (const place of changes.toReversed()) {
         const line = lines[place] as Attempt
         const before = changes.filter((other) => other < place).map((other) => lines[other] as Attempt)
-        const same = before.filter(({ asked }) => asked.handle === line.asked.handle)
+        const same = before.filter(({ input }) => input.handle === line.input.handle)
         if (same.length < 2) continue
-        const asked = { ...line.asked, ifMatch: same.at(-2)?.answered.products?.[0]?.version ?? 0 }
+        const input = { ...line.input, ifMatch: same.at(-2)?.output.products?.[0]?.version ?? 0 }
         lines.forEach((one, index) => {
-          if (one.type === 'attempt' && one.operation === line.operation) lines[index] = { ...one, asked }
+          if (one.type === 'attempt' && one.operation === line.operation) lines[index] = { ...one, input }
         })
         return true
       }
@@ -90,41 +90,41 @@ export const catalogCorruptions: CorruptionCase[] = [
   },
   {
     what: 'a client that saw a version is shown an older one',
-    promise: 'P7',
+    guarantee: 'P7',
     words: /served version .* had seen/,
-    spoil: replaceOne(isBrowse, (line) => ({
+    corrupt: replaceOne(isBrowse, (line) => ({
       ...line,
-      asked: { seenVersion: (line.answered.version ?? 0) + 1 },
+      input: { seenVersion: (line.output.version ?? 0) + 1 },
     })),
   },
   {
     what: 'a product is older than the version that the client saw',
-    promise: 'P7',
+    guarantee: 'P7',
     words: /showed/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const browses = findIndexes(lines, isBrowse)
       const [first] = browses
       const later = browses.find((place) => {
         const [one, other] = [lines[first ?? 0] as Attempt, lines[place] as Attempt]
-        return one.answered.products?.some(
+        return one.output.products?.some(
           ({ handle, version }) =>
-            (other.answered.products?.find((product) => product.handle === handle)?.version ?? 0) > version,
+            (other.output.products?.find((product) => product.handle === handle)?.version ?? 0) > version,
         )
       })
       if (first === undefined || later === undefined) return false
       const [old, line] = [lines[first] as Attempt, lines[later] as Attempt]
-      const version = line.answered.version ?? 0
-      const answered = { version, products: old.answered.products ?? [] }
+      const version = line.output.version ?? 0
+      const output = { version, products: old.output.products ?? [] }
       // The write's own response still shows the new version.
-      lines[later] = { ...line, asked: { seenVersion: version }, answered }
+      lines[later] = { ...line, input: { seenVersion: version }, output }
       return true
     },
   },
   {
     what: 'the catalog of a node goes back',
-    promise: 'P7',
+    guarantee: 'P7',
     words: /went from version/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const place = findIndexes(lines, (line): line is ViewLine => line.type === 'view').at(-1)
       if (place === undefined) return false
       const view = lines[place] as ViewLine
@@ -134,18 +134,18 @@ export const catalogCorruptions: CorruptionCase[] = [
   },
   {
     what: 'two nodes differ at one version',
-    promise: 'P7',
+    guarantee: 'P7',
     words: /another digest/,
-    spoil: replaceOne(
+    corrupt: replaceOne(
       (line): line is ViewLine => line.type === 'view',
       (line) => ({ ...line, catalog: { ...line.catalog, digest: 'other' } }),
     ),
   },
   {
     what: 'an acknowledged change is lost in the end',
-    promise: 'P1',
+    guarantee: 'P1',
     words: /in the end/,
-    spoil: replaceOne(isFinal<FinalProducts>('products'), (line) => ({
+    corrupt: replaceOne(isFinal<FinalProducts>('products'), (line) => ({
       ...line,
       products: line.products.map((product) => ({ ...product, version: product.version - 1 })),
     })),
@@ -155,27 +155,27 @@ export const catalogCorruptions: CorruptionCase[] = [
 export const nodeCorruptions: CorruptionCase[] = [
   {
     what: 'a term has two primaries',
-    promise: 'P1',
+    guarantee: 'P1',
     words: /are primary of term/,
-    spoil: replaceOne(
+    corrupt: replaceOne(
       (line): line is ViewLine => line.type === 'view',
       (line) => ({ ...line, primary: 'n9' }),
     ),
   },
   {
     what: 'a node exits unexpectedly',
-    promise: 'P9',
+    guarantee: 'P9',
     words: /exited unexpectedly/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       lines.push({ type: 'exit', node: 'n1', code: 1, signal: null, expected: false, atMs: 100 })
       return true
     },
   },
   {
     what: 'catalogs differ in the end',
-    promise: 'P7',
+    guarantee: 'P7',
     words: /catalogs/,
-    spoil: replaceOne(isFinal<FinalViews>('views'), (line) => ({
+    corrupt: replaceOne(isFinal<FinalViews>('views'), (line) => ({
       ...line,
       views: line.views.map((view, index) =>
         index === 0 ? { ...view, catalog: { version: 1, digest: 'other' } } : view,
@@ -184,9 +184,9 @@ export const nodeCorruptions: CorruptionCase[] = [
   },
   {
     what: 'order tables differ in the end',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /order tables/,
-    spoil: replaceOne(isFinal<FinalViews>('views'), (line) => ({
+    corrupt: replaceOne(isFinal<FinalViews>('views'), (line) => ({
       ...line,
       views: line.views.map((view, index) =>
         index === 0 ? { ...view, orders: { count: 0, digest: '' } } : view,
@@ -195,16 +195,16 @@ export const nodeCorruptions: CorruptionCase[] = [
   },
   {
     what: 'an image is lost',
-    promise: 'P12',
+    guarantee: 'P12',
     words: /1 of 9 images/,
-    spoil: (lines) =>
+    corrupt: (lines) =>
       lines.push({ type: 'final', of: 'images', node: 'n1', count: 9, unreadable: ['/a'], atMs: 1 }) > 0,
   },
   {
     what: 'nothing settles',
-    promise: 'progress',
+    guarantee: 'progress',
     words: /healed/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       lines.push({ type: 'final', of: 'stuck', why: 'n1 does not settle', atMs: 1 })
       return true
     },
@@ -215,55 +215,55 @@ const malformed = (status: number): Partial<Attempt> => ({
   kind: 'malformed',
   status,
   outcome: 'ok',
-  asked: { what: 'x' },
+  input: { what: 'x' },
 })
 
 export const accessCorruptions: CorruptionCase[] = [
   {
     what: 'a malformed request is accepted',
-    promise: 'P9',
+    guarantee: 'P9',
     words: /got 200/,
-    spoil: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200) })),
+    corrupt: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200) })),
   },
   {
     what: 'a request makes a node fail',
-    promise: 'P9',
+    guarantee: 'P9',
     words: /got 500/,
-    spoil: replaceOne(isBrowse, (line) => ({
+    corrupt: replaceOne(isBrowse, (line) => ({
       ...line,
       status: 500,
       outcome: 'unknown',
-      answered: { detail: 'x' },
+      output: { detail: 'x' },
     })),
   },
   {
     what: 'an unauthorized request is accepted',
-    promise: 'P10',
+    guarantee: 'P10',
     words: /got 200/,
-    spoil: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200), kind: 'intrusion' })),
+    corrupt: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200), kind: 'intrusion' })),
   },
   {
     what: 'a user sees the cart of another',
-    promise: 'P10',
+    guarantee: 'P10',
     words: /the data of/,
-    spoil: replaceOne(isAttempt(isFullView), (line) => ({
+    corrupt: replaceOne(isAttempt(isFullView), (line) => ({
       ...line,
-      asked: { ...line.asked, user: 'somebody else' },
+      input: { ...line.input, user: 'somebody else' },
     })),
   },
   {
     what: 'a revoked session is accepted',
-    promise: 'P10',
+    guarantee: 'P10',
     words: /revoked session/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const like = lines.find(isBrowse)
       if (like === undefined) return false
-      const asked = { user: 'a1', key: 'token 1' }
-      lines.push({ ...like, kind: 'log-off', operation: 9_001, asked, calledMs: 1, returnedMs: 2 })
+      const input = { user: 'a1', key: 'token 1' }
+      lines.push({ ...like, kind: 'log-off', operation: 9_001, input, calledMs: 1, returnedMs: 2 })
       // After all faults.
-      const off = { type: 'attempt', kind: 'session', operation: 9_002, asked } as const
+      const off = { type: 'attempt', kind: 'session', operation: 9_002, input } as const
       const atMs = 1e7
-      lines.push({ ...like, kind: 'log-off', operation: 9_001, asked, calledMs: atMs, returnedMs: atMs + 1 })
+      lines.push({ ...like, kind: 'log-off', operation: 9_001, input, calledMs: atMs, returnedMs: atMs + 1 })
       lines.push({ ...like, ...off, calledMs: atMs + 5_000, returnedMs: atMs + 5_001 })
       return true
     },
@@ -276,21 +276,21 @@ const laterMs = 1e6
 export const progressCorruptions: CorruptionCase[] = [
   {
     what: 'a live node does not show the catalog',
-    promise: 'progress',
+    guarantee: 'progress',
     words: /a read of the catalog at live n1/,
-    spoil: replaceOne(isBrowse, (line) => ({
+    corrupt: replaceOne(isBrowse, (line) => ({
       ...line,
       node: 'n1',
       status: null,
       outcome: 'unknown',
-      answered: {},
+      output: {},
     })),
   },
   {
     what: 'cart changes take too long',
-    promise: 'progress',
+    guarantee: 'progress',
     words: /cart changes took too long/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const changes = findIndexes(
         lines,
         isAttempt(({ kind }) => kind === 'cart.add'),
@@ -311,9 +311,9 @@ export const progressCorruptions: CorruptionCase[] = [
   },
   {
     what: 'an order is not accepted in time',
-    promise: 'progress',
+    guarantee: 'progress',
     words: /was not accepted for/,
-    spoil: replaceOne(isAttempt(isPlaced), (line) => ({
+    corrupt: replaceOne(isAttempt(isPlaced), (line) => ({
       ...line,
       calledMs: line.calledMs + laterMs,
       returnedMs: line.returnedMs + laterMs + 2_100,
@@ -323,31 +323,31 @@ export const progressCorruptions: CorruptionCase[] = [
 
 /** Changes the events that a consumer received. */
 const corruptEvents =
-  (change: (heard: FinalProgram['heard']) => FinalProgram['heard']): Corruption =>
+  (change: (received: FinalProgram['received']) => FinalProgram['received']): Corruption =>
   (lines, random) => {
     const place = random.pick(findIndexes(lines, isFinal<FinalProgram>('program')))
     const line = lines[place] as FinalProgram
-    lines[place] = { ...line, heard: change(line.heard) }
-    return line.heard.length > 1
+    lines[place] = { ...line, received: change(line.received) }
+    return line.received.length > 1
   }
 
 export const eventCorruptions: CorruptionCase[] = [
   {
     what: 'a consumer misses an order',
-    promise: 'P11',
+    guarantee: 'P11',
     words: /knows it as undefined/,
-    spoil: corruptEvents((heard) => heard.slice(1)),
+    corrupt: corruptEvents((received) => received.slice(1)),
   },
   {
     what: 'a consumer receives an order that does not exist',
-    promise: 'P11',
+    guarantee: 'P11',
     words: /which does not exist/,
-    spoil: corruptEvents((heard) => [...heard, { id: 1_000, order: 'o1', status: 'placed' }]),
+    corrupt: corruptEvents((received) => [...received, { id: 1_000, order: 'o1', status: 'placed' }]),
   },
   {
     what: 'a consumer receives the events of an order out of order',
-    promise: 'P11',
+    guarantee: 'P11',
     words: /received event 0 after/,
-    spoil: corruptEvents((heard) => heard.flatMap((event) => [event, { ...event, id: 0 }])),
+    corrupt: corruptEvents((received) => received.flatMap((event) => [event, { ...event, id: 0 }])),
   },
 ]

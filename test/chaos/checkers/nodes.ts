@@ -9,7 +9,9 @@ function primaries({ views }: History): Violation[] {
     const other = known.get(term)
     known.set(term, primary)
     if (other === undefined || other === primary) return []
-    return [{ promise: 'P1', text: `${other} and, by ${node}, ${primary} are primary of term ${term}`, atMs }]
+    return [
+      { guarantee: 'P1', text: `${other} and, by ${node}, ${primary} are primary of term ${term}`, atMs },
+    ]
   })
 }
 
@@ -17,7 +19,7 @@ function exits(history: History): Violation[] {
   return history.exits
     .filter(({ expected }) => !expected)
     .map(({ node, code, signal, atMs }) => ({
-      promise: 'P9',
+      guarantee: 'P9',
       text: `${node} exited unexpectedly (exit code ${code}, signal ${signal})`,
       atMs,
     }))
@@ -26,21 +28,21 @@ function exits(history: History): Violation[] {
 function agreement(history: History): Violation[] {
   const found: Violation[] = history
     .final('stuck')
-    .map(({ why, atMs }) => ({ promise: 'progress', text: `when all had healed: ${why}`, atMs }))
+    .map(({ why, atMs }) => ({ guarantee: 'progress', text: `when all had healed: ${why}`, atMs }))
   for (const { views, atMs } of history.final('views')) {
     const catalogs = new Set(views.map(({ catalog }) => `${catalog.version} ${catalog.digest}`))
     if (catalogs.size > 1)
-      found.push({ promise: 'P7', text: `in the end there are ${catalogs.size} catalogs`, atMs })
+      found.push({ guarantee: 'P7', text: `in the end there are ${catalogs.size} catalogs`, atMs })
     const books = new Set(views.flatMap(({ orders }) => (orders ? [`${orders.count} ${orders.digest}`] : [])))
     if (books.size > 1)
       found.push({
-        promise: 'P2',
+        guarantee: 'P2',
         text: `in the end voters have ${books.size} different order tables`,
         atMs,
       })
     for (const { node, halted, settled } of views) {
-      if (halted !== null) found.push({ promise: 'P1', text: `${node} has halted: ${halted}`, atMs })
-      if (!settled) found.push({ promise: 'progress', text: `${node} does not settle`, atMs })
+      if (halted !== null) found.push({ guarantee: 'P1', text: `${node} has halted: ${halted}`, atMs })
+      if (!settled) found.push({ guarantee: 'progress', text: `${node} does not settle`, atMs })
     }
   }
   return found

@@ -17,45 +17,48 @@ import type { CorruptionCase, FinalCart, FinalOrders, FinalReplicas, Corruption 
 export const orderCorruptions: CorruptionCase[] = [
   {
     what: 'an order that got 201 is lost',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /is lost/,
-    spoil: corruptPlacedOrder((id) => (orders) => orders.filter((order) => order.id !== id)),
+    corrupt: corruptPlacedOrder((id) => (orders) => orders.filter((order) => order.id !== id)),
   },
   {
     what: 'an order that got 201 is refused in the end',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /got 201, and is refused/,
-    spoil: corruptPlacedOrder(
+    corrupt: corruptPlacedOrder(
       (id) => (orders) =>
         orders.map((order) => (order.id === id ? { ...order, status: 'refused', number: null } : order)),
     ),
   },
   {
     what: 'an order has other lines in the end',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /was .* and is .* in the end/,
-    spoil: corruptPlacedOrder(
+    corrupt: corruptPlacedOrder(
       (id) => (orders) =>
         orders.map((order) => (order.id === id ? { ...order, total: order.total + 1 } : order)),
     ),
   },
   {
     what: 'an order is at one voter only',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /differs/,
-    spoil: replaceOne(isFinal<FinalOrders>('orders'), (line) => ({ ...line, orders: line.orders.slice(1) })),
+    corrupt: replaceOne(isFinal<FinalOrders>('orders'), (line) => ({
+      ...line,
+      orders: line.orders.slice(1),
+    })),
   },
   {
     what: 'an order is there twice',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /twice/,
-    spoil: corruptFinalOrders((orders) => [...orders, ...orders.slice(0, 1)]),
+    corrupt: corruptFinalOrders((orders) => [...orders, ...orders.slice(0, 1)]),
   },
   {
     what: 'two orders have one number',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /have number/,
-    spoil: corruptFinalOrders((orders) =>
+    corrupt: corruptFinalOrders((orders) =>
       orders.filter(({ number }) => number !== null).length < 2
         ? orders
         : orders.map((order) => (order.number === null ? order : { ...order, number: 'S-1' })),
@@ -63,13 +66,13 @@ export const orderCorruptions: CorruptionCase[] = [
   },
   {
     what: 'an order is pending forever',
-    promise: 'P3',
+    guarantee: 'P3',
     words: /is pending in the end/,
-    spoil: (lines, random) => {
+    corrupt: (lines, random) => {
       const id = findPlacedOrderId(lines)
       const place = findIndexes(
         lines,
-        isAttempt((attempt) => attempt.answered.order?.id === id),
+        isAttempt((attempt) => attempt.output.order?.id === id),
       )[0]
       if (place === undefined) return false
       const line = lines[place] as Attempt
@@ -81,33 +84,33 @@ export const orderCorruptions: CorruptionCase[] = [
   },
   {
     what: 'an order exists without a request',
-    promise: 'P4',
+    guarantee: 'P4',
     words: /no client sent/,
-    spoil: corruptFinalOrders((orders) =>
+    corrupt: corruptFinalOrders((orders) =>
       orders.map((order, index) => (index === 0 ? { ...order, id: 'o0' } : order)),
     ),
   },
   {
     what: 'a refused order is placed',
-    promise: 'P4',
+    guarantee: 'P4',
     words: /was refused \(empty-cart\), and is placed/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const place = findIndexes(lines, isAttempt(isPlaced))[0]
       if (place === undefined) return false
       const line = lines[place] as Attempt
-      lines[place] = { ...line, outcome: 'fail', status: 409, problem: 'empty-cart', answered: {} }
+      lines[place] = { ...line, outcome: 'fail', status: 409, problem: 'empty-cart', output: {} }
       return true
     },
   },
   {
     what: 'an order that always got 503 is placed',
-    promise: 'P2',
+    guarantee: 'P2',
     words: /always refused/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const id = findPlacedOrderId(lines)
       const places = findIndexes(
         lines,
-        isAttempt((attempt) => attempt.kind === 'order.place' && attempt.answered.order?.id === id),
+        isAttempt((attempt) => attempt.kind === 'order.place' && attempt.output.order?.id === id),
       )
       const operation = (lines[places[0] ?? 0] as Attempt).operation
       for (const place of findIndexes(
@@ -119,25 +122,25 @@ export const orderCorruptions: CorruptionCase[] = [
           outcome: 'fail',
           status: 503,
           problem: 'no-primary',
-          answered: {},
+          output: {},
         }
       return places.length > 0
     },
   },
   {
     what: 'one key is two orders',
-    promise: 'P4',
+    guarantee: 'P4',
     words: /returned order/,
-    spoil: replaceOne(isAttempt(isPlaced), (line) => ({
+    corrupt: replaceOne(isAttempt(isPlaced), (line) => ({
       ...line,
-      answered: { order: { ...(line.answered.order as never as { id: string }), id: 'o1' } as never },
+      output: { order: { ...(line.output.order as never as { id: string }), id: 'o1' } as never },
     })),
   },
   {
     what: 'another price is charged than was seen',
-    promise: 'P7',
+    guarantee: 'P7',
     words: /the shopper saw/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const operation = lines.find(isAttempt(isPlaced))?.operation
       const places = findIndexes(
         lines,
@@ -145,8 +148,8 @@ export const orderCorruptions: CorruptionCase[] = [
       )
       for (const place of places) {
         const line = lines[place] as Attempt
-        const seen = (line.asked.seen ?? []).map((one) => ({ ...one, unitPrice: 1 }))
-        lines[place] = { ...line, asked: { ...line.asked, seen } }
+        const seen = (line.input.seen ?? []).map((one) => ({ ...one, unitPrice: 1 }))
+        lines[place] = { ...line, input: { ...line.input, seen } }
       }
       return places.length > 0
     },
@@ -164,15 +167,15 @@ const corruptRemoval =
       )
       // A change with an unknown outcome may or may not be in the cart.
       if (earlier.some(({ outcome }) => outcome === 'unknown')) continue
-      const before = earlier.findLast(({ answered }) => answered.cart !== undefined)?.answered.cart
+      const before = earlier.findLast(({ output }) => output.cart !== undefined)?.output.cart
       const shown = where(removal, attempts)
       const isRemoval = removal.kind === 'cart.clear' && removal.outcome === 'ok'
-      if (!isRemoval || !before?.items.length || shown?.answered.cart === undefined) continue
-      const { items } = shown.answered.cart
-      const quantityOf = (sku: string): number => items.find((item) => item.sku === sku)?.quantity ?? 0
-      const back = before.items.map((item) => ({ ...item, quantity: item.quantity + quantityOf(item.sku) }))
-      const cart = { ...shown.answered.cart, items: back }
-      lines[lines.indexOf(shown)] = { ...shown, answered: { ...shown.answered, cart } }
+      if (!isRemoval || !before?.items.length || shown?.output.cart === undefined) continue
+      const { items } = shown.output.cart
+      const getQuantity = (sku: string): number => items.find((item) => item.sku === sku)?.quantity ?? 0
+      const back = before.items.map((item) => ({ ...item, quantity: item.quantity + getQuantity(item.sku) }))
+      const cart = { ...shown.output.cart, items: back }
+      lines[lines.indexOf(shown)] = { ...shown, output: { ...shown.output, cart } }
       return true
     }
     return false
@@ -181,51 +184,51 @@ const corruptRemoval =
 export const cartCorruptions: CorruptionCase[] = [
   {
     what: 'a removal is acknowledged and not done',
-    promise: 'P6',
+    guarantee: 'P6',
     words: /at most \d+ can be there/,
-    spoil: corruptRemoval((removal) => removal),
+    corrupt: corruptRemoval((removal) => removal),
   },
   {
     what: 'what was removed is back at the next read',
-    promise: 'P6',
+    guarantee: 'P6',
     words: /at most \d+ can be there/,
-    spoil: corruptRemoval((removal, attempts) =>
+    corrupt: corruptRemoval((removal, attempts) =>
       attempts.find(
-        ({ process, calledMs, answered }) =>
-          process === removal.process && calledMs > removal.calledMs && answered.cart !== undefined,
+        ({ process, calledMs, output }) =>
+          process === removal.process && calledMs > removal.calledMs && output.cart !== undefined,
       ),
     ),
   },
   {
     what: 'an acknowledged addition is missing at the next read',
-    promise: 'P5',
+    guarantee: 'P5',
     words: /at least \d+ were acknowledged/,
-    spoil: replaceOne(
+    corrupt: replaceOne(
       isAttempt(
         (attempt) =>
           attempt.kind === 'cart.add' &&
           attempt.outcome === 'ok' &&
-          (attempt.answered.cart?.items.length ?? 0) > 0,
+          (attempt.output.cart?.items.length ?? 0) > 0,
       ),
       lostItem,
     ),
   },
   {
     what: 'an acknowledged addition is missing in the end',
-    promise: 'P5',
+    guarantee: 'P5',
     words: /in the end, once/,
-    spoil: (lines) => {
+    corrupt: (lines) => {
       const like = lines.find(
         isAttempt(
-          ({ kind, outcome, answered }) => kind === 'cart.add' && outcome === 'ok' && answered.acks === 2,
+          ({ kind, outcome, output }) => kind === 'cart.add' && outcome === 'ok' && output.acks === 2,
         ),
       )
-      const cart = like?.answered.cart
+      const cart = like?.output.cart
       if (like === undefined || cart === undefined) return false
-      const asked = { ...like.asked, user: 'once', sku: 'A', quantity: 1 }
+      const input = { ...like.input, user: 'once', sku: 'A', quantity: 1 }
       const items = [{ sku: 'A', quantity: 1, unitPrice: 1 }]
-      const answered = { ...like.answered, cart: { ...cart, user: 'once', items } }
-      lines.push({ ...like, process: 'once', operation: 9_000, asked, answered })
+      const output = { ...like.output, cart: { ...cart, user: 'once', items } }
+      lines.push({ ...like, process: 'once', operation: 9_000, input, output })
       const empty = { ...cart, user: 'once', items: [] }
       lines.push({ type: 'final', of: 'cart', process: 'once', user: 'once', cart: empty, atMs: 1e7 })
       return true
@@ -233,34 +236,34 @@ export const cartCorruptions: CorruptionCase[] = [
   },
   {
     what: 'more is in the cart than was ever put in',
-    promise: 'P6',
+    guarantee: 'P6',
     words: /at most \d+ can be there/,
-    spoil: replaceOne(isAttempt(isFullView), (line) => {
-      const cart = line.answered.cart
+    corrupt: replaceOne(isAttempt(isFullView), (line) => {
+      const cart = line.output.cart
       if (cart === undefined) return line
       const items = cart.items.map((item) => ({ ...item, quantity: item.quantity + 1_000 }))
-      return { ...line, answered: { ...line.answered, cart: { ...cart, items } } }
+      return { ...line, output: { ...line.output, cart: { ...cart, items } } }
     }),
   },
   {
     what: 'a removed entry is back',
-    promise: 'P6',
+    guarantee: 'P6',
     words: /at most 0 can be there/,
-    spoil: replaceOne(
+    corrupt: replaceOne(
       isAttempt(({ kind, outcome }) => kind === 'cart.clear' && outcome === 'ok'),
       (line) => {
-        const cart = line.answered.cart
+        const cart = line.output.cart
         if (cart === undefined) return line
         const items = [{ sku: 'Z', quantity: 1, unitPrice: 1 }]
-        return { ...line, answered: { ...line.answered, cart: { ...cart, items } } }
+        return { ...line, output: { ...line.output, cart: { ...cart, items } } }
       },
     ),
   },
   {
     what: 'more was ordered than was put in',
-    promise: 'P4',
+    guarantee: 'P4',
     words: /put in \d+ at most/,
-    spoil: corruptFinalOrders((orders) =>
+    corrupt: corruptFinalOrders((orders) =>
       orders.map((order) => ({
         ...order,
         lines: order.lines.map((line) => ({ ...line, quantity: line.quantity + 10_000 })),
@@ -269,18 +272,18 @@ export const cartCorruptions: CorruptionCase[] = [
   },
   {
     what: 'replicas of a cart differ',
-    promise: 'P6',
+    guarantee: 'P6',
     words: /replicas/,
-    spoil: replaceOne(isFinal<FinalReplicas>('replicas'), (line) => ({
+    corrupt: replaceOne(isFinal<FinalReplicas>('replicas'), (line) => ({
       ...line,
       copies: { ...line.copies, n3: '' },
     })),
   },
   {
     what: 'a cart stays incomplete',
-    promise: 'P5',
+    guarantee: 'P5',
     words: /not complete/,
-    spoil: replaceOne(isFinal<FinalCart>('cart'), (line) => ({
+    corrupt: replaceOne(isFinal<FinalCart>('cart'), (line) => ({
       ...line,
       cart: { ...line.cart, complete: false },
     })),

@@ -13,8 +13,8 @@ export function wasPlaced(order: OrderSeen): boolean {
 }
 
 /** Returns the order id, which follows from the user and the idempotency key. */
-export function orderOf({ asked }: Pick<Operation, 'asked'>): string {
-  return computeOrderId((asked.user ?? '') as UserId, asked.key ?? '')
+export function getOrder({ input }: Pick<Operation, 'input'>): string {
+  return computeOrderId((input.user ?? '') as UserId, input.key ?? '')
 }
 
 /** Returns the first voter's final orders. Another check compares the voters. */
@@ -38,7 +38,7 @@ type ReportedOrder = { readonly order: OrderSeen; readonly atMs: number; readonl
 
 class OrderCheck {
   readonly #history: History
-  readonly #kept: Map<string, OrderSeen>
+  readonly #stored: Map<string, OrderSeen>
   readonly #endMs: number
   readonly #found: Violation[] = []
   /** Guests who logged in, and whose orders now belong to their accounts. */
@@ -46,8 +46,8 @@ class OrderCheck {
 
   constructor(history: History) {
     this.#history = history
-    this.#linkedGuests = new Set(history.operations.map(({ asked }) => asked.guest))
-    this.#kept = finalOrders(history)
+    this.#linkedGuests = new Set(history.operations.map(({ input }) => input.guest))
+    this.#stored = finalOrders(history)
     this.#endMs = history.final('orders')[0]?.atMs ?? 0
   }
 
@@ -55,15 +55,15 @@ class OrderCheck {
     if (this.#history.final('orders').length === 0) return []
     const placing = this.#history.operations.filter(({ kind }) => kind === 'order.place')
     this.#checkVoters()
-    for (const operations of Map.groupBy(placing, orderOf).values()) this.#checkResponses(operations)
+    for (const operations of Map.groupBy(placing, getOrder).values()) this.#checkResponses(operations)
     this.#checkStrangers(placing)
     this.#checkUnchanged()
     this.#checkShipped()
     return this.#found
   }
 
-  #violation(promise: string, text: string, atMs = this.#endMs): void {
-    this.#found.push({ promise, text, atMs })
+  #violation(guarantee: string, text: string, atMs = this.#endMs): void {
+    this.#found.push({ guarantee, text, atMs })
   }
 
   #checkVoters(): void {
@@ -75,14 +75,14 @@ class OrderCheck {
     }
     for (const { node, orders } of others) {
       const theirs = new Map(orders.map((order) => [order.id, JSON.stringify(order)]))
-      for (const id of new Set([...theirs.keys(), ...this.#kept.keys()])) {
-        const mine = this.#kept.get(id)
+      for (const id of new Set([...theirs.keys(), ...this.#stored.keys()])) {
+        const mine = this.#stored.get(id)
         if (theirs.get(id) !== (mine === undefined ? undefined : JSON.stringify(mine)))
           this.#violation('P2', `order ${id} at ${node} differs from the one at ${first?.node}`)
       }
     }
     const numbers = new Map<string, string>()
-    for (const { id, number } of this.#kept.values()) {
+    for (const { id, number } of this.#stored.values()) {
       if (number === null) continue
       const other = numbers.get(number)
       if (other !== undefined) this.#violation('P2', `orders ${other} and ${id} have number ${number}`)
@@ -92,69 +92,73 @@ class OrderCheck {
 
   /** Checks all requests with one idempotency key against the final order. */
   #checkResponses(operations: readonly Operation[]): void {
-    const id = orderOf(operations[0] as Operation)
+    const id = getOrder(operations[0] as Operation)
     const attempts = operations.flatMap((operation) => operation.attempts)
-    const kept = this.#kept.get(id)
-    for (const attempt of attempts) this.#checkAnswer(id, attempt, kept)
+    const stored = this.#stored.get(id)
+    for (const attempt of attempts) this.#checkResponse(id, attempt, stored)
     const isRefusal = ({ outcome, status }: Attempt): boolean => outcome === 'fail' && status !== 409
-    if (attempts.every(isRefusal) && kept !== undefined && wasPlaced(kept))
-      this.#violation('P2', `order ${id} was always refused, and is placed as ${kept.number}`)
-    for (const operation of operations) this.#checkPrices(operation, kept)
+    if (attempts.every(isRefusal) && stored !== undefined && wasPlaced(stored))
+      this.#violation('P2', `order ${id} was always refused, and is placed as ${stored.number}`)
+    for (const operation of operations) this.#checkPrices(operation, stored)
   }
 
-  #checkAnswer(id: string, attempt: Attempt, kept: OrderSeen | undefined): void {
-    const { outcome, status, problem, answered, returnedMs } = attempt
-    const told = answered.order
-    if (outcome === 'ok' && told?.id !== id)
-      this.#violation('P4', `the key of order ${id} returned order ${told?.id}`, returnedMs)
-    if (outcome === 'ok' && kept === undefined)
+  #checkResponse(id: string, attempt: Attempt, stored: OrderSeen | undefined): void {
+    const { outcome, status, problem, output, returnedMs } = attempt
+    const reported = output.order
+    if (outcome === 'ok' && reported?.id !== id)
+      this.#violation('P4', `the key of order ${id} returned order ${reported?.id}`, returnedMs)
+    if (outcome === 'ok' && stored === undefined)
       this.#violation('P2', `order ${id} got ${status}, and is lost`)
-    if (outcome === 'ok' && status === 201 && kept !== undefined && !wasPlaced(kept))
-      this.#violation('P2', `order ${id} got 201, and is ${kept.status} in the end`)
-    if (outcome === 'ok' && status === 202 && kept?.status === 'pending')
+    if (outcome === 'ok' && status === 201 && stored !== undefined && !wasPlaced(stored))
+      this.#violation('P2', `order ${id} got 201, and is ${stored.status} in the end`)
+    if (outcome === 'ok' && status === 202 && stored?.status === 'pending')
       this.#violation('P3', `order ${id} got 202, and is pending in the end`)
-    if (status === 409 && kept !== undefined && wasPlaced(kept))
-      this.#violation('P4', `order ${id} was refused (${problem}), and is placed as ${kept.number}`)
+    if (status === 409 && stored !== undefined && wasPlaced(stored))
+      this.#violation('P4', `order ${id} was refused (${problem}), and is placed as ${stored.number}`)
     if (problem === 'key-reused')
       this.#violation('P4', `the same request with the key of ${id} got key-reused`, returnedMs)
   }
 
   /** Checks that the order charges the prices that the shopper saw (P7). */
-  #checkPrices({ asked }: Operation, stored: OrderSeen | undefined): void {
-    if (stored === undefined || !wasPlaced(stored) || asked.hash === '*' || asked.seen === undefined) return
-    const [charged, seen] = [formatLines(stored.lines), formatLines(asked.seen)]
+  #checkPrices({ input }: Operation, stored: OrderSeen | undefined): void {
+    if (stored === undefined || !wasPlaced(stored) || input.hash === '*' || input.seen === undefined) return
+    const [charged, seen] = [formatLines(stored.lines), formatLines(input.seen)]
     if (charged !== seen)
       this.#violation('P7', `order ${stored.id} is of ${charged}; the shopper saw ${seen}`)
   }
 
   #checkStrangers(placing: readonly Operation[]): void {
-    const asked = new Set(placing.map(orderOf))
-    for (const { id, number } of this.#kept.values())
-      if (!asked.has(id)) this.#violation('P4', `no client sent order ${id} (${number})`)
+    const input = new Set(placing.map(getOrder))
+    for (const { id, number } of this.#stored.values())
+      if (!input.has(id)) this.#violation('P4', `no client sent order ${id} (${number})`)
   }
 
   /** Checks that every read of a decided order matches its final state (P2). */
   #checkUnchanged(): void {
     for (const { order, atMs, where } of listReportedOrders(this.#history)) {
       if (order.status === 'pending') continue
-      const kept = this.#kept.get(order.id)
-      if (kept === undefined) this.#violation('P2', `order ${order.id}, read at ${where}, is lost`, atMs)
-      else if (formatDecision(kept) !== formatDecision(order)) {
-        const text = `order ${order.id} was ${formatDecision(order)} at ${where}, and is ${formatDecision(kept)} in the end`
+      const stored = this.#stored.get(order.id)
+      if (stored === undefined) this.#violation('P2', `order ${order.id}, read at ${where}, is lost`, atMs)
+      else if (formatDecision(stored) !== formatDecision(order)) {
+        const text = `order ${order.id} was ${formatDecision(order)} at ${where}, and is ${formatDecision(stored)} in the end`
         this.#violation('P2', text, atMs)
-      } else if (kept.user !== order.user && !this.#linkedGuests.has(kept.user))
-        this.#violation('P2', `order ${order.id} of ${kept.user} belonged to ${order.user} at ${where}`, atMs)
+      } else if (stored.user !== order.user && !this.#linkedGuests.has(stored.user))
+        this.#violation(
+          'P2',
+          `order ${order.id} of ${stored.user} belonged to ${order.user} at ${where}`,
+          atMs,
+        )
     }
   }
 
   #checkShipped(): void {
-    for (const { kind, outcome, asked, returnedMs } of this.#history.operations) {
+    for (const { kind, outcome, input, returnedMs } of this.#history.operations) {
       if (kind !== 'order.status' || outcome !== 'ok') continue
-      const kept = this.#kept.get(asked.order ?? '')
-      if (kept?.status !== asked.status)
+      const stored = this.#stored.get(input.order ?? '')
+      if (stored?.status !== input.status)
         this.#violation(
           'P2',
-          `order ${asked.order} became ${asked.status}, and is ${kept?.status}`,
+          `order ${input.order} became ${input.status}, and is ${stored?.status}`,
           returnedMs,
         )
     }
@@ -162,9 +166,9 @@ class OrderCheck {
 }
 
 function listReportedOrders({ attempts }: History): ReportedOrder[] {
-  return attempts.flatMap(({ outcome, answered, returnedMs, node }) => {
+  return attempts.flatMap(({ outcome, output, returnedMs, node }) => {
     if (outcome !== 'ok') return []
-    const orders = [...(answered.orders ?? []), ...(answered.order === undefined ? [] : [answered.order])]
+    const orders = [...(output.orders ?? []), ...(output.order === undefined ? [] : [output.order])]
     return orders.map((order) => ({ order, atMs: returnedMs, where: node }))
   })
 }

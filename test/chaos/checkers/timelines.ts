@@ -7,5 +7,7 @@ export const timelines: Checker = {
   check: (history) =>
     history
       .final('timelines')
-      .flatMap(({ record, atMs }) => checkTimelines(record).map((text) => ({ promise: 'P13', text, atMs }))),
+      .flatMap(({ record, atMs }) =>
+        checkTimelines(record).map((text) => ({ guarantee: 'P13', text, atMs })),
+      ),
 }

@@ -3,7 +3,7 @@ import type { Timeline } from '../timeline.ts'
 
 export type Violation = {
   /** The id of a guarantee in ARCHITECTURE.md, or `progress` for liveness. */
-  readonly promise: string
+  readonly guarantee: string
   readonly text: string
   readonly atMs: number
 }

@@ -155,8 +155,11 @@ export class ChaosCluster {
   }
 
   async view(host: Host, timeoutMs?: number): Promise<View | null> {
-    const answer = await sendRequest(`${host.url}/api/cluster`, timeoutMs === undefined ? {} : { timeoutMs })
-    return answer.status === 200 ? toView(answer.json as ClusterBody) : null
+    const response = await sendRequest(
+      `${host.url}/api/cluster`,
+      timeoutMs === undefined ? {} : { timeoutMs },
+    )
+    return response.status === 200 ? toView(response.json as ClusterBody) : null
   }
 
   async views(): Promise<(View | null)[]> {
@@ -220,7 +223,7 @@ export class ChaosCluster {
     request: Omit<Request, 'token'>,
     through: (host: Host) => boolean = () => true,
   ): Promise<HttpResponse> {
-    let answer: HttpResponse | null = null
+    let response: HttpResponse | null = null
     let turn = 0
     await until(`${request.method} ${path} succeeds`, async () => {
       const candidates = this.live.filter(through)
@@ -228,15 +231,15 @@ export class ChaosCluster {
       turn += 1
       if (host === undefined) return 'no node is live'
       // Removing a voter waits for another one to catch up.
-      const patient = { ...request, token: this.adminToken, timeoutMs: 20_000 }
-      answer = await sendRequest(`${host.url}${path}`, patient)
-      const { status, problem, detail } = answer
+      const withLongTimeout = { ...request, token: this.adminToken, timeoutMs: 20_000 }
+      response = await sendRequest(`${host.url}${path}`, withLongTimeout)
+      const { status, problem, detail } = response
       // An earlier attempt with an unknown outcome already deleted it.
       if (request.method === 'DELETE' && status === 404) return null
       return status !== null && status < 300 ? null : `${status} ${problem ?? ''} ${detail ?? ''}`
     })
-    if (answer === null) throw new Error('no request was sent')
-    return answer
+    if (response === null) throw new Error('no request was sent')
+    return response
   }
 
   async cut(pairs: readonly Pair[], mode: CutMode = 'drop'): Promise<void> {

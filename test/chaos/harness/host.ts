@@ -149,8 +149,8 @@ export class Host {
   }
 
   async isReady(): Promise<boolean> {
-    const answer = await sendRequest(`${this.url}/readyz`, {})
-    return answer.status === 200
+    const response = await sendRequest(`${this.url}/readyz`, {})
+    return response.status === 200
   }
 
   async kill(): Promise<void> {

@@ -71,29 +71,29 @@ export class Namespaces implements Network {
     return network
   }
 
-  #nameOf(index: number): string {
+  #getName(index: number): string {
     return `${runPrefix}${index}`
   }
 
-  #addressOf(index: number): string {
+  #getAddress(index: number): string {
     return `${this.#subnet}.${firstHost + index}`
   }
 
   async place(index: number): Promise<NodeAddress> {
-    const name = this.#nameOf(index)
+    const name = this.#getName(index)
     const link = `${bridgeName}n${index}`
     this.#indexes.push(index)
     await command('ip', 'netns', 'add', name)
     await command('ip', 'link', 'add', link, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', name)
     await command('ip', 'link', 'set', link, 'master', bridgeName, 'up')
     const inside = ['netns', 'exec', name, 'ip']
-    await command('ip', ...inside, 'addr', 'add', `${this.#addressOf(index)}/24`, 'dev', 'eth0')
+    await command('ip', ...inside, 'addr', 'add', `${this.#getAddress(index)}/24`, 'dev', 'eth0')
     await command('ip', ...inside, 'link', 'set', 'eth0', 'up')
     await command('ip', ...inside, 'link', 'set', 'lo', 'up')
     const table = 'add table inet souk\nadd chain inet souk in { type filter hook input priority 0; }\n'
     await commandWithInput(table, 'ip', 'netns', 'exec', name, 'nft', '-f', '-')
     return {
-      host: this.#addressOf(index),
+      host: this.#getAddress(index),
       httpPort,
       p2pPort,
       prefix: ['nsenter', `--net=/var/run/netns/${name}`, '--'],
@@ -108,10 +108,10 @@ export class Namespaces implements Network {
           .filter(([, to]) => to === `n${index}`)
           .map(
             ([from]) =>
-              `add rule inet souk in ip saddr ${this.#addressOf(Number(from.slice(1)))} ${verdict}\n`,
+              `add rule inet souk in ip saddr ${this.#getAddress(Number(from.slice(1)))} ${verdict}\n`,
           )
         const text = `flush chain inet souk in\n${rules.join('')}`
-        await commandWithInput(text, 'ip', 'netns', 'exec', this.#nameOf(index), 'nft', '-f', '-')
+        await commandWithInput(text, 'ip', 'netns', 'exec', this.#getName(index), 'nft', '-f', '-')
       }),
     )
   }

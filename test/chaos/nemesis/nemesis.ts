@@ -37,10 +37,10 @@ export class Nemesis {
 
   /** Injects faults until the run is over. Everything has healed when it resolves. */
   async run(): Promise<void> {
-    await Promise.all([this.#hauntHeavily(), this.#hauntLightly()])
+    await Promise.all([this.#injectHeavyFaults(), this.#injectLightFaults()])
   }
 
-  async #hauntHeavily(): Promise<void> {
+  async #injectHeavyFaults(): Promise<void> {
     const { isOver, random } = this.#scene
     let due: Fault[] = Array.from({ length: roundsOfAll }, () => random.shuffle(this.#heavy)).flat()
     while (!isOver() && this.#heavy.length > 0) {
@@ -54,7 +54,7 @@ export class Nemesis {
     }
   }
 
-  async #hauntLightly(): Promise<void> {
+  async #injectLightFaults(): Promise<void> {
     const { isOver } = this.#scene
     const until = async (minMs: number): Promise<void> => {
       const deadlineMs = performance.now() + minMs

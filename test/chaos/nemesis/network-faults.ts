@@ -51,7 +51,7 @@ async function isolate(scene: Scene): Promise<boolean> {
 
 /** Partitions two nodes from the rest. */
 async function split(scene: Scene): Promise<boolean> {
-  const pair = [...new Set([await scene.pickTarget(), scene.anybody()])].filter((host) => host !== null)
+  const pair = [...new Set([await scene.pickTarget(), scene.pickHost()])].filter((host) => host !== null)
   const others = scene.others(pair)
   if (others.length <= pair.length) return false
   return await cut(scene, 'full partition', pair, bothWays(pair, others))
@@ -69,7 +69,7 @@ async function isolateOneWay(scene: Scene): Promise<boolean> {
 /** Cuts the link between two nodes, which both still reach all others. */
 async function unlink(scene: Scene): Promise<boolean> {
   const host = await scene.pickTarget()
-  const other = scene.anybody((one) => one !== host)
+  const other = scene.pickHost((one) => one !== host)
   if (host === null || other === null) return false
   const pairs = scene.random.chance(0.6) ? bothWays([host], [other]) : oneWay([host], [other])
   return await cut(scene, 'partial partition', [host, other], pairs)
@@ -79,7 +79,7 @@ async function unlink(scene: Scene): Promise<boolean> {
 async function cutOneLink(scene: Scene): Promise<boolean> {
   const { cluster, random } = scene
   const host = await scene.pickTarget()
-  const other = scene.anybody((one) => one !== host)
+  const other = scene.pickHost((one) => one !== host)
   if (host === null || other === null || cluster.live.length < 3) return false
   const pairs = random.chance(0.7) ? bothWays([host], [other]) : oneWay([host], [other])
   const mode = random.pick(['drop', 'reject'] as const)

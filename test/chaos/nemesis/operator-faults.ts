@@ -67,8 +67,8 @@ async function move(scene: Scene): Promise<boolean> {
 }
 
 async function countUsers(scene: Scene, name: string): Promise<number> {
-  const answer = await sendRequest(`${scene.cluster.host(name).url}/api/cluster`, {})
-  const { members } = (answer.json ?? { members: [] }) as { members: { node: string; users: number }[] }
+  const response = await sendRequest(`${scene.cluster.host(name).url}/api/cluster`, {})
+  const { members } = (response.json ?? { members: [] }) as { members: { node: string; users: number }[] }
   return members.find(({ node }) => node === name)?.users ?? Number.POSITIVE_INFINITY
 }
 
@@ -83,11 +83,11 @@ async function drain(scene: Scene): Promise<boolean> {
   return await scene.fault('drain', [host], async () => {
     await patch(true)
     host.set('draining')
-    const look = async (): Promise<string | null> => {
+    const readCart = async (): Promise<string | null> => {
       const users = await countUsers(scene, host.name)
       return users === 0 ? null : `${users} users are there`
     }
-    await until(`${host.name} is drained`, look, drainTimeoutMs)
+    await until(`${host.name} is drained`, readCart, drainTimeoutMs)
     await host.stop()
     await cluster.start(host)
     await patch(false)
@@ -96,8 +96,8 @@ async function drain(scene: Scene): Promise<boolean> {
 
 async function transferPrimary(scene: Scene): Promise<boolean> {
   const { cluster, random } = scene
-  const through = scene.anybody()
-  const to = scene.anybody()
+  const through = scene.pickHost()
+  const to = scene.pickHost()
   if (through === null || to === null) return false
   const json = random.chance(0.5) ? { node: to.name } : {}
   const path = '/api/admin/cluster/primary'

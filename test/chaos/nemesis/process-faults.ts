@@ -105,7 +105,7 @@ async function deleteFiles(scene: Scene): Promise<boolean> {
 }
 
 async function jumpClock(scene: Scene): Promise<boolean> {
-  const host = scene.anybody(({ hasOwnClock }) => hasOwnClock)
+  const host = scene.pickHost(({ hasOwnClock }) => hasOwnClock)
   if (host === null) return false
   const { random } = scene
   const offsetMs = random.pick([0, 1, -1]) * random.between(1_000, random.pick(clockOffMaxMs))
@@ -114,7 +114,7 @@ async function jumpClock(scene: Scene): Promise<boolean> {
 }
 
 export const processFaults: readonly Fault[] = [
-  { kind: 'kill', weight: 2, perform: async (scene) => await crash(scene, 'kill', [scene.anybody()]) },
+  { kind: 'kill', weight: 2, perform: async (scene) => await crash(scene, 'kill', [scene.pickHost()]) },
   {
     kind: 'kill the primary',
     weight: 2.5,

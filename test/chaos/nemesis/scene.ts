@@ -70,7 +70,7 @@ export class Scene {
     await sleep(this.random.between(minMs, maxMs))
   }
 
-  anybody(is: (host: Host) => boolean = () => true): Host | null {
+  pickHost(is: (host: Host) => boolean = () => true): Host | null {
     const candidates = this.cluster.live.filter(is)
     return candidates.length === 0 ? null : this.random.pick(candidates)
   }
@@ -90,8 +90,8 @@ export class Scene {
   /** Picks a host, biased toward the primary and home servers. */
   async pickTarget(is: (host: Host) => boolean = () => true): Promise<Host | null> {
     const draw = this.random.below(3)
-    const host = draw === 0 ? this.anybody(is) : draw === 1 ? await this.primary() : this.home()
-    return host !== null && is(host) ? host : this.anybody(is)
+    const host = draw === 0 ? this.pickHost(is) : draw === 1 ? await this.primary() : this.home()
+    return host !== null && is(host) ? host : this.pickHost(is)
   }
 
   others(hosts: readonly Host[]): Host[] {

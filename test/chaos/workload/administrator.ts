@@ -10,7 +10,7 @@ import type { ChaosCatalog } from './catalog.ts'
 const thinkMinMs = 150
 const thinkMaxMs = 900
 const timeoutMs = 3_000
-const ordersLookedAt = 20
+const ordersListed = 20
 
 type AdministratorOptions = {
   readonly name: string
@@ -47,11 +47,11 @@ export class Administrator {
     return this.#options.random.pick(this.#options.wares.steady)
   }
 
-  async #ask(
+  async #send(
     kind: Kind,
     method: string,
     path: string,
-    asked: RecordedRequest,
+    input: RecordedRequest,
     reading: BodyKind,
     more: { json?: unknown; ifMatch?: number } = {},
   ): Promise<OperationResult> {
@@ -67,36 +67,36 @@ export class Administrator {
       ...(json === undefined ? {} : { json }),
       ...(ifMatch === undefined ? {} : { headers: { 'if-match': `"${ifMatch}"` } }),
     }
-    const done = await client.operate({ process: name, kind, path, request, asked, reading, insists: true })
-    wares.note(done.attempt.answered.version)
+    const done = await client.operate({ process: name, kind, path, request, input, reading, insists: true })
+    wares.note(done.attempt.output.version)
     return done
   }
 
   /** Creates or replaces a product. */
   async put(handle: string): Promise<OperationResult> {
     const amount = this.#options.wares.nextAmount()
-    const sku = this.#options.wares.skuOf(handle)
+    const sku = this.#options.wares.toSku(handle)
     const json = { title: handle, variants: [{ sku, price: { amount, currency: 'USD' } }] }
     const path = `/api/admin/products/${handle}`
-    return await this.#ask('product.put', 'PUT', path, { handle, amount }, 'product', { json })
+    return await this.#send('product.put', 'PUT', path, { handle, amount }, 'product', { json })
   }
 
   async #patch(handle: string, ifMatch: number | undefined): Promise<void> {
     const amount = this.#options.wares.nextAmount()
-    const sku = this.#options.wares.skuOf(handle)
+    const sku = this.#options.wares.toSku(handle)
     const json = { variants: [{ sku, price: { amount, currency: 'USD' } }] }
     const condition = ifMatch === undefined ? {} : { ifMatch }
     const path = `/api/admin/products/${handle}`
-    const asked = { handle, amount, ...condition }
-    await this.#ask('product.patch', 'PATCH', path, asked, 'product', { json, ...condition })
+    const input = { handle, amount, ...condition }
+    await this.#send('product.patch', 'PATCH', path, input, 'product', { json, ...condition })
   }
 
   /** Changes a price by compare-and-set. */
   async #reprice(): Promise<void> {
     const handle = this.#anyHandle()
     const path = `/api/admin/products/${handle}`
-    const { attempt } = await this.#ask('product.read', 'GET', path, { handle }, 'product')
-    const version = attempt.answered.products?.[0]?.version
+    const { attempt } = await this.#send('product.read', 'GET', path, { handle }, 'product')
+    const version = attempt.output.products?.[0]?.version
     if (version !== undefined) await this.#patch(handle, version)
   }
 
@@ -104,20 +104,20 @@ export class Administrator {
     const { random, wares } = this.#options
     const handle = random.pick(wares.fleeting)
     const path = `/api/admin/products/${handle}`
-    await this.#ask('product.delete', 'DELETE', path, { handle }, 'nothing')
+    await this.#send('product.delete', 'DELETE', path, { handle }, 'nothing')
     await this.put(handle)
   }
 
   async #handleOrder(): Promise<void> {
     const { random } = this.#options
-    const path = `/api/admin/orders?status=placed&limit=${ordersLookedAt}`
-    const { answer } = await this.#ask('order.list', 'GET', path, {}, 'orders')
-    const items = (answer.json as { items?: OrderDocument[] } | null)?.items ?? []
+    const path = `/api/admin/orders?status=placed&limit=${ordersListed}`
+    const { response } = await this.#send('order.list', 'GET', path, {}, 'orders')
+    const items = (response.json as { items?: OrderDocument[] } | null)?.items ?? []
     if (items.length === 0) return
     const order = random.pick(items).id
     const status = random.pick(['shipped', 'cancelled'])
-    const asked = { order, status }
-    await this.#ask('order.status', 'PATCH', `/api/admin/orders/${order}`, asked, 'order', {
+    const input = { order, status }
+    await this.#send('order.status', 'PATCH', `/api/admin/orders/${order}`, input, 'order', {
       json: { status },
     })
   }

@@ -22,13 +22,13 @@ export class ChaosCatalog {
     return this.#amount
   }
 
-  skuOf(handle: string): string {
+  toSku(handle: string): string {
     return handle.toUpperCase()
   }
 
   /** Picks a SKU, rarely of a product that may have been deleted. */
   anySku(random: SeededRandom): string {
-    return this.skuOf(random.pick(random.chance(0.02) ? this.fleeting : this.steady))
+    return this.toSku(random.pick(random.chance(0.02) ? this.fleeting : this.steady))
   }
 
   /** Reads the catalog at any node, often demanding the highest version seen so far. */
@@ -43,11 +43,11 @@ export class ChaosCatalog {
       kind: isList ? 'catalog.list' : 'catalog.read',
       path,
       request: { timeoutMs: readTimeoutMs, headers },
-      asked: seen,
+      input: seen,
       reading: isList ? 'products' : 'product',
       insists: false,
     })
-    this.note(attempt.answered.version)
+    this.note(attempt.output.version)
   }
 
   note(version: number | undefined): void {

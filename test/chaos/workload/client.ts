@@ -25,7 +25,7 @@ export type OperationSpec = {
   readonly kind: Kind
   readonly path: string
   readonly request: Request
-  readonly asked: RecordedRequest
+  readonly input: RecordedRequest
   readonly reading: BodyKind
   /** Whether to retry until there is a definite response. */
   readonly insists: boolean
@@ -37,7 +37,7 @@ export type OperationSpec = {
 export type OperationResult = {
   readonly outcome: Outcome
   /** The response to the last attempt. */
-  readonly answer: HttpResponse
+  readonly response: HttpResponse
   readonly attempt: Attempt
 }
 
@@ -70,12 +70,12 @@ export class Client {
     const beganMs = recorder.nowMs()
     const attempts: Attempt[] = []
     for (;;) {
-      const { attempt, answer } = await this.#attempt(spec, operation)
+      const { attempt, response } = await this.#attempt(spec, operation)
       attempts.push(attempt)
-      const isFinal = !this.#mayRepeat(spec, answer)
+      const isFinal = !this.#mayRepeat(spec, response)
       const isOutOfTime = recorder.nowMs() - beganMs > giveUpMs
       if (isFinal || isOutOfTime || !spec.insists)
-        return { outcome: combineOutcomes(attempts), answer, attempt }
+        return { outcome: combineOutcomes(attempts), response, attempt }
       await sleep(pauseMs)
     }
   }
@@ -88,12 +88,12 @@ export class Client {
   async #attempt(
     doing: OperationSpec,
     operation: number,
-  ): Promise<{ attempt: Attempt; answer: HttpResponse }> {
+  ): Promise<{ attempt: Attempt; response: HttpResponse }> {
     const { recorder } = this.#options
-    const { process, kind, path, request, asked, reading } = doing
+    const { process, kind, path, request, input, reading } = doing
     const host = doing.at ?? this.#pick()
     const calledMs = recorder.nowMs()
-    const answer = await sendRequest(`${host.url}${path}`, request)
+    const response = await sendRequest(`${host.url}${path}`, request)
     const attempt: Attempt = {
       type: 'attempt',
       process,
@@ -102,15 +102,15 @@ export class Client {
       node: host.name,
       calledMs,
       returnedMs: recorder.nowMs(),
-      outcome: classifyOutcome(answer),
-      status: answer.status,
-      problem: answer.problem,
-      asked,
-      answered: toRecordedResponse(answer, reading),
+      outcome: classifyOutcome(response),
+      status: response.status,
+      problem: response.problem,
+      input,
+      output: toRecordedResponse(response, reading),
     }
     recorder.add(attempt)
-    if (answer.status === null) this.#avoidedUntilMs.set(host.name, recorder.nowMs() + avoidMs)
-    return { attempt, answer }
+    if (response.status === null) this.#avoidedUntilMs.set(host.name, recorder.nowMs() + avoidMs)
+    return { attempt, response }
   }
 
   /** Picks a node, preferring those that responded recently. */

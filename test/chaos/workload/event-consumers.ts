@@ -34,7 +34,7 @@ export class EventConsumers {
   readonly #read: ReceivedEvent[] = []
   /** The webhook's events by id, in order of first arrival. */
   readonly #received = new Map<string, ReceivedEvent>()
-  readonly #server = createServer((request, response) => void this.#answer(request, response))
+  readonly #server = createServer((request, response) => void this.#handle(request, response))
   #place = '0'
   #secret = ''
   #requests = 0
@@ -92,7 +92,7 @@ export class EventConsumers {
     return !page.more
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (this.#isAway) return void request.socket.destroy()
     const body = await text(request)
     this.#requests += 1
@@ -133,8 +133,8 @@ export class EventConsumers {
       await until('the webhook has delivered every event', async () => late(), settleTimeoutMs)
     } finally {
       const final = { type: 'final', of: 'program', atMs: recorder.nowMs() } as const
-      recorder.add({ ...final, program: 'reader', heard: this.#read })
-      recorder.add({ ...final, program: 'webhook', heard: [...this.#received.values()] })
+      recorder.add({ ...final, program: 'reader', received: this.#read })
+      recorder.add({ ...final, program: 'webhook', received: [...this.#received.values()] })
       this.#server.close()
     }
   }

@@ -145,7 +145,7 @@ export async function intrude({
       kind: isIntrusion ? 'intrusion' : 'malformed',
       path,
       request: { ...request, timeoutMs: timeoutMs * patience },
-      asked: { what },
+      input: { what },
       reading: 'nothing',
       insists: false,
     })

@@ -118,11 +118,11 @@ export class ChaosShopper {
       case 'cancel':
         return random.chance(0.5) ? await this.#readOrder('order.cancel', 'POST', '/cancel') : undefined
       case 'listOrders':
-        return await this.#ask('order.list', 'GET', '/api/orders', {}, 'orders', userTimeoutMs)
+        return await this.#send('order.list', 'GET', '/api/orders', {}, 'orders', userTimeoutMs)
       case 'browse':
         return await this.#browse()
       case 'session':
-        return await this.#ask('session', 'GET', '/api/session', {}, 'session', userTimeoutMs)
+        return await this.#send('session', 'GET', '/api/session', {}, 'session', userTimeoutMs)
       case 'identity':
         return await this.#changeIdentity()
       default: {
@@ -137,11 +137,11 @@ export class ChaosShopper {
     return `${this.process}-${this.#keys}`
   }
 
-  async #ask(
+  async #send(
     kind: Kind,
     method: string,
     path: string,
-    asked: RecordedRequest,
+    input: RecordedRequest,
     reading: BodyKind,
     timeoutMs: number,
     more: Partial<OperationSpec> & { json?: unknown; key?: string; headers?: Request['headers'] } = {},
@@ -157,30 +157,30 @@ export class ChaosShopper {
       ...(headers === undefined ? {} : { headers }),
     }
     const who = this.user === '' ? {} : { user: this.user }
-    const named = { ...who, ...(key === undefined ? {} : { key }), ...asked }
+    const named = { ...who, ...(key === undefined ? {} : { key }), ...input }
     return await client.operate({
       process: this.process,
       kind,
       path,
       request,
-      asked: named,
+      input: named,
       reading,
       insists: true,
       ...doing,
     })
   }
 
-  async #change(kind: Kind, method: string, path: string, asked: RecordedRequest): Promise<void> {
-    const { sku, quantity } = asked
+  async #change(kind: Kind, method: string, path: string, input: RecordedRequest): Promise<void> {
+    const { sku, quantity } = input
     const json = method === 'POST' ? { sku, quantity } : method === 'PUT' ? { quantity } : undefined
     const more = { key: this.#key(), ...(json === undefined ? {} : { json }) }
-    const done = await this.#ask(kind, method, path, asked, 'cart', cartTimeoutMs, more)
+    const done = await this.#send(kind, method, path, input, 'cart', cartTimeoutMs, more)
     this.#noteCart(done)
     if (done.outcome === 'unknown') this.#isLost = true
   }
 
   #noteCart({ attempt }: OperationResult): CartSeen | null {
-    const { cart } = attempt.answered
+    const { cart } = attempt.output
     if (cart === undefined) return null
     this.home = cart.home
     this.#lastCart = cart
@@ -188,7 +188,7 @@ export class ChaosShopper {
   }
 
   async #view(): Promise<CartSeen | null> {
-    return this.#noteCart(await this.#ask('cart.view', 'GET', '/api/cart', {}, 'cart', cartTimeoutMs))
+    return this.#noteCart(await this.#send('cart.view', 'GET', '/api/cart', {}, 'cart', cartTimeoutMs))
   }
 
   /** Places an order, sometimes with a stale cart hash or with the wildcard. */
@@ -204,10 +204,10 @@ export class ChaosShopper {
 
   async #place(ordered: Ordered, chases: boolean): Promise<void> {
     const { key, hash, seen } = ordered
-    const asked = { hash, seen: seen.items }
+    const input = { hash, seen: seen.items }
     const more = { key, json: { hash }, chases }
-    const done = await this.#ask('order.place', 'POST', '/api/orders', asked, 'order', orderTimeoutMs, more)
-    ordered.id = done.attempt.answered.order?.id ?? ordered.id
+    const done = await this.#send('order.place', 'POST', '/api/orders', input, 'order', orderTimeoutMs, more)
+    ordered.id = done.attempt.output.order?.id ?? ordered.id
   }
 
   /** Resends an earlier order with the same idempotency key, which must not change it. */
@@ -219,7 +219,7 @@ export class ChaosShopper {
     const known = this.#orders.flatMap(({ id }) => id ?? [])
     if (known.length === 0) return
     const order = this.#options.random.pick(known)
-    await this.#ask(kind, method, `/api/orders/${order}${suffix}`, { order }, 'order', userTimeoutMs)
+    await this.#send(kind, method, `/api/orders/${order}${suffix}`, { order }, 'order', userTimeoutMs)
   }
 
   async #browse(): Promise<void> {
@@ -243,15 +243,15 @@ export class ChaosShopper {
   async #arrive(): Promise<void> {
     const { random, hasAccount } = this.#options
     if (this.#email !== null && random.chance(0.5)) return await this.#logOn(null)
-    const done = await this.#ask('guest', 'POST', '/api/guests', {}, 'session', userTimeoutMs)
+    const done = await this.#send('guest', 'POST', '/api/guests', {}, 'session', userTimeoutMs)
     this.#take(done)
     if (done.outcome !== 'ok' || !hasAccount || this.#email !== null) return
     if (random.chance(0.3)) await this.#register()
   }
 
-  #take({ outcome, answer }: OperationResult): void {
+  #take({ outcome, response }: OperationResult): void {
     if (outcome !== 'ok') return
-    const { token, user, home } = answer.json as SessionDocument
+    const { token, user, home } = response.json as SessionDocument
     this.#token = token
     this.user = user.id
     this.home = home.node
@@ -269,16 +269,16 @@ export class ChaosShopper {
     const email = `${this.process.replace('/', '.')}@chaos.test`
     const json = { email, password: 'correct horse' }
     const more = { json, key: this.#key() }
-    const asked = { guest: this.user }
-    const done = await this.#ask('register', 'POST', '/api/accounts', asked, 'session', userTimeoutMs, more)
+    const input = { guest: this.user }
+    const done = await this.#send('register', 'POST', '/api/accounts', input, 'session', userTimeoutMs, more)
     if (done.outcome === 'ok') this.#email = email
     this.#adoptSession(done)
   }
 
   async #logOn(guest: string | null): Promise<void> {
     const json = { email: this.#email, password: 'correct horse' }
-    const asked = guest === null ? {} : { guest }
-    const done = await this.#ask('log-on', 'POST', '/api/session', asked, 'session', userTimeoutMs, { json })
+    const input = guest === null ? {} : { guest }
+    const done = await this.#send('log-on', 'POST', '/api/session', input, 'session', userTimeoutMs, { json })
     this.#adoptSession(done)
   }
 
@@ -295,12 +295,12 @@ export class ChaosShopper {
   /** Logs out, and tries the revoked token again a second later. */
   async #logOut(): Promise<void> {
     const mark = this.#key()
-    const asked = { key: mark }
-    const done = await this.#ask('log-off', 'DELETE', '/api/session', asked, 'nothing', userTimeoutMs)
+    const input = { key: mark }
+    const done = await this.#send('log-off', 'DELETE', '/api/session', input, 'nothing', userTimeoutMs)
     const { outcome } = done
     if (outcome === 'ok') {
       await sleep(revocationDelayMs * this.#options.patience)
-      await this.#ask('session', 'GET', '/api/session', asked, 'session', userTimeoutMs, { insists: false })
+      await this.#send('session', 'GET', '/api/session', input, 'session', userTimeoutMs, { insists: false })
     }
     this.#token = null
     this.user = ''

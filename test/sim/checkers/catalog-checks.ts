@@ -12,9 +12,9 @@ const historySizeBytesMax = 64 * 1024 * 1024
 
 /** Recomputes each node's catalog digest from its rows. Comparing only the replicated digests would miss corrupt rows. */
 export function checkCatalogRows(cluster: Cluster): void {
-  for (const { host, life } of cluster.incarnations()) {
-    const { version, digest } = life.stores.shop.versions.current()
-    if (computeCatalogDigest(life.stores.shop.products.texts()) !== digest)
+  for (const { host, incarnation } of cluster.incarnations()) {
+    const { version, digest } = incarnation.stores.shop.versions.current()
+    if (computeCatalogDigest(incarnation.stores.shop.products.texts()) !== digest)
       cluster.violation(`P7: the rows of ${host.name} are not those of version ${version}`)
   }
 }
@@ -23,9 +23,9 @@ export function checkCatalogRows(cluster: Cluster): void {
 class PriceHistory {
   readonly #changes = new Map<Sku, { version: CatalogVersion; price: number | null }[]>()
 
-  constructor(life: SimIncarnation) {
+  constructor(incarnation: SimIncarnation) {
     const owned = new Map<string, Sku[]>()
-    const versions = life.stores.shop.versions.after<CatalogVersionRecord>(0, historySizeBytesMax)
+    const versions = incarnation.stores.shop.versions.after<CatalogVersionRecord>(0, historySizeBytesMax)
     if (versions === null) throw new Error('the run has more catalog versions than a store retains')
     for (const { version, changes } of versions) {
       for (const { handle, product } of changes) {
@@ -55,10 +55,10 @@ class PriceHistory {
 
 /** Checks that every placed order was priced from the catalog version that was current at its log index. */
 export function checkOrderPrices(cluster: Cluster): void {
-  const life = voters(cluster.incarnations())[0]?.life
-  if (life === undefined) return
-  const history = new PriceHistory(life)
-  for (const order of allOrders(life).values()) {
+  const incarnation = voters(cluster.incarnations())[0]?.incarnation
+  if (incarnation === undefined) return
+  const history = new PriceHistory(incarnation)
+  for (const order of allOrders(incarnation).values()) {
     if (!wasPlaced(order)) continue
     for (const { sku, unitPrice } of order.lines) {
       const price = history.at(sku, order.catalogVersion)

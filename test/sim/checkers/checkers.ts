@@ -81,8 +81,8 @@ export class InvariantChecker implements Observer {
   afterEvent(): void {
     let holder: Host | null = null
     for (const host of this.#cluster.hosts) {
-      if (host.life === null) continue
-      const { raftDriver } = host.life.replica.parts
+      if (host.incarnation === null) continue
+      const { raftDriver } = host.incarnation.replica.parts
       const { raft } = raftDriver
       if (raft.role === 'primary') {
         this.#checkPrimary(host, raft.term)
@@ -99,8 +99,8 @@ export class InvariantChecker implements Observer {
     }
   }
 
-  started(host: Host, life: SimIncarnation): void {
-    this.#checkDurability(host, life)
+  started(host: Host, incarnation: SimIncarnation): void {
+    this.#checkDurability(host, incarnation)
     // The commit index is volatile, so a restarted node's log is checked again from the start.
     this.#getState(host).comparedIndex = 0
     // A node fsyncs its log at startup.
@@ -162,15 +162,15 @@ export class InvariantChecker implements Observer {
 
   /** Checks that compaction drops only entries whose effects are fsynced. A non-voter may drop any committed entry. */
   #checkFlushed(host: Host): void {
-    const { id, name, life } = host
-    if (life === null) return
-    const { log, shop } = life.stores
+    const { id, name, incarnation } = host
+    if (incarnation === null) return
+    const { log, shop } = incarnation.stores
     const cutIndex = log.snapshotIndex()
     const isVoter = shop.replicationMode() === 'log' || host.parts.primaryTracker.voters().includes(id)
     if (!isVoter && this.#committed.get(cutIndex)?.entry.term === log.snapshotTerm()) return
-    if (cutIndex > life.disk.flushedIndex)
+    if (cutIndex > incarnation.disk.flushedIndex)
       this.#cluster.violation(
-        `P2: ${name} compacted its log through ${cutIndex}, but its rows are durable only through ${life.disk.flushedIndex}`,
+        `P2: ${name} compacted its log through ${cutIndex}, but its rows are durable only through ${incarnation.disk.flushedIndex}`,
       )
   }
 
@@ -180,10 +180,10 @@ export class InvariantChecker implements Observer {
 
   /** Checks guarantee P7: catalog versions are monotonic, and a version has the same digest on every node. */
   shopWritten(host: Host): void {
-    const { life } = host
-    if (life === null) return
+    const { incarnation } = host
+    if (incarnation === null) return
     const seen = this.#getState(host)
-    const { version, digest } = life.stores.shop.versions.current()
+    const { version, digest } = incarnation.stores.shop.versions.current()
     if (version < seen.version)
       this.#cluster.violation(
         `P7: the catalog of ${host.name} went from version ${seen.version} to ${version}`,

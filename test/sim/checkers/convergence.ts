@@ -6,7 +6,7 @@ import type { Host, SimIncarnation } from '../machines/host.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 
-type RunningHost = { host: Host; life: SimIncarnation }
+type RunningHost = { host: Host; incarnation: SimIncarnation }
 
 /** The largest page size that the stores accept. */
 const pageSize = 200
@@ -17,17 +17,17 @@ export function findDivergence(cluster: Cluster): string | null {
   if (incarnations.length < cluster.inService.length) return 'not all nodes are up'
   const names = cluster.inService.map(({ name }) => name).sort()
   const first = incarnations[0] as RunningHost
-  const catalog = first.life.stores.shop.versions.current()
-  for (const { host, life } of incarnations) {
-    const { version, digest } = life.stores.shop.versions.current()
+  const catalog = first.incarnation.stores.shop.versions.current()
+  for (const { host, incarnation } of incarnations) {
+    const { version, digest } = incarnation.stores.shop.versions.current()
     if (version !== catalog.version || digest !== catalog.digest)
       return `${host.name} has catalog version ${version}, ${first.host.name} ${catalog.version}`
-    const outbox = life.stores.local.outbox.all().length
+    const outbox = incarnation.stores.local.outbox.all().length
     if (outbox > 0) return `${host.name} has ${outbox} orders in its outbox`
-    const { undelivered, underReplicated } = life.replica.parts.carts.counts()
+    const { undelivered, underReplicated } = incarnation.replica.parts.carts.counts()
     if (undelivered + underReplicated > 0)
       return `${host.name} has ${undelivered} undelivered and ${underReplicated} under-replicated carts`
-    const view = life.api.cluster.view()
+    const view = incarnation.api.cluster.view()
     const listed = view.members.map(({ node }) => node).sort()
     if (listed.join() !== names.join()) return `${host.name} lists the members ${listed.join()}`
     if (!view.settled) return `${host.name} reports that it is not settled`
@@ -45,19 +45,19 @@ export function findPrimaryProblem(cluster: Cluster): string | null {
 }
 
 function primaries(incarnations: readonly RunningHost[]): RunningHost[] {
-  return incarnations.filter(({ life }) => life.replica.parts.raftDriver.isPrimary())
+  return incarnations.filter(({ incarnation }) => incarnation.replica.parts.raftDriver.isPrimary())
 }
 
 /** Returns the running hosts that are voters in the primary's configuration. */
 export function voters(incarnations: readonly RunningHost[]): RunningHost[] {
-  const config = primaries(incarnations)[0]?.life.replica.parts.raftDriver.raft.config
+  const config = primaries(incarnations)[0]?.incarnation.replica.parts.raftDriver.raft.config
   return incarnations.filter(({ host }) => config?.voters.includes(host.id) === true)
 }
 
 function findVoterDivergence(all: readonly RunningHost[]): string | null {
-  const states = all.map(({ host, life }) => {
-    const { count, digest } = life.stores.shop.orders.state()
-    return { name: host.name, index: life.replica.appliedIndex(), orders: `${count} ${digest}` }
+  const states = all.map(({ host, incarnation }) => {
+    const { count, digest } = incarnation.stores.shop.orders.state()
+    return { name: host.name, index: incarnation.replica.appliedIndex(), orders: `${count} ${digest}` }
   })
   const first = states[0]
   if (first === undefined) return 'there are no voters'
@@ -69,9 +69,9 @@ function findVoterDivergence(all: readonly RunningHost[]): string | null {
 
 /** Describes an order intent that is still undecided, or returns null. None may remain after healing (P3). */
 export function findUndecidedIntent(cluster: Cluster, users: readonly UserId[]): string | null {
-  for (const { host, life } of cluster.incarnations())
+  for (const { host, incarnation } of cluster.incarnations())
     for (const user of users) {
-      const intents = life.replica.parts.carts.peek(user)?.pendingIntents() ?? []
+      const intents = incarnation.replica.parts.carts.peek(user)?.pendingIntents() ?? []
       if (intents.length > 0) return `${host.name} has an undecided intent of ${user} (${intents[0]?.id})`
     }
   return null
@@ -81,10 +81,10 @@ export function findUndecidedIntent(cluster: Cluster, users: readonly UserId[]):
 export function findCartDivergence(cluster: Cluster, users: readonly UserId[]): string | null {
   for (const user of users) {
     const first = cluster.incarnations()[0] as RunningHost
-    const set = first.life.replica.parts.homes.serverSet(user)
-    const copies = cluster.incarnations().flatMap(({ host, life }) => {
+    const set = first.incarnation.replica.parts.homes.serverSet(user)
+    const copies = cluster.incarnations().flatMap(({ host, incarnation }) => {
       if (!set.includes(host.id)) return []
-      const document = life.replica.parts.carts.peek(user)
+      const document = incarnation.replica.parts.carts.peek(user)
       return [{ name: host.name, hash: document?.contentHash() ?? 'nothing' }]
     })
     if (new Set(copies.map(({ hash }) => hash)).size > 1)
@@ -96,13 +96,13 @@ export function findCartDivergence(cluster: Cluster, users: readonly UserId[]): 
 /** Checks that all voters store the same orders, including every acknowledged one, with unique numbers (P2, P3, P4). */
 export function checkOrders(cluster: Cluster, shoppers: readonly SimShopper[]): void {
   const all = voters(cluster.incarnations())
-  const tables = all.map(({ host, life }) => ({ host, orders: allOrders(life) }))
+  const tables = all.map(({ host, incarnation }) => ({ host, orders: allOrders(incarnation) }))
   const reference = tables[0]?.orders ?? new Map<OrderId, OrderRecord>()
   for (const { host, orders } of tables)
     for (const id of new Set([...orders.keys(), ...reference.keys()]))
       if (JSON.stringify(orders.get(id)) !== JSON.stringify(reference.get(id)))
         cluster.violation(`P2: order ${id} at ${host.name} differs from the one at ${tables[0]?.host.name}`)
-  checkSoldOnce(cluster, all[0]?.life ?? null, [...reference.keys()])
+  checkSoldOnce(cluster, all[0]?.incarnation ?? null, [...reference.keys()])
   const numbers = new Map<string, OrderId>()
   for (const { id, number } of reference.values()) {
     if (number === null) continue
@@ -111,8 +111,8 @@ export function checkOrders(cluster: Cluster, shoppers: readonly SimShopper[]): 
     numbers.set(number, id)
   }
   for (const shopper of shoppers)
-    for (const { id, record, decided, promised, request } of shopper.orders.all) {
-      if (!promised || id === null || record === null) continue
+    for (const { id, record, decided, acknowledged, request } of shopper.orders.all) {
+      if (!acknowledged || id === null || record === null) continue
       const stored = reference.get(id)
       if (!decided) cluster.violation(`P3: ${request.key} got the response 202 and is still ${record.status}`)
       else if (stored === undefined)
@@ -125,10 +125,14 @@ export function checkOrders(cluster: Cluster, shoppers: readonly SimShopper[]): 
 }
 
 /** Checks that each cart entry is in at most one order (P4). */
-function checkSoldOnce(cluster: Cluster, life: SimIncarnation | null, orders: readonly OrderId[]): void {
+function checkSoldOnce(
+  cluster: Cluster,
+  incarnation: SimIncarnation | null,
+  orders: readonly OrderId[],
+): void {
   const takers = new Map<string, OrderId>()
   for (const order of orders)
-    for (const tag of life?.stores.shop.orders.getSoldTags(order) ?? []) {
+    for (const tag of incarnation?.stores.shop.orders.getSoldTags(order) ?? []) {
       const other = takers.get(tag)
       if (other !== undefined) cluster.violation(`P4: entry ${tag} was sold to ${other} and to ${order}`)
       takers.set(tag, order)
@@ -136,11 +140,11 @@ function checkSoldOnce(cluster: Cluster, life: SimIncarnation | null, orders: re
 }
 
 /** Returns every order that a node stores. */
-export function allOrders(life: SimIncarnation): Map<OrderId, OrderRecord> {
+export function allOrders(incarnation: SimIncarnation): Map<OrderId, OrderRecord> {
   const found = new Map<OrderId, OrderRecord>()
   let cursor: string | undefined
   do {
-    const page = life.stores.shop.orders.page({
+    const page = incarnation.stores.shop.orders.page({
       limit: pageSize,
       ...(cursor === undefined ? {} : { cursor }),
     })
@@ -165,7 +169,7 @@ export function checkConservation(
   const add = (sku: Sku, quantity: number): void => void sums.set(sku, (sums.get(sku) ?? 0) + quantity)
   for (const { sku, quantity } of left) add(sku, quantity)
   const users = new Set(shopper.users)
-  for (const order of allOrders(first.life).values())
+  for (const order of allOrders(first.incarnation).values())
     if (users.has(order.user) && wasPlaced(order))
       for (const { sku, quantity } of order.lines) add(sku as Sku, quantity)
   for (const [sku, quantity] of sums) {

@@ -125,9 +125,9 @@ export class AccountOwner {
 
   /** Describes a revoked session that some node still accepts, or returns null. Call it after convergence. */
   findAcceptedRevokedSession(): string | null {
-    for (const { host, life } of this.#cluster.incarnations())
+    for (const { host, incarnation } of this.#cluster.incarnations())
       for (const session of this.#sessions)
-        if (isDurablyRevoked(session) && !life.api.users.isRevoked(session))
+        if (isDurablyRevoked(session) && !incarnation.api.users.isRevoked(session))
           return `${host.name} accepts ${session.id}`
     return null
   }
@@ -138,8 +138,8 @@ export class AccountOwner {
     const session = (await this.#logIn()) ?? (await this.#logIn())
     if (session === null)
       return this.#cluster.violation('progress: the owner can’t log in in a healthy cluster')
-    for (const { host, life } of this.#cluster.incarnations())
-      if (life.api.users.isRevoked(session))
+    for (const { host, incarnation } of this.#cluster.incarnations())
+      if (incarnation.api.users.isRevoked(session))
         this.#cluster.violation(`progress: ${host.name} rejects the new ${session.id}`)
   }
 }

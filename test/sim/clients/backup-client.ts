@@ -35,9 +35,9 @@ export class BackupClient {
       await this.#cluster.sleep(this.#random.between(pauseMinMs, pauseMaxMs))
       const incarnations = this.#cluster.incarnations()
       if (incarnations.length === 0 || !shouldContinue()) continue
-      const { host, life } = this.#random.pick(incarnations)
+      const { host, incarnation } = this.#random.pick(incarnations)
       const decided = this.#shoppers.flatMap(({ orders }) => orders.all.filter((order) => order.decided))
-      const file = await this.#take(life)
+      const file = await this.#take(incarnation)
       this.#cluster.count(file === null ? 'backups that failed' : 'backups taken')
       this.#cluster.note(`a backup at ${host.name} ${file === null ? 'fails' : `has ${file.length} bytes`}`)
       if (file === null) continue
@@ -47,12 +47,12 @@ export class BackupClient {
   }
 
   /** Resolves to the backup, or to null if the node refuses or crashes. */
-  #take(life: SimIncarnation): Promise<Buffer | null> {
+  #take(incarnation: SimIncarnation): Promise<Buffer | null> {
     return new Promise((resolve) => {
-      life.onEnd(() => resolve(null))
-      life.clock.run(() => {
-        takeBackup(life).then(resolve, (error: unknown) => {
-          if (!isSoukError(error) && life.alive)
+      incarnation.onEnd(() => resolve(null))
+      incarnation.clock.run(() => {
+        takeBackup(incarnation).then(resolve, (error: unknown) => {
+          if (!isSoukError(error) && incarnation.alive)
             this.#cluster.violation(`P9: a backup failed: ${String(error)}`)
           resolve(null)
         })

@@ -61,7 +61,7 @@ export class CartModel {
   /** Records an addition. Call it before sending the request. */
   beginAddition(sku: Sku, quantity: number, key: string): Entry {
     this.#inFlight = this.#inFlight.filter(({ ended }) => !ended())
-    const endings = this.#inFlight
+    const removals = this.#inFlight
       .filter(({ skus }) => skus === 'all' || skus === sku)
       .map(({ ending }) => ending)
     const entry: Entry = {
@@ -69,7 +69,7 @@ export class CartModel {
       quantity,
       key,
       stamp: null,
-      removals: endings,
+      removals,
       refused: false,
       wasReserved: false,
     }
@@ -180,9 +180,7 @@ export class CartModel {
     const limits: Bounds = { least: 0, most: 0 }
     for (const entry of this.entries) {
       if (entry.sku !== sku || entry.refused) continue
-      const isGone = entry.removals.some(
-        ({ observed: sawIt, undone, stamp }) => sawIt && !undone && known(stamp),
-      )
+      const isGone = entry.removals.some(({ observed, undone, stamp }) => observed && !undone && known(stamp))
       if (isGone) continue
       limits.most += entry.quantity
       const mayBeGone = entry.removals.some(({ undone }) => !undone)

@@ -54,7 +54,7 @@ export class Cashier {
   check(): void {
     const [first] = voters(this.#cluster.incarnations())
     if (first === undefined) return
-    const orders = allOrders(first.life)
+    const orders = allOrders(first.incarnation)
     for (const { order, to, reference, outcome } of this.#sent) {
       const history = orders.get(order)?.history ?? []
       const count = history.filter((entry) => entry.status === to && entry.reference === reference).length

@@ -75,7 +75,7 @@ export class Client {
    * Runs `work` on a random node. Retries elsewhere after a lost response or a retryable error, up to `retriesMax` times.
    */
   async callAnyNode<T>(
-    work: (api: NodeApi, host: Host, life: SimIncarnation) => Promise<T>,
+    work: (api: NodeApi, host: Host, incarnation: SimIncarnation) => Promise<T>,
   ): Promise<Operation<T>> {
     this.operations += 1
     const attempts: Attempt[] = []
@@ -90,7 +90,9 @@ export class Client {
         hosts.map(async (host) => {
           const attempt: Attempt = { running: true }
           attempts.push(attempt)
-          return toOutcome(await this.#send(host, attempt, (life) => work(life.api, host, life)))
+          return toOutcome(
+            await this.#send(host, attempt, (incarnation) => work(incarnation.api, host, incarnation)),
+          )
         }),
       )
       isUnknown ||= outcomes.some(({ kind }) => kind === 'unknown')
@@ -112,11 +114,11 @@ export class Client {
   ): Promise<Operation<T> & { servedBy: ServedBy }> {
     let servedBy: ServedBy = null
     let isRepeated = false
-    const attempts: { readonly life: SimIncarnation; endedAtMs: number | null }[] = []
-    const operation = await this.callAnyNode(async (api, _host, life) => {
-      const attempt: (typeof attempts)[number] = { life, endedAtMs: null }
+    const attempts: { readonly incarnation: SimIncarnation; endedAtMs: number | null }[] = []
+    const operation = await this.callAnyNode(async (api, _host, incarnation) => {
+      const attempt: (typeof attempts)[number] = { incarnation, endedAtMs: null }
       attempts.push(attempt)
-      const { homes, metrics } = life.replica.parts
+      const { homes, metrics } = incarnation.replica.parts
       const before = homes.record(user)
       const repeats = metrics.value('requests_repeated_total')
       try {
@@ -132,8 +134,8 @@ export class Client {
         attempt.endedAtMs = this.#cluster.nowMs
       }
     })
-    const isOver = ({ life, endedAtMs }: (typeof attempts)[number]): boolean =>
-      !life.alive || (endedAtMs !== null && this.#cluster.nowMs > endedAtMs + forwardedLifetimeMs)
+    const isOver = ({ incarnation, endedAtMs }: (typeof attempts)[number]): boolean =>
+      !incarnation.alive || (endedAtMs !== null && this.#cluster.nowMs > endedAtMs + forwardedLifetimeMs)
     const ended = (): boolean => operation.ended() && attempts.every(isOver)
     return { ...operation, ended, sole: operation.sole && !isRepeated, servedBy }
   }
@@ -154,7 +156,7 @@ export class Client {
   #send<T>(
     host: Host,
     attempt: Attempt,
-    work: (life: SimIncarnation) => Promise<T>,
+    work: (incarnation: SimIncarnation) => Promise<T>,
   ): Promise<AttemptResult<T>> {
     const { scheduler } = this.#cluster
     this.count('requests')
@@ -162,35 +164,37 @@ export class Client {
       const lost = (reason: string): void => resolve({ kind: 'lost', reason })
       scheduler.after(requestTimeoutMs, () => lost('timed out'))
       scheduler.after(this.#random.between(1, 20), () => {
-        const { life } = host
-        if (life === null) {
+        const { incarnation } = host
+        if (incarnation === null) {
           attempt.running = false
           return lost('connection refused')
         }
-        const forget = life.onEnd(() => {
+        const forget = incarnation.onEnd(() => {
           attempt.running = false
           scheduler.after(1, () => lost('connection broken'))
         })
         const finish = (result: AttemptResult<T>): void => {
           attempt.running = false
           forget()
-          life.clock.run(() => void scheduler.after(this.#random.between(1, 20), () => resolve(result)))
+          incarnation.clock.run(
+            () => void scheduler.after(this.#random.between(1, 20), () => resolve(result)),
+          )
         }
-        life.clock.run(() => {
+        incarnation.clock.run(() => {
           attempt.running = true
-          work(life).then(
+          work(incarnation).then(
             (value) => finish({ kind: 'answer', value }),
-            (error: unknown) => finish(this.#classifyError(host, life, error)),
+            (error: unknown) => finish(this.#classifyError(host, incarnation, error)),
           )
         })
       })
     })
   }
 
-  #classifyError(host: Host, life: SimIncarnation, error: unknown): AttemptResult<never> {
+  #classifyError(host: Host, incarnation: SimIncarnation, error: unknown): AttemptResult<never> {
     if (isSoukError(error)) return { kind: 'fault', fault: error }
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    if (life.alive) this.#cluster.violation(`P9: ${host.name} threw an unexpected error: ${text}`)
+    if (incarnation.alive) this.#cluster.violation(`P9: ${host.name} threw an unexpected error: ${text}`)
     return { kind: 'lost', reason: text }
   }
 }

@@ -81,8 +81,8 @@ export class EventConsumers {
 
   /** Returns the order events that a voter stores. */
   #expected(): { number: number; subject: string }[] {
-    const life = voters(this.#cluster.incarnations())[0]?.life
-    const rows = life?.stores.shop.events.after(0, Number.MAX_SAFE_INTEGER) ?? []
+    const incarnation = voters(this.#cluster.incarnations())[0]?.incarnation
+    const rows = incarnation?.stores.shop.events.after(0, Number.MAX_SAFE_INTEGER) ?? []
     return rows.filter(({ type }) => type.startsWith('order.'))
   }
 
@@ -97,8 +97,8 @@ export class EventConsumers {
   }
 
   #expectedByWebhook(): { number: number; subject: string }[] {
-    const life = voters(this.#cluster.incarnations())[0]?.life
-    const after = life?.api.settings.read(webhookSetting).value[name]?.run.after ?? 0
+    const incarnation = voters(this.#cluster.incarnations())[0]?.incarnation
+    const after = incarnation?.api.settings.read(webhookSetting).value[name]?.run.after ?? 0
     return this.#expected().filter(({ number }) => number > after)
   }
 

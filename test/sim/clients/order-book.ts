@@ -17,9 +17,9 @@ export type PlacedOrder = {
   /** The latest response. */
   record: OrderRecord | null
   /** Whether a response (201, 202 or 409) guaranteed that the order will be decided. */
-  promised: boolean
+  acknowledged: boolean
   decided: boolean
-  cancelAsked: boolean
+  cancelRequested: boolean
 }
 
 type OrderBookOptions = {
@@ -53,9 +53,9 @@ export class OrderBook {
       seen,
       id: null,
       record: null,
-      promised: false,
+      acknowledged: false,
       decided: false,
-      cancelAsked: false,
+      cancelRequested: false,
     }
     this.all.push(order)
     await this.#send(order, model)
@@ -78,7 +78,7 @@ export class OrderBook {
     const mine = this.all.filter((order) => order.user === user && order.id !== null)
     if (mine.length === 0) return
     const order = random.pick(mine)
-    order.cancelAsked = true
+    order.cancelRequested = true
     const { outcome } = await client.callAnyNode((api) => api.orders.cancel(user, order.id as OrderId))
     client.count(`cancellations ${outcome.kind}`)
     cluster.note(`${order.request.key} cancelled: ${outcome.kind}`)
@@ -128,7 +128,7 @@ export class OrderBook {
     const { client, cluster } = this.#options
     const { outcome } = await client.callAnyNode((api) => api.orders.get(order.id as OrderId))
     if (outcome.kind === 'done') this.#recordResponse(order, outcome.value.order, model, null)
-    else if (outcome.kind === 'refused' && outcome.fault.code === 'not-found' && order.promised) {
+    else if (outcome.kind === 'refused' && outcome.fault.code === 'not-found' && order.acknowledged) {
       // A pending order may be unknown to the node. A decided one must be found, or the read must fail with another code.
       const text = `P2: ${order.request.key} got the response ${order.record?.status}, and is not found later`
       if (order.decided) cluster.violation(text)
@@ -150,7 +150,7 @@ export class OrderBook {
     if (order.decided && record.status === 'pending') return
     order.id = record.id
     order.record = record
-    order.promised = true
+    order.acknowledged = true
     if (record.status === 'pending') return client.count('orders reported pending')
     order.decided = true
     if (wasDecided) return

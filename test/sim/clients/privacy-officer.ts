@@ -48,7 +48,7 @@ export class PrivacyOfficer {
   check(): void {
     const [first] = voters(this.#cluster.incarnations())
     if (first === undefined) return
-    const orders = allOrders(first.life)
+    const orders = allOrders(first.incarnation)
     for (const { id } of this.#decidedOrders()) {
       const order = orders.get(id)
       // An order that was canceled before it reached the log never had a contact.

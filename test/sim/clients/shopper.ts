@@ -186,7 +186,7 @@ export class SimShopper {
   async readCart(): Promise<{ cart: CartView; epoch: number; node: NodeName } | null> {
     const { client, cluster } = this.#options
     const user = this.user as UserId
-    const askedAtMs = cluster.nowMs
+    const requestedAtMs = cluster.nowMs
     const { outcome } = await client.callHome(user, (api) => api.carts.view(user))
     client.count(`cart reads ${outcome.kind}`)
     if (outcome.kind !== 'done') return null
@@ -196,7 +196,7 @@ export class SimShopper {
     if (!cart.complete) client.count('incomplete carts')
     const what = `${this.name} sees ${cart.items.map(({ sku, quantity }) => `${quantity} ${sku}`).join(', ')}`
     cluster.note(`${what} at ${node} epoch ${epoch}${cart.complete ? '' : ', incomplete'}`)
-    this.#check(what, cart, { epoch, node, complete: cart.complete, requestedAtMs: askedAtMs })
+    this.#check(what, cart, { epoch, node, complete: cart.complete, requestedAtMs })
     return { cart, epoch, node }
   }
 

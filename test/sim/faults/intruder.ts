@@ -32,7 +32,9 @@ export class Intruder {
 
   /** `knows` is the incarnation of each peer that the intruder claims to have seen. */
   constructor(cluster: Cluster, number: number, knows: Hello['knows'] = null) {
-    const [known] = cluster.incarnations().flatMap(({ life }) => life.stores.log.identity().clusterId ?? [])
+    const [known] = cluster
+      .incarnations()
+      .flatMap(({ incarnation }) => incarnation.stores.log.identity().clusterId ?? [])
     if (known === undefined) throw new Error('an intruder needs a cluster')
     this.#cluster = cluster
     this.#clusterId = known
@@ -67,7 +69,9 @@ export class Intruder {
 
   /** Sends every forged message once to every connected node. */
   attack(): void {
-    const terms = this.#cluster.incarnations().map(({ life }) => life.replica.parts.raftDriver.raft.term)
+    const terms = this.#cluster
+      .incarnations()
+      .map(({ incarnation }) => incarnation.replica.parts.raftDriver.raft.term)
     for (const { id } of this.#transport.connected())
       for (const term of [...terms, Math.max(...terms) + 1, maxInteger])
         for (const message of messages(term)) this.#transport.send(id, message)

@@ -16,13 +16,13 @@ function put(host: Host): void {
   const document = CartDocument.create({ clientId: 1, lineage: newLineage(new Uint8Array(12)) })
   document.edit({ kind: 'add', sku: 'SKU-1' as Sku, quantity: 2 }, 'abcdefghijkl')
   const row = { user, delivered: {}, isUnfinished: false }
-  host.life?.stores.local.carts.put({ ...row, state: document.encode(), hash: document.contentHash() })
+  host.incarnation?.stores.local.carts.put({ ...row, state: document.encode(), hash: document.contentHash() })
 }
 
 test('only a replica on another member of the server set counts as surviving', async () => {
   cluster = new Cluster({ seed: 1, nodes: 4, eligible: 4, trace: false })
   expect(await cluster.boot(bootLimitMs)).toBe(true)
-  const ids = cluster.incarnations()[0]?.life.replica.parts.homes.serverSet(user) ?? []
+  const ids = cluster.incarnations()[0]?.incarnation.replica.parts.homes.serverSet(user) ?? []
   const [home, second] = cluster.hosts.filter(({ id }) => ids.includes(id)) as [Host, Host]
   const [outside] = cluster.hosts.filter(({ id }) => !ids.includes(id)) as [Host]
   expect(findSoleReplicas(cluster, home, [user])).toEqual([])

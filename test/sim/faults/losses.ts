@@ -25,7 +25,7 @@ function readLatestConfig({ log }: Stores): RaftConfig {
 
 /** Returns the hosts whose disks will survive: not being removed, and not rolled back to a stale copy. */
 function findSurvivors(cluster: Cluster): Host[] {
-  return cluster.inService.filter(({ isRemoved, isRolledBack: isOldCopy }) => !isRemoved && !isOldCopy)
+  return cluster.inService.filter(({ isRemoved, isRolledBack }) => !isRemoved && !isRolledBack)
 }
 
 /** Returns the current voter set, and each voter set that promoting its one or two learners can produce. */
@@ -52,7 +52,7 @@ export function breaksMajority(cluster: Cluster, host: Host): boolean {
 
 /** Returns the most recent member list of any running node. */
 export function newestMembers(cluster: Cluster): readonly MemberRecord[] {
-  const lists = cluster.incarnations().map(({ life }) => life.replica.parts.members)
+  const lists = cluster.incarnations().map(({ incarnation }) => incarnation.replica.parts.members)
   const newest = lists.reduce<(typeof lists)[number] | null>(
     (best, list) => (best === null || list.version() > best.version() ? list : best),
     null,
@@ -90,7 +90,8 @@ export function hasImageReplica(cluster: Cluster, name: ImageName, lost: Host | 
 
 /** Makes each write of an image at this machine take `durationMs`. */
 export function slowDownImages(host: Host, durationMs: number): void {
-  host.images.writing = () => new Promise((resolve) => void host.life?.clock.timer(durationMs, resolve))
+  host.images.writing = () =>
+    new Promise((resolve) => void host.incarnation?.clock.timer(durationMs, resolve))
 }
 
 function readReplica(host: Host, user: UserId): CartDocument | null {

@@ -60,9 +60,9 @@ export class Nemesis {
     for (const host of cluster.inService) {
       host.setClock(0)
       cluster.network.resume(host.id)
-      host.life?.disk.clearFaults()
-      host.life?.disk.fill([])
-      if (host.life !== null) host.life.disk.isSlow = false
+      host.incarnation?.disk.clearFaults()
+      host.incarnation?.disk.fill([])
+      if (host.incarnation !== null) host.incarnation.disk.isSlow = false
       if (host !== dead) host.start()
     }
   }

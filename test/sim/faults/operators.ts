@@ -26,7 +26,7 @@ type DiskCopy = {
   /** The member id on the copied disk. */
   readonly id: MemberId
   readonly images: SerializedStores
-  readonly life: LogLife
+  readonly incarnation: LogLife
   readonly members: ReadonlySet<MemberId>
 }
 
@@ -61,7 +61,7 @@ export class Operators {
     const primary = this.#scene.primary()
     this.#scene.note(`transfers the primary role from ${primary?.name ?? 'nobody'}`)
     // The transfer may be refused. The checkers catch any other problem.
-    primary?.life?.api.cluster.handOver(null).catch(() => undefined)
+    primary?.incarnation?.api.cluster.handOver(null).catch(() => undefined)
     return primary !== null
   }
 
@@ -80,7 +80,7 @@ export class Operators {
   #patch(node: NodeName, patch: { draining?: boolean; eligible?: boolean }): void {
     this.#scene
       .pickHost()
-      ?.life?.api.cluster.patchMember(node, patch)
+      ?.incarnation?.api.cluster.patchMember(node, patch)
       .catch(() => this.#scene.note(`the patch of ${node} was refused`))
   }
 
@@ -172,7 +172,13 @@ export class Operators {
     if (host === undefined || !host.hasData) return false
     this.#scene.note(`copies the disk of ${host.name}`)
     const members = new Set(host.stores.shop.members.all().map(({ id }) => id))
-    const copy = { host, id: host.id, images: host.image(), life: host.stores.log.incarnation(), members }
+    const copy = {
+      host,
+      id: host.id,
+      images: host.image(),
+      incarnation: host.stores.log.incarnation(),
+      members,
+    }
     this.#rollBack(copy, rollbackAttemptsMax)
     return true
   }
@@ -193,7 +199,7 @@ export class Operators {
   }
 
   /** Whether the rollback is detectable: the network is healthy, and every other node has seen a later incarnation. */
-  #willBeRefused({ host, life, members }: DiskCopy): boolean {
+  #willBeRefused({ host, incarnation, members }: DiskCopy): boolean {
     const { cluster } = this.#scene
     const others = cluster.inService.filter((other) => other !== host)
     return (
@@ -203,7 +209,10 @@ export class Operators {
       others.every((other) => {
         const known = other.hasData ? other.stores.log.peerIncarnation(host.id) : null
         const isNewer =
-          known !== null && (known.starts === life.starts ? known.age > life.age : known.starts > life.starts)
+          known !== null &&
+          (known.starts === incarnation.starts
+            ? known.age > incarnation.age
+            : known.starts > incarnation.starts)
         return isNewer && other.isUp && !other.isPaused && !other.isRolledBack
       })
     )
@@ -230,11 +239,11 @@ export class Operators {
     }
   }
 
-  #allow({ life }: Host, host: Host): Promise<boolean> {
+  #allow({ incarnation }: Host, host: Host): Promise<boolean> {
     return new Promise((resolve) => {
-      life?.onEnd(() => resolve(false))
-      life?.clock.run(() => {
-        life.api.cluster.patchMember(host.name, { replaceable: true }, false, true).then(
+      incarnation?.onEnd(() => resolve(false))
+      incarnation?.clock.run(() => {
+        incarnation.api.cluster.patchMember(host.name, { replaceable: true }, false, true).then(
           () => resolve(true),
           () => resolve(false),
         )
@@ -280,19 +289,19 @@ export class Operators {
   async #removeWithRetry(host: Host): Promise<boolean> {
     const { cluster } = this.#scene
     for (;;) {
-      const life = this.#scene.pickHost()?.life ?? null
-      const result = life === null ? 'again' : await this.#requestRemoval(life, host)
+      const incarnation = this.#scene.pickHost()?.incarnation ?? null
+      const result = incarnation === null ? 'again' : await this.#requestRemoval(incarnation, host)
       if (result !== 'again') return result === 'done'
       await cluster.sleep(retryDelayMs)
     }
   }
 
-  #requestRemoval(life: SimIncarnation, host: Host): Promise<'done' | 'refused' | 'again'> {
+  #requestRemoval(incarnation: SimIncarnation, host: Host): Promise<'done' | 'refused' | 'again'> {
     return new Promise((resolve) => {
-      life.onEnd(() => resolve('again'))
-      life.clock.run(() => {
-        const checkRemoval = watchRemoval(this.#scene.cluster, life, host, this.#scene.images)
-        life.api.cluster.removeMember(host.name).then(
+      incarnation.onEnd(() => resolve('again'))
+      incarnation.clock.run(() => {
+        const checkRemoval = watchRemoval(this.#scene.cluster, incarnation, host, this.#scene.images)
+        incarnation.api.cluster.removeMember(host.name).then(
           () => {
             checkRemoval()
             resolve('done')

@@ -52,8 +52,8 @@ function kill(scene: Scene, host: Host | null, dark: boolean): boolean {
 
 function failAtWrite(scene: Scene, kind: WriteFault['kind']): boolean {
   const host = scene.pickTarget()
-  const life = host?.life ?? null
-  if (host === null || life === null) return false
+  const incarnation = host?.incarnation ?? null
+  if (host === null || incarnation === null) return false
   const count = scene.random.below(writesMax) + 1
   // A power cut before the write would have nothing to undo.
   const after = kind === 'cut' || scene.random.chance(0.5)
@@ -63,8 +63,8 @@ function failAtWrite(scene: Scene, kind: WriteFault['kind']): boolean {
     fail: `let the disk of ${host.name} fail`,
   }[kind]
   scene.note(`will ${what} ${after ? 'after' : 'before'} write ${count}`)
-  life.disk.failAtWrite(count, { kind, after })
-  life.onEnd(() => {
+  incarnation.disk.failAtWrite(count, { kind, after })
+  incarnation.onEnd(() => {
     if (scene.isOver) return
     scene.note(`${host.name} is dead`)
     scene.restartLater(host)
@@ -76,11 +76,11 @@ function failAtWrite(scene: Scene, kind: WriteFault['kind']): boolean {
 function deleteFiles(scene: Scene, hosts: readonly (Host | null)[]): boolean {
   const struck = hosts.filter((host) => host !== null).filter(({ isUp }) => isUp)
   for (const host of struck) {
-    const life = host.running
+    const incarnation = host.running
     scene.note(`deletes the files of ${host.name}`)
-    life.disk.deleteFiles(() => {
-      if (!life.alive) return
-      life.replica.fence()
+    incarnation.disk.deleteFiles(() => {
+      if (!incarnation.alive) return
+      incarnation.replica.fence()
       host.kill()
       scene.restartLater(host)
     })
@@ -90,38 +90,38 @@ function deleteFiles(scene: Scene, hosts: readonly (Host | null)[]): boolean {
 
 function fill(scene: Scene): boolean {
   const host = scene.pickTarget()
-  const life = host?.life ?? null
-  if (host === null || life === null || life.disk.isFull) return false
+  const incarnation = host?.incarnation ?? null
+  if (host === null || incarnation === null || incarnation.disk.isFull) return false
   const choices: readonly StoreName[][] = [['log'], ['shop'], ['local'], ['log', 'shop', 'local']]
   const names = scene.random.pick(choices)
   scene.note(`fills the disk of ${host.name}: ${names.join(' and ')} can't be written`)
-  life.disk.fill(names)
+  incarnation.disk.fill(names)
   scene.later(300, 6_000, () => {
-    if (host.life !== life) return
+    if (host.incarnation !== incarnation) return
     scene.note(`the disk of ${host.name} has space again`)
-    life.disk.fill([])
+    incarnation.disk.fill([])
   })
   return true
 }
 
 function slowDown(scene: Scene): boolean {
   const host = scene.pickTarget()
-  const life = host?.life ?? null
-  if (host === null || life === null) return false
+  const incarnation = host?.incarnation ?? null
+  if (host === null || incarnation === null) return false
   scene.note(`slows the disk of ${host.name} down`)
-  life.disk.isSlow = true
+  incarnation.disk.isSlow = true
   scene.later(1_000, 10_000, () => {
-    if (host.life !== life) return
+    if (host.incarnation !== incarnation) return
     scene.note(`the disk of ${host.name} is fast again`)
-    life.disk.isSlow = false
+    incarnation.disk.isSlow = false
   })
   return true
 }
 
 function pause(scene: Scene): boolean {
   const host = scene.pickTarget()
-  const life = host?.life ?? null
-  if (host === null || life === null || host.isPaused) return false
+  const incarnation = host?.incarnation ?? null
+  if (host === null || incarnation === null || host.isPaused) return false
   const { network } = scene.cluster
   scene.note(`pauses ${host.name}`)
   network.pause(host.id)
@@ -131,7 +131,7 @@ function pause(scene: Scene): boolean {
     [10_000, 20_000],
   ] as const
   scene.laterInAnyRange(times, () => {
-    if (host.life !== life) return
+    if (host.incarnation !== incarnation) return
     scene.note(`resumes ${host.name}`)
     network.resume(host.id)
   })
@@ -141,10 +141,10 @@ function pause(scene: Scene): boolean {
 function restartGracefully(scene: Scene): boolean {
   const host = scene.pickHost()
   if (host === null || host.isPaused) return false
-  const { life } = host
+  const { incarnation } = host
   scene.note(`stops ${host.name} gracefully`)
   void host.stop()
-  life?.onEnd(() => {
+  incarnation?.onEnd(() => {
     if (!scene.isOver) scene.restartLater(host)
   })
   return true

@@ -48,14 +48,19 @@ export class Scene {
   }
 
   primary(): Host | null {
-    return this.cluster.hosts.find((host) => host.life?.replica.parts.raftDriver.isPrimary() === true) ?? null
+    return (
+      this.cluster.hosts.find((host) => host.incarnation?.replica.parts.raftDriver.isPrimary() === true) ??
+      null
+    )
   }
 
   home(): Host | null {
     const users = this.shoppers.flatMap(({ user }) => (user === null ? [] : [user]))
     if (users.length === 0) return null
     const user = this.random.pick(users)
-    return this.cluster.hosts.find((host) => host.life?.replica.parts.homes.isHome(user) === true) ?? null
+    return (
+      this.cluster.hosts.find((host) => host.incarnation?.replica.parts.homes.isHome(user) === true) ?? null
+    )
   }
 
   /** Picks a running host, biased toward the primary and home servers. */

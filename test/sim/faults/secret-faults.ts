@@ -19,7 +19,8 @@ export function secretFaults(scene: Scene): Action[] {
 
 function intrude(scene: Scene, number: number): boolean {
   const { cluster } = scene
-  if (cluster.incarnations().every(({ life }) => life.stores.log.identity().clusterId === null)) return false
+  if (cluster.incarnations().every(({ incarnation }) => incarnation.stores.log.identity().clusterId === null))
+    return false
   scene.note('starts an intruder that has the secret')
   const intruder = new Intruder(cluster, number)
   void intruder.connect()

@@ -31,7 +31,7 @@ const bootPollMs = 50
 export type Observer = {
   /** Runs after every simulation event, so it must be cheap. */
   afterEvent(): void
-  started(host: Host, life: SimIncarnation): void
+  started(host: Host, incarnation: SimIncarnation): void
   wiped?(host: Host): void
   lostPower?(host: Host): void
   logWritten(host: Host, write: LogWrite, isFlushed: boolean): void
@@ -119,8 +119,10 @@ export class Cluster {
     this.tally[what] = (this.tally[what] ?? 0) + 1
   }
 
-  incarnations(): { host: Host; life: SimIncarnation }[] {
-    return this.hosts.flatMap((host) => (host.life === null ? [] : [{ host, life: host.life }]))
+  incarnations(): { host: Host; incarnation: SimIncarnation }[] {
+    return this.hosts.flatMap((host) =>
+      host.incarnation === null ? [] : [{ host, incarnation: host.incarnation }],
+    )
   }
 
   sleep(delayMs: number): Promise<void> {
@@ -161,8 +163,8 @@ export class Cluster {
       if (this.nowMs < dueMs) return false
       dueMs = this.nowMs + bootPollMs
       const incarnations = this.incarnations()
-      return incarnations.every(({ life }) => {
-        const view = life.api.cluster.view()
+      return incarnations.every(({ incarnation }) => {
+        const view = incarnation.api.cluster.view()
         return view.members.length === this.hosts.length && view.primary !== null
       })
     }, limitMs)
@@ -183,7 +185,7 @@ export class Cluster {
   /** Returns the metrics summed over all incarnations of all nodes. */
   totals(): Map<CounterName, number> {
     const sums = new Map(this.#totals)
-    for (const { life } of this.incarnations()) addCounters(sums, life)
+    for (const { incarnation } of this.incarnations()) addCounters(sums, incarnation)
     return sums
   }
 
@@ -240,9 +242,9 @@ export class Cluster {
         this.violation(`P9: ${host().name} failed: ${text}`)
         host().kill()
       },
-      started: (life) => {
-        life.onEnd(() => addCounters(this.#totals, life))
-        this.observer?.started(host(), life)
+      started: (incarnation) => {
+        incarnation.onEnd(() => addCounters(this.#totals, incarnation))
+        this.observer?.started(host(), incarnation)
       },
       logWritten: (write, isFlushed) => this.observer?.logWritten(host(), write, isFlushed),
       logFlushed: () => this.observer?.logFlushed?.(host()),
@@ -282,12 +284,12 @@ export class Cluster {
 /** Whether the logged error is the correct reaction to a fault that the simulation injected. */
 function isExpected(host: Host, text: string): boolean {
   if (text.startsWith('Orders are waiting')) return true
-  if (/the disk (of this node )?is full/.test(text)) return host.life?.disk.wasFull === true
+  if (/the disk (of this node )?is full/.test(text)) return host.incarnation?.disk.wasFull === true
   return host.isRemoved && text.startsWith('this node was removed from the cluster')
 }
 
-function addCounters(sums: Map<CounterName, number>, life: SimIncarnation): void {
-  for (const [name, value] of life.replica.parts.metrics.counters)
+function addCounters(sums: Map<CounterName, number>, incarnation: SimIncarnation): void {
+  for (const [name, value] of incarnation.replica.parts.metrics.counters)
     sums.set(name, (sums.get(name) ?? 0) + value)
 }
 

@@ -279,8 +279,8 @@ export class FaultyDisk {
   ): T {
     if (this.#frozen) throw new Killed('this process was killed')
     const isOutermost = this.#depth === 0
-    const strikes = isOutermost && this.#countWrite()
-    if (strikes && !this.#fault.after) this.#injectFault(store)
+    const isFaultDue = isOutermost && this.#countWrite()
+    if (isFaultDue && !this.#fault.after) this.#injectFault(store)
     const isRefused = isOutermost && this.#full.has(store)
     if (isRefused) this.#hooks.refused()
     if (isOutermost && !isFlushed && !this.#flushed.has(store))
@@ -300,15 +300,15 @@ export class FaultyDisk {
     // SQLite does not fsync a transaction that wrote nothing.
     if (isOutermost && isFlushed && this.#real.connections[store].writtenRows() > rowsBefore)
       this.#markFlushed(store)
-    if (strikes) this.#due = store
+    if (isFaultDue) this.#due = store
     return result
   }
 
   /** An `after` fault lands between the database swap and the log reset, which crash recovery must then repair. */
   async #install(kind: 'full' | 'catalog', sink: SnapshotSink, swapped?: () => void): Promise<void> {
     if (this.#frozen) throw new Killed('this process was killed')
-    const strikes = this.#countWrite()
-    if (strikes && !this.#fault.after) this.#injectFault('shop')
+    const isFaultDue = this.#countWrite()
+    if (isFaultDue && !this.#fault.after) this.#injectFault('shop')
     if (this.#full.has('shop')) {
       this.#hooks.refused()
       throw diskFull()
@@ -317,7 +317,7 @@ export class FaultyDisk {
       this.#markFlushed('shop')
       this.#hooks.snapshotInstalled(kind)
       this.#hooks.shopWritten()
-      if (strikes) this.#injectFault('shop')
+      if (isFaultDue) this.#injectFault('shop')
       swapped?.()
     })
   }

@@ -35,7 +35,7 @@ export type HostEvents = Omit<DiskHooks, 'killed' | 'failed'> & {
   wiped: () => void
   /** The node threw an uncaught exception or reported a fatal error, which is a bug. */
   failed: (error: unknown) => void
-  started: (life: SimIncarnation) => void
+  started: (incarnation: SimIncarnation) => void
   logged: (level: 'debug' | 'info' | 'warn' | 'error', data: object, message: string) => void
 }
 
@@ -131,7 +131,7 @@ export class Host {
   #lastStores: OpenedStores | null = null
   #flushed: FlushedStores = new Map()
   images = new MemoryImageStorage()
-  life: SimIncarnation | null = null
+  incarnation: SimIncarnation | null = null
   starts = 0
   /** Whether the host was removed and shut down. */
   isRetired = false
@@ -176,13 +176,13 @@ export class Host {
   }
 
   get isUp(): boolean {
-    return this.life !== null
+    return this.incarnation !== null
   }
 
   /** The running process. Throws if the host is down. */
   get running(): SimIncarnation {
-    if (this.life === null) throw new Error(`${this.name} is down`)
-    return this.life
+    if (this.incarnation === null) throw new Error(`${this.name} is down`)
+    return this.incarnation
   }
 
   get api(): SoukNode['api'] {
@@ -195,22 +195,22 @@ export class Host {
   }
 
   get isPaused(): boolean {
-    return this.life?.clock.paused ?? false
+    return this.incarnation?.clock.paused ?? false
   }
 
   /** Starts a process on the disk's current contents, or returns the running one. */
   start(): SimIncarnation {
-    if (this.life !== null) {
+    if (this.incarnation !== null) {
       this.#startsAgain = this.#stopping
-      return this.life
+      return this.incarnation
     }
     const { network, random, events, limits, drift, catalogVersionsMax } = this.#options
     this.starts += 1
-    const lifeRandom = random.fork(`life ${this.starts}`)
-    const rate = lifeRandom.between(1 - drift, 1 + drift)
-    const wallOffsetMs = lifeRandom.between(-2_000, 2_000) + this.#clockAheadMs
+    const processRandom = random.fork(`life ${this.starts}`)
+    const rate = processRandom.between(1 - drift, 1 + drift)
+    const wallOffsetMs = processRandom.between(-2_000, 2_000) + this.#clockAheadMs
     const clock = new GuardedClock(network, { rate, wallOffsetMs }, (error) => this.#failed(clock, error))
-    const stores = this.#open(createIncarnationId(lifeRandom.fork('id').bytes(16)))
+    const stores = this.#open(createIncarnationId(processRandom.fork('id').bytes(16)))
     const hooks = {
       ...events,
       killed: (how: { dark: boolean }) => this.kill(how),
@@ -219,7 +219,7 @@ export class Host {
         events.diskFailed()
       },
     }
-    const flushTimes = this.#options.flushesAtOnce ? null : new FlushTimes(lifeRandom.fork('flushes'))
+    const flushTimes = this.#options.flushesAtOnce ? null : new FlushTimes(processRandom.fork('flushes'))
     const disk = new FaultyDisk(stores, hooks, {
       catalogVersionsMax,
       clock,
@@ -232,14 +232,14 @@ export class Host {
       id: this.id,
       p2p: this.nodeConfig.p2p,
       clock,
-      random: lifeRandom.fork('transport'),
+      random: processRandom.fork('transport'),
       signer: this.#keyring,
       logger,
     })
     const replica = new SoukNode({
       nodeConfig: this.nodeConfig,
       clock,
-      random: lifeRandom.fork('replica'),
+      random: processRandom.fork('replica'),
       transport,
       stores: disk.stores,
       imageStorage: this.images,
@@ -256,11 +256,11 @@ export class Host {
       limits,
       schedule: this.schedule,
     })
-    const life = new SimIncarnation({ clock, stores, disk, replica })
-    this.life = life
-    events.started(life)
+    const incarnation = new SimIncarnation({ clock, stores, disk, replica })
+    this.incarnation = incarnation
+    events.started(incarnation)
     replica.start().catch((error: unknown) => this.#failed(clock, error))
-    return life
+    return incarnation
   }
 
   /** Replaces the secret file. A running process reloads it at once, as on SIGHUP. */
@@ -271,7 +271,7 @@ export class Host {
 
   /** Sets the wall clock's skew. 0 is the correct time. */
   setClock(aheadMs: number): void {
-    this.life?.clock.jumpWall(aheadMs - this.#clockAheadMs)
+    this.incarnation?.clock.jumpWall(aheadMs - this.#clockAheadMs)
     this.#clockAheadMs = aheadMs
   }
 
@@ -280,23 +280,23 @@ export class Host {
    * responding.
    */
   kill(options: { dark?: boolean } = {}): void {
-    const life = this.life
-    if (life === null) return
-    this.life = null
+    const incarnation = this.incarnation
+    if (incarnation === null) return
+    this.incarnation = null
     this.#stopping = false
-    this.#lastStores = life.stores
-    this.#flushed = life.disk.flushed
-    life.disk.freeze()
+    this.#lastStores = incarnation.stores
+    this.#flushed = incarnation.disk.flushed
+    incarnation.disk.freeze()
     this.#options.network.crash(this.id, options)
-    life.replica.crash()
+    incarnation.replica.crash()
     if (options.dark === true) {
-      this.#lastStores = life.disk.losePower()
+      this.#lastStores = incarnation.disk.losePower()
       this.#options.events.lostPower()
     }
-    life.end()
+    incarnation.end()
     // Read from the disk, because the process may have been killed before it reported the stale directory.
     const sql = 'SELECT superseded AS reason FROM node'
-    const reason = life.stores.connections.log.one<{ reason: string | null }>(sql)?.reason ?? null
+    const reason = incarnation.stores.connections.log.one<{ reason: string | null }>(sql)?.reason ?? null
     if (reason !== null) this.#options.events.superseded(reason)
   }
 
@@ -317,28 +317,28 @@ export class Host {
 
   /** Stops the process gracefully. */
   async stop(): Promise<void> {
-    const life = this.life
-    if (life === null) return
+    const incarnation = this.incarnation
+    if (incarnation === null) return
     this.#stopping = true
     this.#startsAgain = false
     try {
-      await life.replica.stop()
+      await incarnation.replica.stop()
     } catch (error) {
       // An error is expected if the process was killed during the stop.
-      if (life.alive) this.#options.events.failed(error)
+      if (incarnation.alive) this.#options.events.failed(error)
     }
-    if (this.life !== life) return
+    if (this.incarnation !== incarnation) return
     this.kill()
     if (this.#startsAgain) this.start()
   }
 
   get hasData(): boolean {
-    return this.life !== null || this.#lastStores !== null
+    return this.incarnation !== null || this.#lastStores !== null
   }
 
   /** The stores of the running process, or of the last one. */
   get stores(): OpenedStores {
-    const stores = this.life?.stores ?? this.#lastStores
+    const stores = this.incarnation?.stores ?? this.#lastStores
     if (stores === null) throw new Error(`${this.name} has no data yet`)
     return stores
   }
@@ -365,7 +365,7 @@ export class Host {
     this.#lastStores = null
   }
 
-  #open(life: IncarnationId): OpenedStores {
+  #open(incarnation: IncarnationId): OpenedStores {
     if (this.#lastStores !== null) {
       this.#images = this.#lastStores.serialize()
       this.#lastStores.close()
@@ -376,7 +376,7 @@ export class Host {
       {
         application,
         createIdentity: () => ({ memberId: this.id, privateKey: new Uint8Array([1]) }),
-        createIncarnationId: () => life,
+        createIncarnationId: () => incarnation,
       },
     )
   }

@@ -138,7 +138,7 @@ export class SimNetwork {
   /** Cuts one direction of the direct link. Other members can still relay between the two. */
   cutLink(from: MemberId, to: MemberId, mode: CutMode = 'drop'): void {
     this.#cutLinks.set(`${from}>${to}`, mode)
-    if (mode === 'reject') for (const wire of this.wiresOf(from)) if (wire.joins(to)) wire.timeOut()
+    if (mode === 'reject') for (const wire of this.findWires(from)) if (wire.joins(to)) wire.timeOut()
     this.#closeIfStillSilent()
   }
 
@@ -159,10 +159,10 @@ export class SimNetwork {
   /** Partitions the network into `groups`. A node that is in no group is isolated. */
   partition(groups: readonly (readonly MemberId[])[]): void {
     this.#blocked.clear()
-    const groupOf = new Map(groups.flatMap((group, index) => group.map((id) => [id, index] as const)))
+    const groupIndex = new Map(groups.flatMap((group, index) => group.map((id) => [id, index] as const)))
     for (const from of this.#nodes.keys())
       for (const to of this.#nodes.keys())
-        if (from !== to && (!groupOf.has(from) || groupOf.get(from) !== groupOf.get(to)))
+        if (from !== to && (!groupIndex.has(from) || groupIndex.get(from) !== groupIndex.get(to)))
           this.#blocked.add(`${from}>${to}`)
     this.#closeIfStillSilent()
   }
@@ -179,7 +179,7 @@ export class SimNetwork {
     node.clock.stop()
     node.listening = false
     if (options.dark === true) this.#dark.add(node.p2p)
-    for (const wire of this.wiresOf(id)) wire.died(id, options.dark === true)
+    for (const wire of this.findWires(id)) wire.died(id, options.dark === true)
   }
 
   /** Pauses a node, like SIGSTOP: incoming data queues up, and the kernel still accepts connections. */
@@ -233,7 +233,7 @@ export class SimNetwork {
     return undefined
   }
 
-  wiresOf(id: MemberId): SimWire[] {
+  findWires(id: MemberId): SimWire[] {
     return [...this.#wires].filter((wire) => wire.joins(id))
   }
 

@@ -23,11 +23,11 @@ test('destructive messages from a non-member have no effect', async () => {
   expect(primary.parts.raftDriver.raft.term).toBe(term)
   const version = await cluster.run(changeCatalog(cluster.hosts[3] as Host))
   const haveIt = (): boolean =>
-    cluster.incarnations().every(({ life }) => life.api.catalog.version() === version)
+    cluster.incarnations().every(({ incarnation }) => incarnation.api.catalog.version() === version)
   await cluster.waitFor('all have the change', haveIt)
-  for (const { life } of cluster.incarnations()) {
-    expect(life.api.cluster.ready()).toEqual({ ready: true, reason: 'ready' })
-    expect(life.api.cluster.view().members).toHaveLength(4)
+  for (const { incarnation } of cluster.incarnations()) {
+    expect(incarnation.api.cluster.ready()).toEqual({ ready: true, reason: 'ready' })
+    expect(incarnation.api.cluster.view().members).toHaveLength(4)
   }
   expect(cluster.violations).toEqual([])
 })
@@ -47,7 +47,8 @@ test('a node that reaches only the intruder for a long time neither adopts nor s
   }
   expect(intruder.rpc).toBe(1)
   cluster.network.heal()
-  const seesAll = (): boolean => cluster.incarnations().every(({ life }) => life.api.cluster.ready().ready)
+  const seesAll = (): boolean =>
+    cluster.incarnations().every(({ incarnation }) => incarnation.api.cluster.ready().ready)
   await cluster.waitFor('all are well', () => seesAll() && cluster.primary !== null)
   await cluster.run(changeCatalog(cut))
   expect(cluster.violations).toEqual([])
@@ -60,7 +61,7 @@ test('a node that was offline while all members were replaced finds the new ones
   away.kill()
   const added = [cluster.addHost(), cluster.addHost(), cluster.addHost()]
   for (const host of added) host.start()
-  const isHome = (host: Host): boolean => host.life?.api.cluster.view().members.length === 6
+  const isHome = (host: Host): boolean => host.incarnation?.api.cluster.view().members.length === 6
   await cluster.waitFor('all have joined', () => [...old, ...added].every(isHome))
   for (const host of old) {
     const { api } = (added[0] as Host).running

@@ -50,7 +50,7 @@ async function getSku(cluster: SimulatedCluster): Promise<Sku> {
   await cluster.run(catalog.change([change] as never, 'test', id))
   const sku = 'LAMP' as Sku
   await cluster.waitFor('everybody has it', () =>
-    cluster.incarnations().every(({ life }) => life.stores.shop.products.sku(sku) !== null),
+    cluster.incarnations().every(({ incarnation }) => incarnation.stores.shop.products.sku(sku) !== null),
   )
   return sku
 }

@@ -52,7 +52,7 @@ async function shop(task: (cluster: SimulatedCluster) => Promise<void>): Promise
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const version = await cluster.run(changeCatalog(cluster.primary as Host))
   await cluster.waitFor('the catalog is everywhere', () =>
-    cluster.incarnations().every(({ life }) => life.api.catalog.version() === version),
+    cluster.incarnations().every(({ incarnation }) => incarnation.api.catalog.version() === version),
   )
   await task(cluster)
 }
@@ -70,7 +70,7 @@ test('no cart or session expires when all clocks are 40 days ahead for 70 second
       expect(await statuses(cluster, guest)).toEqual([200, 200, 200])
       const held = cluster
         .incarnations()
-        .filter(({ life }) => life.stores.local.carts.head(guest.user) !== null)
+        .filter(({ incarnation }) => incarnation.stores.local.carts.head(guest.user) !== null)
       expect(held).toHaveLength(3)
     }
   })
@@ -104,7 +104,8 @@ test.each([weeksMs, -weeksMs])(
 
 test('an idle cluster persists cluster time periodically, also on a non-voter', async () => {
   const cluster = await startCluster({ nodes: 2, eligible: 1 })
-  const kept = (): number[] => cluster.incarnations().map(({ life }) => life.stores.shop.logTimeMs())
+  const kept = (): number[] =>
+    cluster.incarnations().map(({ incarnation }) => incarnation.stores.shop.logTimeMs())
   await cluster.runFor(30_000)
   const before = kept()
   const checks = (cluster.hosts[0] as Host).running.replica.appliedIndex()

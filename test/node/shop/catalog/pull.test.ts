@@ -16,7 +16,7 @@ test('a new member catches up with more versions than fit in one response', asyn
   expect(version).toBeGreaterThan(versionsPerPullMax)
   const newcomer = cluster.addHost()
   newcomer.start()
-  const has = (): boolean => newcomer.life?.replica.parts.catalogReplicator.state().version === version
+  const has = (): boolean => newcomer.incarnation?.replica.parts.catalogReplicator.state().version === version
   await cluster.waitFor('the newcomer has them all', has)
 })
 

@@ -46,7 +46,7 @@ async function restart(cluster: SimulatedCluster, host: Host, damage: () => void
   host.kill()
   await cluster.runFor(500)
   host.start()
-  await cluster.waitFor('it is back', () => host.life !== null)
+  await cluster.waitFor('it is back', () => host.incarnation !== null)
 }
 
 describe('a corrupt catalog', () => {

@@ -38,8 +38,8 @@ async function order({ cluster, user }: Shop, key: string): Promise<OrderId> {
 }
 
 /** Sorted in feed order, because deliveries for different orders may be reordered. */
-const statuses = ({ received: heard }: WebhookReceiver) =>
-  [...heard.values()]
+const statuses = ({ received }: WebhookReceiver) =>
+  [...received.values()]
     .toSorted((one, other) => Number(one.id) - Number(other.id))
     .map(({ data }) => [data.order?.id, data.order?.status])
 

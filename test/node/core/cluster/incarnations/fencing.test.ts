@@ -59,7 +59,7 @@ test('a member that joined later fences old members when the survivor is dead', 
   const later = cluster.addHost()
   later.nodeConfig = { ...later.nodeConfig, join: [survivor.nodeConfig.p2p] }
   later.start()
-  await cluster.waitFor('it knows', () => later.life?.stores.log.successions().length === 1)
+  await cluster.waitFor('it knows', () => later.incarnation?.stores.log.successions().length === 1)
   survivor.kill({ dark: true })
   for (const host of others) host.start()
   await waitUntilFenced(cluster, others)
@@ -77,7 +77,9 @@ test('old members pass the recovery record to each other', async () => {
   for (const host of far) host.start()
   await cluster.waitFor(
     'a second shop is open',
-    () => cluster.incarnations().filter(({ life }) => life.replica.parts.raftDriver.isPrimary()).length === 2,
+    () =>
+      cluster.incarnations().filter(({ incarnation }) => incarnation.replica.parts.raftDriver.isPrimary())
+        .length === 2,
   )
   near.start()
   await waitUntilFenced(cluster, others)

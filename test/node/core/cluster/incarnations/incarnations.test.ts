@@ -4,7 +4,8 @@ import type { Host } from '../../../../sim/machines/host.ts'
 import { allowReplacement, changeCatalog, startCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 
-const getCatalogVersion = (host: Host): number => host.life?.stores.shop.versions.current().version ?? 0
+const getCatalogVersion = (host: Host): number =>
+  host.incarnation?.stores.shop.versions.current().version ?? 0
 const isFenced = (cluster: SimulatedCluster, host: Host): boolean =>
   cluster.events.some((event) => event.includes(`${host.name} has a stale data directory`))
 

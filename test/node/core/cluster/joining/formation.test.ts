@@ -26,10 +26,10 @@ function getClusterIds({ hosts }: SimulatedCluster): string[] {
 function injectFault(cluster: SimulatedCluster): void {
   const { random, hosts, network } = cluster
   const host = random.pick(hosts)
-  const life = host.life
-  if (life === null) host.start()
+  const incarnation = host.incarnation
+  if (incarnation === null) host.start()
   else if (random.chance(0.4))
-    life.disk.failAtWrite(random.below(bootstrapWritesMax) + 1, {
+    incarnation.disk.failAtWrite(random.below(bootstrapWritesMax) + 1, {
       kind: 'kill',
       after: random.chance(0.5),
     })
@@ -52,7 +52,7 @@ test('three nodes create one cluster despite crashes and partitions', async () =
         expect(getClusterIds(cluster).length, `seed ${seed}`).toBeLessThanOrEqual(1)
       }
       cluster.network.heal()
-      for (const host of cluster.hosts) host.life?.disk.clearFaults()
+      for (const host of cluster.hosts) host.incarnation?.disk.clearFaults()
       expect(await cluster.boot(waitTimeoutMs), `seed ${seed}`).toBe(true)
       expect([getClusterIds(cluster).length, cluster.violations], `seed ${seed}`).toEqual([1, []])
     } catch (error) {

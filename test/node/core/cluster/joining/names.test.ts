@@ -8,7 +8,7 @@ const getReadyReason = (host: Host): string => host.api.cluster.ready().reason
 
 /** Returns the id of the member with the host's name, according to the primary. */
 function findMemberId(cluster: SimulatedCluster, { name }: Host): string | undefined {
-  const members = cluster.primary?.life?.api.cluster.view().members ?? []
+  const members = cluster.primary?.incarnation?.api.cluster.view().members ?? []
   return members.find(({ node }) => node === name)?.peerId
 }
 

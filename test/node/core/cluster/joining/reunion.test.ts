@@ -26,8 +26,8 @@ test.each([3, 5])(
     await cluster.waitFor('there is a primary', () => cluster.primary !== null)
     const addresses = cluster.hosts.map(({ nodeConfig }) => nodeConfig.p2p).sort()
     await cluster.waitFor('every list has the new addresses', () =>
-      cluster.incarnations().every(({ life }) => {
-        const known = life.replica.parts.members.list().map(({ p2p }) => p2p)
+      cluster.incarnations().every(({ incarnation }) => {
+        const known = incarnation.replica.parts.members.list().map(({ p2p }) => p2p)
         return known.sort().join() === addresses.join()
       }),
     )

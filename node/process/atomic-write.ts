@@ -1,9 +1,7 @@
 import { open, rename, rm } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-
-/** The file mode for backups and images, which may contain personal data. */
-export const ownerOnly = 0o600
+import { ownerOnly } from '../core/sqlite/open.ts'
 
 async function syncAndClose<T>(file: FileHandle, work: (file: FileHandle) => Promise<T>): Promise<T> {
   try {

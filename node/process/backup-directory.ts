@@ -7,7 +7,8 @@ import type { BackupStorage } from '../shop/backup/schedule.ts'
 import { parseOrderId, parseUserId } from '../util/ids.ts'
 import type { NodeName, OrderId, UserId } from '../util/ids.ts'
 import { makeDirectory } from '../core/state/storage.ts'
-import { ownerOnly, writeAtomically } from './atomic-write.ts'
+import { writeAtomically } from './atomic-write.ts'
+import { ownerOnly } from '../core/sqlite/open.ts'
 
 const filePattern = /^shop-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/

@@ -4,7 +4,6 @@ import { z } from 'zod'
 import { defaultCurrencyCode } from '../util/currencies.ts'
 import { zoneSchema } from '../util/id-schemas.ts'
 import { currencySchema } from '../util/money.ts'
-import type { LogLevel } from '../util/log-level.ts'
 import type { NodeConfig } from '../util/node-config.ts'
 import { parseNodeName } from '../util/ids.ts'
 import { parseCommandLine, UsageError } from './command-line.ts'
@@ -12,42 +11,10 @@ import type { FlagTable, FlagValues } from './command-line.ts'
 import { duration, hostPort, origins, pageUrl, url, wholeNumber } from './flag-values.ts'
 import { isReachable, deriveNodeUrl, derivePublicAddress } from './reachable.ts'
 import { trustedProxies } from './trusted-proxies.ts'
-
-type Address = { readonly host: string; readonly port: number }
+import type { Address } from '../core/network/address.ts'
 
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
-export type NodeFlags = {
-  readonly nodeConfig: NodeConfig
-  readonly dataDirectory: string
-  readonly http: Address
-  /** Null if `http` also serves the admin endpoints. */
-  readonly adminHttp: Address | null
-  /** The storefront address that all nodes on this machine share, or null. */
-  readonly shop: Address | null
-  /** The shop's public base URL, or null if `--public-url` is not set. */
-  readonly publicUrl: string | null
-  /** The base URL for links in e-mails: `publicUrl`, or else this node's storefront address. */
-  readonly shopUrl: string
-  /** The payment provider's page, or null if checkout does not redirect to one. */
-  readonly paymentUrl: string | null
-  readonly stopDelayMs: number
-  readonly trustedProxies: BlockList
-  readonly shoppersPerAddress: number
-  readonly disableBudgets: boolean
-  readonly webhooksToPrivateAddresses: boolean
-  /** Origins allowed to call the store API from a browser. */
-  readonly corsOrigins: readonly string[]
-  /** Null if branding comes only from the admin settings. */
-  readonly themeDirectory: string | null
-  readonly p2pListen: string
-  readonly secretFile: string
-  readonly adminTokenFile: string
-  readonly logLevel: LogLevel
-  /** A file whose content overrides `logLevel`. */
-  readonly logLevelFile: string | null
-  /** The backup schedule, or null if this node takes no scheduled backups. */
-  readonly backups: { readonly everyMs: number; readonly directory: string; readonly keep: number } | null
-}
+export type NodeFlags = ReturnType<typeof checkFlags>
 
 /** Upper bound of the default Raft heartbeat interval. Not lower, because each heartbeat wakes every voter. */
 const heartbeatMsMax = 200
@@ -275,42 +242,34 @@ export function parseFlags(
 }
 
 /** Validates combinations of flags and derives the node's configuration. @throws UsageError */
-export function checkFlags(given: ParsedFlags, hostName = hostname()): NodeFlags {
+export function checkFlags(given: ParsedFlags, hostName = hostname()) {
   const nodeConfig = toNodeConfig(given, hostName)
-  if (nodeConfig.electionTimeoutMaxMs < nodeConfig.electionTimeoutMinMs) {
+  if (nodeConfig.electionTimeoutMaxMs < nodeConfig.electionTimeoutMinMs)
     throw new UsageError('--election-timeout-max must not be shorter than --election-timeout-min')
-  }
-  if (nodeConfig.heartbeatMs * 3 > nodeConfig.electionTimeoutMinMs) {
+  if (nodeConfig.heartbeatMs * 3 > nodeConfig.electionTimeoutMinMs)
     throw new UsageError('--election-timeout-min must be at least three heartbeats')
-  }
   if (given.paymentUrl !== null && given.publicUrl === null)
     throw new UsageError('--payment-url: give --public-url too, for the return link')
   return {
+    ...given,
     nodeConfig,
     dataDirectory: given.data,
     http: splitHostPort(given.http),
     adminHttp: given.adminHttp === null ? null : splitHostPort(given.adminHttp),
     shop: sharedAddress(given.shop, given.http),
-    publicUrl: given.publicUrl,
+    /** The base URL for links in e-mails. */
     shopUrl: given.publicUrl ?? deriveNodeUrl(given.shop ?? given.http, nodeConfig.p2p),
-    paymentUrl: given.paymentUrl,
     stopDelayMs: given.stopDelay,
     trustedProxies: given.trustedProxy ?? new BlockList(),
     p2pListen: given.p2p,
-    shoppersPerAddress: given.shoppersPerAddress,
-    disableBudgets: given.disableBudgets,
-    webhooksToPrivateAddresses: given.webhooksToPrivateAddresses,
     corsOrigins: given.corsOrigin ?? [],
     themeDirectory: given.theme,
-    secretFile: given.secretFile,
-    adminTokenFile: given.adminTokenFile,
-    logLevel: given.logLevel,
-    logLevelFile: given.logLevelFile,
     backups: scheduledBackups(given),
   }
 }
 
-function scheduledBackups({ backupEvery, backupTo, backupKeep }: ParsedFlags): NodeFlags['backups'] {
+/** Returns the backup schedule, or null if this node takes no scheduled backups. */
+function scheduledBackups({ backupEvery, backupTo, backupKeep }: ParsedFlags) {
   if (backupKeep !== null && backupEvery === null)
     throw new UsageError('--backup-keep has no effect without --backup-every')
   if (backupEvery === null && backupTo === null) return null

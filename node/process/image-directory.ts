@@ -7,7 +7,8 @@ import type { StoredImage, ImageStorage } from '../shop/images/storage.ts'
 import { imageNameSchema } from '../shop/images/image.ts'
 import type { ImageName } from '../shop/images/image.ts'
 import { makeDirectory } from '../core/state/storage.ts'
-import { ownerOnly, writeAtomically } from './atomic-write.ts'
+import { writeAtomically } from './atomic-write.ts'
+import { ownerOnly } from '../core/sqlite/open.ts'
 
 /** Suffix of temporary files. */
 const tempSuffix = '.part'

@@ -2,8 +2,7 @@
 import { SoukError, StorageError, assert } from '../util/errors.ts'
 import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
 import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
-import type { ClusterId, LogIndex, Term } from '../util/ids.ts'
-import type { MemberRecord } from '../core/cluster/member.ts'
+import type { ClusterId, LogIndex } from '../util/ids.ts'
 import type { Identity } from '../core/log/store.ts'
 import { formatOrderNumber } from '../shop/orders/orders-table.ts'
 import { Applier } from '../core/state/applier.ts'
@@ -29,25 +28,7 @@ type RecoveryMarker = {
 }
 
 /** A summary of the surviving node's data. */
-type Survivor = {
-  readonly clusterId: ClusterId
-  readonly member: MemberRecord
-  /** Whether it has all orders and accounts through `lastIndex`, that is, it was a voter or learner. */
-  readonly hasOrders: boolean
-  readonly lastIndex: LogIndex
-  readonly lastTerm: Term
-  /** Entries through this index are known to be committed. */
-  readonly committedIndex: LogIndex
-  /** The highest log index of order and account changes pulled from other members. May exceed `lastIndex`. */
-  readonly pulledIndex: LogIndex
-  readonly others: readonly string[]
-  /** The p2p addresses of the other members. */
-  readonly addresses: readonly string[]
-  /** Why the directory is fenced (it is stale, or another survivor was recovered), or null. */
-  readonly superseded: string | null
-  readonly counts: { readonly [what in 'orders' | 'accounts' | 'carts' | 'outbox']: number }
-  readonly catalogVersion: number
-}
+type Survivor = ReturnType<typeof inspectSurvivor>
 
 function readMarker(stores: RecoveryStores): RecoveryMarker | null {
   return stores.marker() as RecoveryMarker | null
@@ -79,7 +60,7 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
 }
 
 /** Summarizes the survivor's data without changing it. @throws StorageError if recovery from this node is impossible. */
-export function inspectSurvivor(stores: RecoveryStores): Survivor {
+export function inspectSurvivor(stores: RecoveryStores) {
   const { log, shop, local } = stores
   const clusterId = readMarker(stores)?.from ?? log.identity().clusterId
   const selfId = log.identity().memberId
@@ -99,10 +80,12 @@ export function inspectSurvivor(stores: RecoveryStores): Survivor {
   return {
     clusterId,
     member,
+    /** Whether it has all orders and accounts through `lastIndex`, that is, it was a voter or learner. */
     hasOrders,
     lastIndex: Math.max(log.lastIndex(), applied.index),
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
     committedIndex: findCommittedIndex(stores),
+    /** The highest log index of order and account changes pulled from other members. May exceed `lastIndex`. */
     pulledIndex: Math.max(local.carts.soldWatermark(), local.revocations.watermark()),
     others: members.filter(({ id }) => id !== selfId).map(({ node }) => node),
     addresses:
@@ -126,16 +109,7 @@ export function confirmationFor({ clusterId, hasOrders }: Survivor): string {
 
 /** Describes what the survivor has and what may be lost, one statement per line. */
 export function describeSurvivor(survivor: Survivor): string[] {
-  const {
-    member,
-    clusterId,
-    lastIndex,
-    lastTerm,
-    committedIndex,
-    pulledIndex: heardIndex,
-    counts,
-    others,
-  } = survivor
+  const { member, clusterId, lastIndex, lastTerm, committedIndex, pulledIndex, counts, others } = survivor
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
     `catalog version ${survivor.catalogVersion}, ${counts.carts} carts, ${counts.outbox} pending orders`,
@@ -159,9 +133,9 @@ export function describeSurvivor(survivor: Survivor): string[] {
       `${counts.orders} orders, ${counts.accounts} accounts. Recover a voter, if one is left`,
     )
   }
-  if (survivor.hasOrders && heardIndex > lastIndex)
+  if (survivor.hasOrders && pulledIndex > lastIndex)
     lines.push(
-      `certainly missing: order outcomes or account changes between entry ${lastIndex} and ${heardIndex}, which this node has seen`,
+      `certainly missing: order outcomes or account changes between entry ${lastIndex} and ${pulledIndex}, which this node has seen`,
     )
   if (survivor.superseded !== null) lines.push(`WARNING, this node is fenced: ${survivor.superseded}`)
   lines.push(
@@ -224,11 +198,11 @@ function forkOnce({ shop }: RecoveryStores, { from, to }: RecoveryMarker): void 
 /** Computes the start of the new log: a new term and an index in the new timeline's range, so no index is reused. */
 function computeLogStart(
   { log, shop }: RecoveryStores,
-  { lastIndex, pulledIndex: heardIndex, member }: Survivor,
+  { lastIndex, pulledIndex, member }: Survivor,
   id: ClusterId,
 ): LogStart {
   const known = [shop.members.version(), shop.orders.newestIndex(), shop.accounts.newestIndex()]
-  const index = skipAhead('logIndex', Math.max(lastIndex, heardIndex, ...known), id)
+  const index = skipAhead('logIndex', Math.max(lastIndex, pulledIndex, ...known), id)
   return { index, term: log.hardState().term + 1, config: { voters: [member.id], learners: [] } }
 }
 

@@ -7,6 +7,7 @@ import type { DestinationStream } from 'pino'
 import { SoukError } from '../util/errors.ts'
 import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../util/clock.ts'
 import type { LogLevel, ProcessLog } from '../util/log-level.ts'
+import { Semaphore } from '../util/semaphore.ts'
 
 /** Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's CPU use. */
 const wakeIntervalMs = 50
@@ -119,29 +120,11 @@ const hashPattern = /^scrypt\$(\d{1,2})\$(\d{1,2})\$(\d{1,2})\$([A-Za-z0-9_-]{22
 
 /** Returns a concurrency limiter with a bounded queue. Work beyond the queue fails with `overloaded`. */
 function createLimiter(runningMax: number, waitingMax: number): <T>(work: () => Promise<T>) => Promise<T> {
-  let running = 0
-  const waiting: (() => void)[] = []
+  const semaphore = new Semaphore(runningMax)
   return async (work) => {
-    if (running >= runningMax) {
-      if (waiting.length >= waitingMax)
-        throw new SoukError(
-          'overloaded',
-          'too many logins and registrations are in progress',
-          {},
-          { retryAfterSeconds: 2 },
-        )
-      // A finishing task passes its slot on, so `running` does not change.
-      await new Promise<void>((resolve) => waiting.push(resolve))
-    } else {
-      running += 1
-    }
-    try {
-      return await work()
-    } finally {
-      const next = waiting.shift()
-      if (next === undefined) running -= 1
-      else next()
-    }
+    if (semaphore.waitingCount < waitingMax) return await semaphore.run(work)
+    const message = 'too many logins and registrations are in progress'
+    throw new SoukError('overloaded', message, {}, { retryAfterSeconds: 2 })
   }
 }
 

@@ -4,7 +4,9 @@ import { LruMap } from './lru.ts'
 /** Bounds memory against peers that invent keys. */
 const keysMax = 1_000
 
-/** Logs lines that peers or clients can trigger at will, at most once per interval, message and key. */
+type Fields = { readonly peer?: string; readonly [name: string]: unknown }
+
+/** Logs lines that peers or clients can trigger at will, at most once per interval, message and key (by default the peer). */
 export class ThrottledLog {
   readonly #logger: Logger
   readonly #intervalMs: number
@@ -19,7 +21,7 @@ export class ThrottledLog {
   }
 
   /** Logs the line with a `count` of its occurrences since it was last logged, unless that was too recently. */
-  log(level: 'info' | 'warn', data: object, message: string, key = ''): void {
+  log(level: 'info' | 'warn', data: Fields, message: string, key = data.peer ?? ''): void {
     const line = this.#lines.get(message + key) ?? { count: 0, loggedAtMs: Number.NEGATIVE_INFINITY }
     const nowMs = this.#nowMs()
     line.count += 1

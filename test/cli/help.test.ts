@@ -26,7 +26,7 @@ describe('a command line', () => {
   const drain = commands.get('drain') as NonNullable<ReturnType<typeof commands.get>>
   test.each([
     [[], 'NODE is missing'],
-    [['n1', 'n2'], 'nobody asked for n2'],
+    [['n1', 'n2'], 'unexpected argument: n2'],
     [['n1', '--wait', 'soon'], '--wait: a duration'],
     [['n1', '--url', 'n1:8080'], '--url: a URL'],
     [['n1', '--nonsense'], 'nonsense'],

@@ -1,12 +1,15 @@
 /** Parsing, formatting and DNS resolution of `host:port` addresses. */
 import { lookup } from 'node:dns/promises'
+import { once } from 'node:events'
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { SoukError } from '../../util/errors.ts'
 import type { Clock } from '../../util/clock.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { Semaphore } from '../../util/semaphore.ts'
 
+/** A host name or IP address, and a port. */
 export type Address = { readonly host: string; readonly port: number }
 
 const hostNamePattern = /^(?!-)[A-Za-z0-9._-]{1,253}$/
@@ -61,8 +64,7 @@ export class DnsResolver {
   readonly #lookUp: Lookup
   /** Pending and recent lookups, by host name. */
   readonly #cache = new Map<string, Promise<readonly string[]>>()
-  readonly #waiting: (() => void)[] = []
-  #running = 0
+  readonly #lookups = new Semaphore(concurrentLookupsMax)
 
   constructor(clock: Pick<Clock, 'timer'>, lookUp: Lookup = lookup) {
     this.#clock = clock
@@ -83,11 +85,8 @@ export class DnsResolver {
   }
 
   async #query(host: string): Promise<readonly string[]> {
-    if (this.#running === concurrentLookupsMax)
-      await new Promise<void>((resolve) => this.#waiting.push(resolve))
-    else this.#running += 1
     try {
-      const found = await this.#lookUp(host, { all: true })
+      const found = await this.#lookups.run(() => this.#lookUp(host, { all: true }))
       const addresses = found
         .toSorted((one, other) => one.family - other.family)
         .map(({ address }) => address)
@@ -95,11 +94,6 @@ export class DnsResolver {
       return [...new Set(addresses)].filter((address) => !address.startsWith('fe80:'))
     } catch {
       return []
-    } finally {
-      // Pass the slot to the next queued lookup.
-      const next = this.#waiting.shift()
-      if (next === undefined) this.#running -= 1
-      else next()
     }
   }
 }
@@ -127,11 +121,7 @@ export async function resolveDialTargets(
   signal: AbortSignal,
 ): Promise<Multiaddr[]> {
   const { host, port } = parseAddress(p2p)
-  const aborted = new Promise<never>((_, reject) => {
-    signal.addEventListener('abort', () => reject(new Error('the DNS lookup timed out')), {
-      once: true,
-    })
-  })
+  const aborted = once(signal, 'abort').then(() => Promise.reject(new Error('the DNS lookup timed out')))
   const hosts = await Promise.race([resolver.resolve(host), aborted])
   if (hosts.length === 0) throw new Error(`the host name ${host} does not resolve`)
   return hosts.map((one) => toMultiaddr(formatAddress(one, port), peer))

@@ -4,8 +4,8 @@ import { z } from 'zod'
 import { compiled, memberIdSchema, text } from '../../util/id-schemas.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import { helloSchema, proofSchema } from './handshake.ts'
-import type { Hello, Proof } from './handshake.ts'
 import { raftMessageSchema } from './raft-messages.ts'
+import { tryParseJson } from '../../util/json.ts'
 
 /** Maximum frame size: a full append batch or snapshot chunk plus its envelope. */
 export const frameSizeBytesMax = 8 * 1024 * 1024
@@ -33,27 +33,37 @@ export const relayFrameSchema = z.object({
 /** The envelope in which a frame travels between two members through a third one. */
 export type RelayFrame = z.infer<typeof relayFrameSchema>
 
-/** Every frame of the peer protocol. */
-export type Frame =
+const id = z.int().min(0)
+/** Validated later: against the schema of the topic, or by the requester. */
+const opaque = z.unknown().optional()
+const rawRequest = z.custom<RawRequest>(
+  (raw) => typeof (raw as RawRequest | null)?.kind === 'string',
+  'no kind',
+)
+
+const frameSchemas = {
   /** First frame in each direction. */
-  | { kind: 'proof'; proof: Proof }
+  proof: z.object({ kind: z.literal('proof'), proof: proofSchema }),
   /** Sent once the peer's proof is accepted, and again when the sender joins a cluster. */
-  | { kind: 'hello'; hello: Hello }
+  hello: z.object({ kind: z.literal('hello'), hello: helloSchema }),
   /** Acknowledges an accepted hello. */
-  | { kind: 'welcome' }
+  welcome: z.object({ kind: z.literal('welcome') }),
   /** Rejects a proof or hello. The connection then closes. */
-  | { kind: 'refused'; fault: WireError }
-  | { kind: 'raft'; message: RaftMessage }
-  /** `message` is validated later, against the topic's schema. */
-  | { kind: 'gossip'; topic: string; message: unknown }
-  | { kind: 'request'; id: number; request: RawRequest }
-  /** A successful response. The requester validates `value`. */
-  | { kind: 'answer'; id: number; value: unknown }
-  | { kind: 'fault'; id: number; fault: WireError }
+  refused: z.object({ kind: z.literal('refused'), fault: wireErrorSchema }),
+  raft: z.object({ kind: z.literal('raft'), message: raftMessageSchema as z.ZodType<RaftMessage> }),
+  gossip: z.object({ kind: z.literal('gossip'), topic: z.string(), message: opaque }),
+  request: z.object({ kind: z.literal('request'), id, request: rawRequest }),
+  /** A successful response, and an error response. */
+  answer: z.object({ kind: z.literal('answer'), id, value: opaque }),
+  fault: z.object({ kind: z.literal('fault'), id, fault: wireErrorSchema }),
   /** A liveness probe, and its response. */
-  | { kind: 'ping' }
-  | { kind: 'pong' }
-  | RelayFrame
+  ping: z.object({ kind: z.literal('ping') }),
+  pong: z.object({ kind: z.literal('pong') }),
+  relay: relayFrameSchema,
+}
+
+/** Every frame of the peer protocol. */
+export type Frame = z.infer<(typeof frameSchemas)[keyof typeof frameSchemas]>
 
 /** A valid frame, or the reason why parsing failed. */
 export type ParsedFrame =
@@ -70,109 +80,29 @@ const reasonLengthMax = 300
 /** Must match the limit in `wireErrorSchema`. */
 const errorMessageLengthMax = 2_000
 
-type ValidationError = {
-  readonly issues: readonly { readonly path: readonly PropertyKey[]; readonly message: string }[]
-}
-
 /** Formats zod issues as `path: message`, without echoing the input. */
-export function formatIssues({ issues }: ValidationError): string {
+export function formatIssues({ issues }: z.ZodError): string {
   const reasons = issues.map(({ path, message }) =>
     path.length === 0 ? message : `${path.join('.')}: ${message}`,
   )
   return reasons.join('; ').slice(0, reasonLengthMax)
 }
 
-/** Parsed JSON that has a `kind` but is otherwise unvalidated. */
-type RawFrame = {
-  kind: unknown
-  id?: unknown
-  proof?: unknown
-  hello?: unknown
-  fault?: unknown
-  message?: unknown
-  topic?: unknown
-  request?: unknown
-  value?: unknown
-}
-
-function isRequestId(raw: unknown): raw is number {
-  return typeof raw === 'number' && Number.isSafeInteger(raw) && raw >= 0
-}
-
-function invalidFrame(reason: string, id: unknown): ParsedFrame {
-  return { ok: false, reason, requestId: isRequestId(id) ? id : null }
-}
-
-function parseRequest({ id, request }: RawFrame): ParsedFrame {
-  if (!isRequestId(id)) return invalidFrame('a request without an id', null)
-  if (typeof request !== 'object' || request === null || !('kind' in request))
-    return invalidFrame('a request without a kind', id)
-  if (typeof request.kind !== 'string') return invalidFrame('a request without a kind', id)
-  return { ok: true, frame: { kind: 'request', id, request: request as RawRequest } }
-}
-
-/** Builds a frame from the result of validating its payload. */
-function toParsedFrame<T>(
-  kind: string,
-  parsed: { success: true; data: T } | { success: false; error: ValidationError },
-  wrap: (data: T) => Frame,
-): ParsedFrame {
-  return parsed.success
-    ? { ok: true, frame: wrap(parsed.data) }
-    : invalidFrame(`${kind}: ${formatIssues(parsed.error)}`, null)
-}
-
-function parseKind(raw: RawFrame): ParsedFrame {
-  const { kind, id } = raw
-  switch (kind) {
-    case 'proof':
-      return toParsedFrame(kind, proofSchema.safeParse(raw.proof), (proof) => ({ kind, proof }))
-    case 'hello':
-      return toParsedFrame(kind, helloSchema.safeParse(raw.hello), (hello) => ({ kind, hello }))
-    case 'welcome':
-    case 'ping':
-    case 'pong':
-      return { ok: true, frame: { kind } }
-    case 'relay':
-      return toParsedFrame(kind, compiled(relayFrameSchema).safeParse(raw), (frame) => frame)
-    case 'refused':
-      return toParsedFrame(kind, wireErrorSchema.safeParse(raw.fault), (fault) => ({ kind, fault }))
-    case 'raft':
-      return toParsedFrame(kind, compiled(raftMessageSchema).safeParse(raw.message), (message) => ({
-        kind,
-        message,
-      }))
-    case 'gossip':
-      if (typeof raw.topic !== 'string') return invalidFrame('gossip without a topic', null)
-      return { ok: true, frame: { kind, topic: raw.topic, message: raw.message } }
-    case 'request':
-      return parseRequest(raw)
-    case 'answer':
-      if (!isRequestId(id)) return invalidFrame('a response without an id', null)
-      return { ok: true, frame: { kind, id, value: raw.value } }
-    case 'fault':
-      if (!isRequestId(id)) return invalidFrame('an error response without an id', null)
-      return toParsedFrame(kind, wireErrorSchema.safeParse(raw.fault), (fault) => ({ kind, id, fault }))
-    default:
-      return invalidFrame('unknown frame kind', null)
-  }
-}
-
 /** Parses one frame's JSON text. Never throws. */
-export function parseFrame(text: string): ParsedFrame {
-  let raw: unknown
-  try {
-    raw = JSON.parse(text)
-  } catch {
-    return invalidFrame('not JSON', null)
-  }
-  return parseFrameValue(raw)
+export function parseFrame(json: string): ParsedFrame {
+  const raw = tryParseJson(json)
+  return raw === undefined ? { ok: false, reason: 'not JSON', requestId: null } : parseFrameValue(raw)
 }
 
 /** Parses one frame that is already decoded from JSON. Never throws. */
 export function parseFrameValue(raw: unknown): ParsedFrame {
-  if (typeof raw !== 'object' || raw === null || !('kind' in raw)) return invalidFrame('not a frame', null)
-  return parseKind(raw)
+  const { kind, id: rawId } = (raw ?? {}) as { kind?: keyof typeof frameSchemas; id?: unknown }
+  if (typeof kind !== 'string' || !Object.hasOwn(frameSchemas, kind))
+    return { ok: false, reason: kind === undefined ? 'not a frame' : 'unknown frame kind', requestId: null }
+  const parsed = compiled(frameSchemas[kind] as z.ZodType<Frame>).safeParse(raw)
+  if (parsed.success) return { ok: true, frame: parsed.data }
+  const requestId = kind === 'request' ? (id.safeParse(rawId).data ?? null) : null
+  return { ok: false, reason: `${kind}: ${formatIssues(parsed.error)}`, requestId }
 }
 
 /** Serializes an error for a peer. Anything but a `SoukError` becomes `internal`, without details. */

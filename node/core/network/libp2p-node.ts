@@ -47,12 +47,12 @@ type Libp2pNodeOptions = {
   traffic: GossipTrafficCounter
   isRemoved: (peer: MemberId) => boolean
   gossipPeers: GossipPeerFilter
-  strangers: PendingConnections
+  pendingConnections: PendingConnections
 }
 
 /** Creates the libp2p node without starting it, so that handlers and listeners can be registered first. */
 export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode> {
-  const { privateKey, listen, announce, rejections, traffic, topics, isRemoved, strangers } = options
+  const { privateKey, listen, announce, rejections, traffic, topics, isRemoved, pendingConnections } = options
   return createLibp2p<Services>({
     start: false,
     privateKey,
@@ -81,8 +81,8 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
       denyInboundConnection: (connection) => {
         const { address, host } = parseRemoteAddress(connection.remoteAddr)
         const abort = (): void => connection.abort(new Error('too many unauthenticated connections'))
-        strangers.add(address, { host, abort })
-        connection.addEventListener('close', () => strangers.remove(address), { once: true })
+        pendingConnections.add(address, { host, abort })
+        connection.addEventListener('close', () => pendingConnections.remove(address), { once: true })
         return false
       },
       // Only outbound connections to removed members are denied: a removed member may dial in to learn its status.

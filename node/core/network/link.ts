@@ -1,14 +1,13 @@
-import { SoukError, assert, isSoukError } from '../../util/errors.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { z } from 'zod'
-import type { RaftMessage } from '../raft/types.ts'
 import { errorFromWire, errorToWire } from './frames.ts'
-import type { Frame, ParsedFrame, WireError, RawRequest, RelayFrame } from './frames.ts'
+import type { Frame, ParsedFrame, WireError, RawRequest } from './frames.ts'
 import type { Hello, Proof } from './handshake.ts'
 import type { Lane } from './port.ts'
 import { PendingRequests, notSentError } from './requests.ts'
-import type { Clock, Logger } from '../../util/clock.ts'
-import type { ThrottledLog } from '../../util/throttled-log.ts'
+import type { PeerTable } from './peer-table.ts'
+import type { PeerConnection } from './peer-connection.ts'
 
 /** The result of sending a frame. `full` signals backpressure: the frame was not queued. */
 export type PipeResult = 'queued' | 'full' | 'too-large'
@@ -24,31 +23,6 @@ export interface Pipe {
   close(reason: string): void
 }
 
-/** The callbacks through which a `Link` reaches the local node. */
-export interface LinkHost {
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly throttled: ThrottledLog
-  proof(to: MemberId): Proof
-  hello(to: MemberId): Hello
-  /** Throws a `SoukError` to reject the peer, as does `accept`. */
-  acceptProof(from: MemberId, proof: Proof): void
-  accept(from: MemberId, hello: Hello): void
-  /** Called when the peer has proved the cluster secret. */
-  linkProved(link: Link): void
-  sameCluster(hello: Hello): boolean
-  /** Called each time both sides have accepted the other's latest hello. */
-  linkReady(link: Link): void
-  /** Called when either side rejects the handshake. */
-  linkRefused(link: Link, fault: SoukError): void
-  raft(link: Link, message: RaftMessage): void
-  /** Delivers a gossip message authored by the peer itself. */
-  gossip(link: Link, topic: string, message: unknown): void
-  relay(link: Link, frame: RelayFrame): void
-  /** Handles a request. `isSameCluster` reflects the latest hellos. */
-  request(from: MemberId, request: RawRequest, isSameCluster: boolean): Promise<unknown>
-}
-
 /** Time for a rejected peer to read the reason and disconnect before this node closes the connection. */
 const rejectionGraceMs = 300
 /** Maximum concurrent inbound requests per link. Further requests fail with `overloaded`. */
@@ -56,10 +30,11 @@ const requestsInProgressMax = 1_024
 
 /** The protocol state of one lane to one peer: runs the handshake (proofs, then hellos), then dispatches frames. */
 export class Link {
+  readonly connection: PeerConnection
   readonly peer: MemberId
   readonly lane: Lane
   readonly #pipe: Pipe
-  readonly #host: LinkHost
+  readonly #host: PeerTable
   readonly #pending: PendingRequests
   /** The peer's latest accepted proof. */
   #proof: Proof | null = null
@@ -70,12 +45,13 @@ export class Link {
   #closed = false
   #refused = false
 
-  constructor(options: { peer: MemberId; lane: Lane; pipe: Pipe; host: LinkHost }) {
-    this.peer = options.peer
-    this.lane = options.lane
-    this.#pipe = options.pipe
-    this.#host = options.host
-    this.#pending = new PendingRequests(options.host)
+  constructor(host: PeerTable, connection: PeerConnection, lane: Lane, pipe: Pipe) {
+    this.connection = connection
+    this.peer = connection.peer
+    this.lane = lane
+    this.#pipe = pipe
+    this.#host = host
+    this.#pending = new PendingRequests(host, pipe)
   }
 
   /** Whether the peer has proved the cluster secret and the link is still usable. */
@@ -148,16 +124,8 @@ export class Link {
     if (!this.#closed) this.#pipe.flush()
   }
 
-  request<Answer>(
-    request: RawRequest,
-    responseSchema: z.ZodType<Answer>,
-    timeoutMs: number,
-  ): Promise<Answer> {
-    return this.#pending.request(request, responseSchema, timeoutMs, (id, sent) => {
-      const result = this.#pipe.send({ kind: 'request', id, request: sent })
-      if (result === 'full') throw notSentError('overloaded', 'the send queue to the peer is full')
-      if (result === 'too-large') throw notSentError('too-large', `${sent.kind} does not fit into a frame`)
-    })
+  request(request: RawRequest, responseSchema: z.ZodType, timeoutMs: number): Promise<unknown> {
+    return this.#pending.request(request, responseSchema, timeoutMs)
   }
 
   receive(parsed: ParsedFrame): void {
@@ -169,12 +137,10 @@ export class Link {
   #onMalformed({ reason, requestId }: Extract<ParsedFrame, { ok: false }>): void {
     if (this.#peerHello === null)
       return this.#reject(new SoukError('invalid-request', `neither a proof nor a hello: ${reason}`))
-    const { throttled } = this.#host
-    throttled.log(
+    this.#host.throttled.log(
       'warn',
       { peer: this.peer, lane: this.lane, reason },
       'a peer sent a malformed frame; it is dropped',
-      this.peer,
     )
     if (requestId !== null) this.#respondWithError(requestId, new SoukError('invalid-request', reason))
   }
@@ -193,7 +159,7 @@ export class Link {
       case 'welcome':
         if (this.#unackedHellos === 0) return
         this.#unackedHellos -= 1
-        return this.#maybeReady()
+        return this.#host.linkReady(this)
       case 'raft':
         return this.#host.raft(this, frame.message)
       case 'gossip':
@@ -210,10 +176,6 @@ export class Link {
         return this.#pending.onResponse(frame.id, frame.value)
       case 'fault':
         return this.#pending.onError(frame.id, frame.fault)
-      default: {
-        const never: never = frame
-        assert(false, `an unknown frame ${JSON.stringify(never)} must not pass the parser`)
-      }
     }
   }
 
@@ -243,11 +205,6 @@ export class Link {
     this.#peerHello = hello
     this.#pipe.trusted()
     this.#pipe.send({ kind: 'welcome' })
-    this.#maybeReady()
-  }
-
-  #maybeReady(): void {
-    if (!this.ready) return
     this.#host.linkReady(this)
   }
 

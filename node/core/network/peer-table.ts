@@ -8,11 +8,10 @@ import type { RawRequest, RelayFrame } from './frames.ts'
 import { checkCluster, checkProof, makeProof } from './handshake.ts'
 import type { Hello, Proof, ProofSigner } from './handshake.ts'
 import { validateGossip } from './gossip/topics.ts'
-import type { GossipContext } from './gossip/topics.ts'
 import type { PeerRequest } from './messages.ts'
 import type { Lane, PeerInfo, TransportHandlers, RequestOptions } from './port.ts'
 import { Link } from './link.ts'
-import type { LinkHost, Pipe } from './link.ts'
+import type { Pipe } from './link.ts'
 import { PeerConnection } from './peer-connection.ts'
 import { notSentError } from './requests.ts'
 import type { Clock, Logger } from '../../util/clock.ts'
@@ -51,11 +50,10 @@ type PeerTableOptions = {
  * Tracks all peers with their connections and lanes, and routes messages between them and the transport's handlers. Shared
  * by the libp2p and the simulated transport.
  */
-export class PeerTable implements LinkHost {
+export class PeerTable {
   readonly clock: Clock
   readonly logger: Logger
   readonly throttled: ThrottledLog
-  readonly gossipContext: GossipContext
   readonly #options: PeerTableOptions
   readonly #connections = new Map<MemberId, PeerConnection[]>()
   readonly #connected = new Map<MemberId, PeerInfo>()
@@ -70,13 +68,6 @@ export class PeerTable implements LinkHost {
     this.clock = options.clock
     this.logger = options.logger
     this.throttled = new ThrottledLog(options.logger, throttleIntervalMs, () => options.clock.monotonicMs())
-    const { logger, throttled } = this
-    this.gossipContext = {
-      logger,
-      throttled,
-      handlers: () => this.#handlers,
-      isRemoved: (peer) => this.isRemoved(peer),
-    }
     options.signer.changed.on(() => {
       for (const { links } of this.#all()) for (const link of links.values()) link.onSecretChanged()
     })
@@ -92,6 +83,11 @@ export class PeerTable implements LinkHost {
   stop(): void {
     this.#handlers = null
     for (const connection of this.#all()) connection.close('this node is stopping')
+  }
+
+  /** Null while the transport is not running. */
+  get handlers(): TransportHandlers | null {
+    return this.#handlers
   }
 
   get localHello(): Omit<Hello, 'knows'> | null {
@@ -185,7 +181,7 @@ export class PeerTable implements LinkHost {
 
   addLink(connection: PeerConnection, lane: Lane, pipe: Pipe): Link | null {
     if (connection.links.has(lane)) return null
-    const link = new Link({ peer: connection.peer, lane, pipe, host: this })
+    const link = new Link(this, connection, lane, pipe)
     connection.links.set(lane, link)
     link.sendProof()
     return link
@@ -219,6 +215,7 @@ export class PeerTable implements LinkHost {
     return { ...this.#localHello, knows: this.#handlers?.knows(to) ?? null }
   }
 
+  /** Throws a `SoukError` to reject the peer, as does `accept`. */
   acceptProof(from: MemberId, proof: Proof): void {
     this.#requireHandlers()
     checkProof(this.#options.signer, proof, from, this.#options.selfId)
@@ -239,20 +236,17 @@ export class PeerTable implements LinkHost {
     return hello.clusterId !== null && hello.clusterId === this.#localHello?.clusterId
   }
 
-  #findConnection(link: Link): PeerConnection | undefined {
-    return this.connections(link.peer).find((other) => other.links.get(link.lane) === link)
-  }
-
-  linkProved(link: Link): void {
-    const connection = this.#findConnection(link)
-    if (connection === undefined || connection.isAuthenticated) return
+  /** Called when the peer has proved the cluster secret. */
+  linkProved({ connection }: Link): void {
+    if (connection.isAuthenticated) return
     connection.isAuthenticated = true
     this.#options.onAuthenticated?.(connection)
   }
 
+  /** Opens the connection if both sides have now accepted the other's latest hello on both lanes. */
   linkReady(link: Link): void {
-    const connection = this.#findConnection(link)
-    if (connection === undefined || !connection.ready) return
+    const { connection } = link
+    if (!connection.ready) return
     const hello = connection.hello as Hello
     this.#rejections.delete(link.peer)
     if (connection.relay === null) this.#options.onReady?.(connection)
@@ -271,19 +265,18 @@ export class PeerTable implements LinkHost {
     for (const deliver of connection.earlyDeliveries.splice(0)) deliver()
   }
 
+  /** Called when either side rejects the handshake. */
   linkRefused(link: Link, fault: SoukError): void {
-    const connection = this.#findConnection(link)
-    if (connection !== undefined) {
-      connection.rejection ??= fault
-      // An open connection can be rejected after key rotation. Stop sending on it.
-      connection.open = false
-    }
-    const isDialled = (connection?.address ?? null) !== null
+    const { connection } = link
+    connection.rejection ??= fault
+    // An open connection can be rejected after key rotation. Stop sending on it.
+    connection.open = false
+    const isDialed = connection.address !== null
     // Transient rejections, such as from a peer that is shutting down, are not recorded.
-    if (isDialled && permanentRejectionCodes.has(fault.code))
+    if (isDialed && permanentRejectionCodes.has(fault.code))
       this.#rejections.set(link.peer, { fault, atMs: this.clock.monotonicMs() })
     // Mutual rejections share a throttle key, as do all unauthenticated peers, which can invent any number of ids.
-    const isKnown = isDialled || connection?.isAuthenticated === true
+    const isKnown = isDialed || connection.isAuthenticated
     this.throttled.log(
       'warn',
       { peer: link.peer, reason: fault.message },
@@ -297,30 +290,29 @@ export class PeerTable implements LinkHost {
   }
 
   gossip(link: Link, topic: string, message: unknown): void {
-    this.#whenOpen(link, () => validateGossip(topic, message, link.peer, this.gossipContext))
+    this.#whenOpen(link, () => validateGossip(topic, message, link.peer, this))
   }
 
   relay(link: Link, frame: RelayFrame): void {
-    if (this.#findConnection(link)?.relay === null)
-      this.#whenOpen(link, () => this.#options.onRelay(link, frame))
+    if (link.connection.relay === null) this.#whenOpen(link, () => this.#options.onRelay(link, frame))
   }
 
   /** Delivers only after the peer has accepted our hello, which may reveal to it that its data directory is stale. */
   #whenOpen(link: Link, deliver: () => void): void {
-    const connection = this.#findConnection(link)
-    if (connection === undefined || this.#removed.has(link.peer) || !link.isSameCluster) return
+    const { connection } = link
+    if (this.#removed.has(link.peer) || !link.isSameCluster) return
     if (connection.open) deliver()
     else if (link.ready && connection.earlyDeliveries.length < earlyMessagesMax)
       connection.earlyDeliveries.push(deliver)
   }
 
-  async request(from: MemberId, request: RawRequest, isOfCluster: boolean): Promise<unknown> {
+  async request(from: MemberId, request: RawRequest, isSameCluster: boolean): Promise<unknown> {
     const handlers = this.#handlers
     if (handlers === null) throw notSentError('internal', 'this node is stopping')
     const { kind } = request
     const schemas = Object.hasOwn(handlers.protocol.rpcs, kind) ? handlers.protocol.rpcs[kind] : undefined
     if (schemas === undefined) throw this.#invalidRequest(from, 'unknown request kind')
-    if (!isOfCluster && schemas.openTo !== 'outsiders')
+    if (!isSameCluster && schemas.openTo !== 'outsiders')
       throw new SoukError('forbidden', 'a node without a cluster may only send join and bootstrap requests')
     const body = compiled(schemas.request).safeParse(request)
     if (!body.success) throw this.#invalidRequest(from, `${kind}: ${formatIssues(body.error)}`)
@@ -328,25 +320,20 @@ export class PeerTable implements LinkHost {
   }
 
   #invalidRequest(peer: MemberId, reason: string): SoukError {
-    this.throttled.log('warn', { peer, reason }, 'a peer sent a malformed request; it is refused', peer)
+    this.throttled.log('warn', { peer, reason }, 'a peer sent a malformed request; it is refused')
     return new SoukError('invalid-request', reason)
   }
 
   /** Returns the lane of the newest open connection, or null. Older connections may belong to a past incarnation. */
   openLink(to: MemberId, lane: Lane): Link | null {
-    return (
-      this.connections(to)
-        .findLast((connection) => connection.open)
-        ?.links.get(lane) ?? null
-    )
+    const connection = this.connections(to).findLast(({ open }) => open)
+    return connection?.links.get(lane) ?? null
   }
 
   /** Returns the lane on which relay frames can be sent to a neighbor, or null if there is none. */
   relayLink(to: MemberId, lane: Lane): Link | null {
-    const link = this.directConnections(to)
-      .findLast(({ open }) => open)
-      ?.links.get(lane)
-    return link ?? null
+    const connection = this.directConnections(to).findLast(({ open }) => open)
+    return connection?.links.get(lane) ?? null
   }
 
   send(to: MemberId, message: RaftMessage): void {
@@ -358,7 +345,6 @@ export class PeerTable implements LinkHost {
         'info',
         { peer: to },
         'the send queue to a slow peer is full; dropping Raft messages',
-        to,
       )
   }
 

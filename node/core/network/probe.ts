@@ -1,5 +1,6 @@
 /** A TCP probe for fast crash detection. Only a refused connection proves that no process listens. */
 import { connect } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { ProbeResult } from './port.ts'
 import { parseAddress } from './address.ts'
 import type { Address, DnsResolver } from './address.ts'
@@ -14,7 +15,7 @@ const retryDelayMs = 5
 /** This machine has no route for the address, typically because it lacks that IP version. */
 const noRouteCodes: ReadonlySet<unknown> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
-type Attempt = 'refused' | 'no-route' | 'unreachable' | 'greeted' | 'broken' | 'silent'
+type Attempt = ProbeResult | 'no-route' | 'reset'
 
 /**
  * Probes all IP addresses of the host, since the node may listen on only one. Returns `refused` only if every routable
@@ -23,36 +24,19 @@ type Attempt = 'refused' | 'no-route' | 'unreachable' | 'greeted' | 'broken' | '
 export async function probe(p2p: string, resolver: DnsResolver): Promise<ProbeResult> {
   const deadlineMs = performance.now() + probeTimeoutMs
   const { host: name, port } = parseAddress(p2p)
-  const timedOut = new Promise<[]>((resolve) => setTimeout(resolve, probeTimeoutMs, []))
-  const hosts = await Promise.race([resolver.resolve(name), timedOut])
+  const hosts = await Promise.race([resolver.resolve(name), sleep(probeTimeoutMs, [])])
   const results = await Promise.all(hosts.map((host) => probeAddress({ host, port }, deadlineMs)))
   return (['open', 'unknown', 'refused'] as const).find((result) => results.includes(result)) ?? 'unknown'
 }
 
 /** Probes one IP address. Retries a connection that is accepted and then reset, which indicates a dying process. */
 async function probeAddress(address: Address, untilMs: number): Promise<ProbeResult | 'no-route'> {
-  for (;;) {
-    const leftMs = untilMs - performance.now()
-    if (leftMs <= 0) return 'open'
+  for (let leftMs = untilMs - performance.now(); leftMs > 0; leftMs = untilMs - performance.now()) {
     const result = await attempt(address, leftMs)
-    switch (result) {
-      case 'refused':
-      case 'no-route':
-        return result
-      case 'unreachable':
-        return 'unknown'
-      case 'greeted':
-      case 'silent':
-        return 'open'
-      case 'broken':
-        await new Promise((resolve) => setTimeout(resolve, retryDelayMs))
-        break
-      default: {
-        const never: never = result
-        return never
-      }
-    }
+    if (result !== 'reset') return result
+    await sleep(retryDelayMs)
   }
+  return 'open'
 }
 
 function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
@@ -64,18 +48,18 @@ function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
       socket.destroy()
       resolve(result)
     }
-    const timeout = setTimeout(() => done(accepted ? 'silent' : 'unreachable'), timeoutMs)
+    const timeout = setTimeout(() => done(accepted ? 'open' : 'unknown'), timeoutMs)
     socket.on('connect', () => {
       accepted = true
       socket.write(greeting)
     })
-    socket.on('data', () => done('greeted'))
+    socket.on('data', () => done('open'))
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // ECONNRESET implies that the port accepted the connection, even if it arrives before 'connect'.
-      if (accepted || error.code === 'ECONNRESET') done('broken')
+      if (accepted || error.code === 'ECONNRESET') done('reset')
       else if (noRouteCodes.has(error.code)) done('no-route')
-      else done(error.code === 'ECONNREFUSED' ? 'refused' : 'unreachable')
+      else done(error.code === 'ECONNREFUSED' ? 'refused' : 'unknown')
     })
-    socket.on('close', () => done(accepted ? 'broken' : 'unreachable'))
+    socket.on('close', () => done(accepted ? 'reset' : 'unknown'))
   })
 }

@@ -1,9 +1,10 @@
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { SoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import type { z } from 'zod'
 import { errorFromWire, formatIssues } from './frames.ts'
 import type { WireError, RawRequest } from './frames.ts'
 import type { CancelTimer, Clock, Logger } from '../../util/clock.ts'
+import type { Pipe } from './link.ts'
 
 /** Maximum outstanding requests per link, about one second of peak load. Further requests fail with `overloaded`. */
 const pendingRequestsMax = 4_096
@@ -11,7 +12,7 @@ const pendingRequestsMax = 4_096
 type PendingRequest = {
   kind: string
   responseSchema: z.ZodType
-  resolve: (value: never) => void
+  resolve: (value: unknown) => void
   reject: (fault: SoukError) => void
   cancelTimer: CancelTimer
 }
@@ -30,38 +31,27 @@ export function notSentError(code: 'internal' | 'overloaded' | 'too-large', mess
 export class PendingRequests {
   readonly #clock: Clock
   readonly #logger: Logger
+  readonly #pipe: Pipe
   readonly #pending = new Map<number, PendingRequest>()
   #nextId = 1
 
-  constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
+  constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }, pipe: Pipe) {
     this.#clock = clock
     this.#logger = logger
+    this.#pipe = pipe
   }
 
-  get count(): number {
-    return this.#pending.size
-  }
-
-  /**
-   * Registers a request and passes it to `send`, which must throw if nothing was sent.
-   * @throws The peer's error, `overloaded`, or `outcome-unknown` on a timeout.
-   */
-  request<Answer>(
-    request: RawRequest,
-    responseSchema: z.ZodType<Answer>,
-    timeoutMs: number,
-    send: (id: number, request: RawRequest) => void,
-  ): Promise<Answer> {
+  /** Sends a request. @throws The peer's error, a `notSentError`, or `outcome-unknown` on a timeout. */
+  request(request: RawRequest, responseSchema: z.ZodType, timeoutMs: number): Promise<unknown> {
     if (this.#pending.size >= pendingRequestsMax)
       return Promise.reject(notSentError('overloaded', 'too many outstanding requests to this peer'))
     const id = this.#nextId++
     const { kind } = request
-    try {
-      send(id, request)
-    } catch (error) {
-      if (isSoukError(error)) return Promise.reject(error)
-      throw error
-    }
+    const result = this.#pipe.send({ kind: 'request', id, request })
+    if (result === 'full')
+      return Promise.reject(notSentError('overloaded', 'the send queue to the peer is full'))
+    if (result === 'too-large')
+      return Promise.reject(notSentError(result, `${kind} does not fit into a frame`))
     return new Promise((resolve, reject) => {
       const cancelTimer = this.#clock.timer(timeoutMs, () => {
         this.#pending.delete(id)
@@ -76,10 +66,7 @@ export class PendingRequests {
     const pending = this.#take(id)
     if (pending === null) return
     const parsed = compiled(pending.responseSchema).safeParse(value)
-    if (parsed.success) {
-      pending.resolve(parsed.data as never)
-      return
-    }
+    if (parsed.success) return pending.resolve(parsed.data)
     const reason = formatIssues(parsed.error)
     // Logged because every member may respond the same way, in which case the caller's retries never succeed.
     this.#logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')

@@ -8,39 +8,26 @@ import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import type { Clock, Logger } from '../../util/clock.ts'
 import type { ThrottledLog } from '../../util/throttled-log.ts'
 
-/** Raft and gossip resend, so their frames are dropped first. Allows one full batch in flight and the next. */
-const raftQueueBytesMax = 2 * frameSizeBytesMax
-/** Requests are dropped next. Responses are dropped last, because their work has already been done. */
-const requestQueueBytesMax = 3 * frameSizeBytesMax
-const responseQueueBytesMax = 4 * frameSizeBytesMax
+/** How many full frames may be queued before a further frame of each kind is dropped. */
+const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
+  // Raft and gossip resend, so they are dropped first. Two is one full batch in flight and the next.
+  raft: 2,
+  gossip: 2,
+  request: 3,
+  relay: 3,
+  // Responses are dropped last, because their work has already been done.
+  answer: 4,
+  fault: 4,
+  ping: 4,
+  pong: 4,
+  // Handshake frames are few and essential.
+  proof: Infinity,
+  hello: Infinity,
+  welcome: Infinity,
+  refused: Infinity,
+}
 /** Target size of one write: large enough for a busy tick, small enough for frequent `drain` events. */
 const batchSizeBytes = 256 * 1024
-
-function queueBytesMax(kind: Frame['kind']): number {
-  switch (kind) {
-    case 'raft':
-    case 'gossip':
-      return raftQueueBytesMax
-    case 'request':
-    case 'relay':
-      return requestQueueBytesMax
-    case 'answer':
-    case 'fault':
-    case 'ping':
-    case 'pong':
-      return responseQueueBytesMax
-    case 'proof':
-    case 'hello':
-    case 'welcome':
-    case 'refused':
-      // Handshake frames are few and essential.
-      return Number.POSITIVE_INFINITY
-    default: {
-      const never: never = kind
-      return never
-    }
-  }
-}
 
 type StreamPipeOptions = {
   stream: Stream
@@ -92,7 +79,7 @@ export class StreamPipe implements Pipe {
   }
 
   send(frame: Frame): PipeResult {
-    if (this.#closing || this.queuedBytes > queueBytesMax(frame.kind)) return 'full'
+    if (this.#closing || this.queuedBytes > queuedFramesMax[frame.kind] * frameSizeBytesMax) return 'full'
     const bytes = encodeFrame(frame)
     if (bytes === null) return 'too-large'
     if (frame.kind === 'gossip') this.#options.traffic.sent(bytes.length - lengthSizeBytes)

@@ -89,7 +89,6 @@ class Libp2pTransport implements Transport {
   readonly #dials = new Map<string, Promise<PeerConnection>>()
   #node: Libp2pNode | null = null
   #gossip: Gossip | null = null
-  #handlers: TransportHandlers | null = null
   #cancelMaintenance: CancelTimer = () => undefined
   #stopped = false
 
@@ -137,19 +136,14 @@ class Libp2pTransport implements Transport {
   async start(handlers: TransportHandlers): Promise<void> {
     const { identity, listen, announce, logger } = this.#options
     const fail = (error: unknown): never => {
-      throw new SoukError(
-        'internal',
-        `can't listen for peers at ${listen}: ${describeListenError(error)}`,
-        {},
-        { cause: error },
-      )
+      const message = `can't listen for peers at ${listen}: ${describeListenError(error)}`
+      throw new SoukError('internal', message, {}, { cause: error })
     }
     const { host, port } = parseAddress(listen)
     const bound = (await findListenHosts(host, this.#resolver).catch(fail)).map((one) =>
       formatAddress(one, port),
     )
     this.#table.start(handlers)
-    this.#handlers = handlers
     const cluster = this.#table.localHello?.clusterId ?? null
     const node = await createLibp2pNode({
       privateKey: decodePrivateKey(identity),
@@ -163,15 +157,11 @@ class Libp2pTransport implements Transport {
       traffic: this.#traffic,
       isRemoved: (peer) => this.#table.isRemoved(peer),
       gossipPeers: this.#gossipPeers,
-      strangers: this.#pendingConnections,
+      pendingConnections: this.#pendingConnections,
     })
     this.#node = node
     await this.#connections.start(node)
-    try {
-      await node.start()
-    } catch (error) {
-      fail(error)
-    }
+    await Promise.try(() => node.start()).catch(fail)
     logger.info({ bound }, 'accepting peers')
     this.#joinGossip()
     this.#reconnector.start()
@@ -182,7 +172,6 @@ class Libp2pTransport implements Transport {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#connections.stop()
-    this.#handlers = null
     this.#reconnector.stop()
     this.routing.stop()
     this.#cancelMaintenance()
@@ -272,12 +261,8 @@ class Libp2pTransport implements Transport {
       connection = await this.#node.dial(addresses, { signal })
     } catch (error) {
       if (isSoukError(error)) throw error
-      throw new SoukError(
-        'internal',
-        `can't connect to ${p2p}: ${String(error)}`,
-        { notSent: true, self: isSelfDial(error) },
-        { cause: error },
-      )
+      const data = { notSent: true, self: isSelfDial(error) }
+      throw new SoukError('internal', `can't connect to ${p2p}: ${String(error)}`, data, { cause: error })
     }
     const entry = this.#connections.findEntry(connection)
     if (entry === undefined) throw notSentError('internal', `${p2p} closed the connection at once`)
@@ -287,18 +272,10 @@ class Libp2pTransport implements Transport {
 
   #joinGossip(): void {
     const cluster = this.#table.localHello?.clusterId ?? null
-    const handlers = this.#handlers
-    if (cluster === null || handlers === null || this.#node?.status !== 'started' || this.#gossip !== null)
-      return
-    this.#gossip = new Gossip({
-      pubsub: this.#node.services.pubsub,
-      rejections: this.#rejections,
-      logger: this.#options.logger,
-      throttled: this.#table.throttled,
-      handlers: () => this.#handlers,
-      isRemoved: (peer) => this.#table.isRemoved(peer),
-    })
-    this.#gossip.join(cluster, Object.keys(handlers.protocol.topics))
+    const { handlers } = this.#table
+    if (cluster === null || handlers === null || this.#stopped || this.#node?.status !== 'started') return
+    const options = { table: this.#table, pubsub: this.#node.services.pubsub, rejections: this.#rejections }
+    this.#gossip ??= new Gossip(options, cluster, Object.keys(handlers.protocol.topics))
   }
 
   /** Gates gossip streams. Members open theirs only after authenticating, so any other peer is rejected immediately. */

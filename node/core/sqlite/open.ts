@@ -47,7 +47,8 @@ const journalSizeBytesMax = 64 * 1024 * 1024
 const cacheSizeKibibytes = 32 * 1024
 /** SQLite's own checkpoint threshold, which is reached only if the checkpoint thread falls behind. */
 const checkpointPages = 16_000
-const ownerOnly = 0o600
+/** The mode of all files that may contain personal data. */
+export const ownerOnly = 0o600
 
 function pragma(database: Database.Database, text: string): unknown {
   return database.pragma(text, { simple: true })

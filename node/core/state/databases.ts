@@ -120,24 +120,24 @@ export function readStaleReason({ log }: Connections): string | null {
 }
 
 /** Opens a database that no log or snapshot can rebuild. Without it the node must rejoin as a new member. */
-function openRequired(place: StorageBackend, name: 'log' | 'local'): Connection {
-  if (!place.has(name)) throw new StorageError(place.title, `${name}.db is missing; ${remedy}`)
+function openRequired(storage: StorageBackend, name: 'log' | 'local'): Connection {
+  if (!storage.has(name)) throw new StorageError(storage.title, `${name}.db is missing; ${remedy}`)
   try {
-    return place.open(name)
+    return storage.open(name)
   } catch (error) {
     if (error instanceof CorruptDatabaseError)
-      throw new StorageError(place.title, `${error.message}; ${remedy}`, error)
+      throw new StorageError(storage.title, `${error.message}; ${remedy}`, error)
     throw error
   }
 }
 
 /** Opens `shop.db`. Returns null if it is missing, or corrupt and now set aside: the log or a snapshot can rebuild it. */
-function openShop(place: StorageBackend): Connection | null {
+function openShop(storage: StorageBackend): Connection | null {
   try {
-    return place.has('shop') ? place.open('shop') : null
+    return storage.has('shop') ? storage.open('shop') : null
   } catch (error) {
     if (!(error instanceof CorruptDatabaseError)) throw error
-    place.setAside?.('shop')
+    storage.setAside?.('shop')
     return null
   }
 }
@@ -162,33 +162,33 @@ export function openStores<Modules extends readonly Module[]>(
   options: OpenOptions<Modules>,
 ): OpenedStores & StoresOf<Modules> {
   const { application } = options
-  const place: StorageBackend =
+  const storage: StorageBackend =
     typeof location === 'string'
       ? new DirectoryStorage(application.layout, location)
       : new MemoryStorage(application.layout, location.memory)
-  const isNew = !storeNames.some((name) => place.has(name))
-  if (isNew) place.beginCreation?.()
+  const isNew = !storeNames.some((name) => storage.has(name))
+  if (isNew) storage.beginCreation?.()
   let shopWasRebuilt = false
   const openExisting = (name: StoreName): Connection => {
-    if (name !== 'shop') return openRequired(place, name)
-    const shop = openShop(place)
+    if (name !== 'shop') return openRequired(storage, name)
+    const shop = openShop(storage)
     shopWasRebuilt = shop === null
-    return shop ?? place.create('shop')
+    return shop ?? storage.create('shop')
   }
-  return connect(place, isNew ? (name) => place.create(name) : openExisting, (connections) => {
+  return connect(storage, isNew ? (name) => storage.create(name) : openExisting, (connections) => {
     if (isNew) {
       const { memberId, privateKey } = options.createIdentity()
       createNode(connections.log, memberId, privateKey)
-      place.endCreation?.()
+      storage.endCreation?.()
     }
-    const monitor = new StorageMonitor(place, connections, options.onFailure)
-    checkClusterIds(place.title, connections, options.clusterIdExpected)
+    const monitor = new StorageMonitor(storage, connections, options.onFailure)
+    checkClusterIds(storage.title, connections, options.clusterIdExpected)
     const staleReason = readStaleReason(connections)
-    if (staleReason !== null) throw new StaleDataError(place.title, staleReason)
-    const stores = createStores(application, place, connections, options.createIncarnationId())
+    if (staleReason !== null) throw new StaleDataError(storage.title, staleReason)
+    const stores = createStores(application, storage, connections, options.createIncarnationId())
     // A database that was rebuilt, or created before the node joined, has no cluster id yet.
     const { clusterId } = stores.log.identity()
     if (clusterId !== null) for (const store of [stores.shop, stores.local]) store.setClusterId(clusterId)
-    return { ...stores, shopWasRebuilt, rescued: place.rescued, monitor }
+    return { ...stores, shopWasRebuilt, rescued: storage.rescued, monitor }
   })
 }

@@ -4,6 +4,7 @@ import type { CommandId } from '../../util/ids.ts'
 import { commandVersion, envelopeSchema } from '../log/commands.ts'
 import type { Command } from '../log/commands.ts'
 import type { CommandTable } from './commands.ts'
+import { tryParseJson } from '../../util/json.ts'
 
 /** A command of a known kind whose body fails validation. */
 export type InvalidCommand = {
@@ -28,14 +29,6 @@ function isKnown(commands: CommandTable, raw: unknown): boolean | null {
   const kind = body?.kind
   if (typeof v !== 'number' || typeof kind !== 'string') return null
   return v === commandVersion && commands.byKind.has(kind)
-}
-
-function tryParseJson(data: string): unknown {
-  try {
-    return JSON.parse(data)
-  } catch {
-    return undefined
-  }
 }
 
 /** Parses a log entry's data. */

@@ -10,13 +10,17 @@ export class DamagedShop extends CorruptDatabaseError {}
  * for the next start.
  */
 export class StorageMonitor {
-  readonly #place: StorageBackend
+  readonly #storage: StorageBackend
   readonly #connections: Connections
   readonly #onFailure: ((failure: StorageError) => void) | undefined
   #hasFailed = false
 
-  constructor(place: StorageBackend, connections: Connections, onFailure?: (failure: StorageError) => void) {
-    this.#place = place
+  constructor(
+    storage: StorageBackend,
+    connections: Connections,
+    onFailure?: (failure: StorageError) => void,
+  ) {
+    this.#storage = storage
     this.#connections = connections
     this.#onFailure = onFailure
     for (const name of storeNames) connections[name].onFailure((failure) => this.fail(failure))
@@ -24,7 +28,7 @@ export class StorageMonitor {
 
   /** Checks that all files are still in place. Call it periodically: otherwise only writes notice a loss. */
   verify(): void {
-    const [failure = this.#place.findLockLoss?.() ?? null] = this.#findFailures().values()
+    const [failure = this.#storage.findLockLoss?.() ?? null] = this.#findFailures().values()
     if (failure !== null) this.fail(failure)
   }
 
@@ -49,7 +53,7 @@ export class StorageMonitor {
   async rescue(): Promise<StoreName[]> {
     const copied: StoreName[] = []
     for (const name of storeNames)
-      if (await this.#place.rescue?.(name, this.#connections[name])) copied.push(name)
+      if (await this.#storage.rescue?.(name, this.#connections[name])) copied.push(name)
     return copied
   }
 
@@ -67,7 +71,7 @@ export class StorageMonitor {
   #mark(name: StoreName, failure: StorageError): StorageError {
     if (!(failure instanceof CorruptDatabaseError)) return failure
     try {
-      this.#place.markUnusable?.(name, failure)
+      this.#storage.markUnusable?.(name, failure)
     } catch (error) {
       return new StorageError(failure.file, `${failure.reason}, and that can't be recorded`, error)
     }

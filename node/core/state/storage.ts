@@ -18,7 +18,7 @@ import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../uti
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
 import { logSchema } from '../log/store.ts'
-import { openFile, openMemory, syncDirectory } from '../sqlite/open.ts'
+import { openFile, openMemory, syncDirectory, ownerOnly } from '../sqlite/open.ts'
 import type { Schema } from '../sqlite/open.ts'
 import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
 import type { Layout } from './layout.ts'
@@ -131,7 +131,7 @@ function lockDirectory(directory: string): Lock {
   const file = join(directory, 'lock.db')
   const lock = new Database(file, { timeout: 0 })
   try {
-    chmodSync(file, 0o600)
+    chmodSync(file, ownerOnly)
     lock.exec('BEGIN EXCLUSIVE')
     const opened = new OpenFile(file)
     const release = (): void => {
@@ -230,7 +230,7 @@ export class DirectoryStorage implements StorageBackend {
   markUnusable(name: StoreName, { file, reason }: StorageError): void {
     makeDirectory(this.directory)
     const text = `${basename(file)}: ${reason}`
-    writeFileSync(this.#path(name) + unusableSuffix, text, { mode: 0o600, flush: true })
+    writeFileSync(this.#path(name) + unusableSuffix, text, { mode: ownerOnly, flush: true })
     syncDirectory(this.directory)
   }
 
@@ -249,7 +249,7 @@ export class DirectoryStorage implements StorageBackend {
     this.markUnusable(name, loss)
     const part = `${path}-new`
     for (const sidecar of sidecars) rmSync(part + sidecar, { force: true })
-    writeFileSync(part, '', { mode: 0o600 })
+    writeFileSync(part, '', { mode: ownerOnly })
     // SQLite reads through its still-open descriptors, and fsyncs the copy.
     await connection.database.backup(part)
     renameSync(part, path)
@@ -264,7 +264,7 @@ export class DirectoryStorage implements StorageBackend {
   createFromBytes(name: StoreName, bytes: Iterable<Uint8Array>): Connection {
     const path = this.#path(name)
     try {
-      const descriptor = openSync(path, 'ax', 0o600)
+      const descriptor = openSync(path, 'ax', ownerOnly)
       for (const block of bytes) writeFileSync(descriptor, block)
       fsyncSync(descriptor)
       closeSync(descriptor)
@@ -292,7 +292,7 @@ export class DirectoryStorage implements StorageBackend {
   }
 
   #mark(name: string): void {
-    closeSync(openSync(join(this.directory, name), 'w', 0o600))
+    closeSync(openSync(join(this.directory, name), 'w', ownerOnly))
     syncDirectory(this.directory)
   }
 
@@ -311,10 +311,7 @@ export class DirectoryStorage implements StorageBackend {
   beginRecovery(marker: object): void {
     const path = join(this.directory, recoveryMarker)
     try {
-      const descriptor = openSync(`${path}-new`, 'w', 0o600)
-      writeFileSync(descriptor, JSON.stringify(marker))
-      fsyncSync(descriptor)
-      closeSync(descriptor)
+      writeFileSync(`${path}-new`, JSON.stringify(marker), { mode: ownerOnly, flush: true })
       renameSync(`${path}-new`, path)
       syncDirectory(this.directory)
     } catch (error) {

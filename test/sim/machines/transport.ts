@@ -17,15 +17,12 @@ import { Reconnector } from '../../../node/core/network/reconnect.ts'
 import type { Peer } from '../../../node/core/network/reconnect.ts'
 import { Router } from '../../../node/core/network/relay/router.ts'
 import { publishOnLanes } from '../../../node/core/network/gossip/lanes.ts'
-import {
-  parseGossipJson,
-  gossipSizeBytesMax,
-  validateGossip,
-} from '../../../node/core/network/gossip/topics.ts'
+import { gossipSizeBytesMax, validateGossip } from '../../../node/core/network/gossip/topics.ts'
 import type { RaftMessage } from '../../../node/core/raft/types.ts'
 import type { SimNetwork, SimNodeOptions } from './network.ts'
 import type { SimClock } from './scheduler.ts'
 import { SimWire } from './wire.ts'
+import { tryParseJson } from '../../../node/util/json.ts'
 
 const itself = 'is this node itself'
 /** The production timeouts. */
@@ -188,7 +185,7 @@ export class SimTransport implements Transport {
     if (!this.table.isMemberOfCluster(from) || this.#seen.has(messageId)) return
     this.#remember(messageId)
     this.#network.note(from, this.id, topic, text.length)
-    if (validateGossip(topic, parseGossipJson(text), author, this.table.gossipContext) !== 'accept') return
+    if (validateGossip(topic, tryParseJson(text), author, this.table) !== 'accept') return
     const others = this.#neighbors().filter((peer) => peer.id !== from && peer.id !== author)
     for (const peer of this.#network.random.shuffle(others).slice(0, forwardPeers))
       this.#gossipTo(peer.id, topic, text, messageId, author)

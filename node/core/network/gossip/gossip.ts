@@ -7,9 +7,10 @@ import type { GossipVerdict } from '../messages.ts'
 import type { GossipPeerFilter } from './peers.ts'
 import type { GossipTrafficCounter } from './traffic.ts'
 import { toMemberId } from '../identity.ts'
-import { parseGossipJson, gossipSizeBytesMax, validateGossip, topicName } from './topics.ts'
-import type { GossipContext } from './topics.ts'
-import type { Clock, Logger } from '../../../util/clock.ts'
+import { gossipSizeBytesMax, validateGossip, topicName } from './topics.ts'
+import type { Clock } from '../../../util/clock.ts'
+import { tryParseJson } from '../../../util/json.ts'
+import type { PeerTable } from '../peer-table.ts'
 
 /** A response to IWANT carries many messages in one RPC. The largest occur during a catalog import. */
 const gossipBufferBytesMax = 32 * 1024 * 1024
@@ -58,16 +59,7 @@ export function gossipService(
   topics: readonly string[] | null,
   peers: GossipPeerFilter,
 ): (components: GossipSubComponents) => GossipSub {
-  const create = ungatedService(rejections, traffic, topics)
-  return (components) => peers.attach(create, components)
-}
-
-function ungatedService(
-  rejections: RejectionScorer,
-  traffic: GossipTrafficCounter,
-  topics: readonly string[] | null,
-): ReturnType<typeof gossipsub> {
-  return gossipsub({
+  const create = gossipsub({
     globalSignaturePolicy: 'StrictSign',
     allowPublishToZeroTopicPeers: true,
     emitSelf: false,
@@ -111,6 +103,7 @@ function ungatedService(
     // Required together with `metricsRegister`, but unused.
     metricsTopicStrToLabel: new Map(),
   })
+  return (components) => peers.attach(create, components)
 }
 
 /** Gossipsub's `publish` with the per-message options that its exported type omits. */
@@ -124,24 +117,20 @@ const results: { readonly [V in GossipVerdict]: TopicValidatorResult } = {
   reject: TopicValidatorResult.Reject,
 }
 
-type GossipOptions = GossipContext & { pubsub: GossipSub; rejections: RejectionScorer; logger: Logger }
+type GossipOptions = { table: PeerTable; pubsub: GossipSub; rejections: RejectionScorer }
 
 /** Publishes and validates the messages of the cluster's gossipsub topics. */
 export class Gossip {
   readonly #options: GossipOptions
-  #cluster: ClusterId | null = null
+  readonly #cluster: ClusterId
   #publishing = 0
   #flushWaiters: (() => void)[] = []
 
-  constructor(options: GossipOptions) {
+  /** Subscribes to the cluster's topics. */
+  constructor(options: GossipOptions, cluster: ClusterId, topics: readonly string[]) {
     this.#options = options
-  }
-
-  /** Subscribes to the cluster's topics. Later calls do nothing. */
-  join(cluster: ClusterId, topics: readonly string[]): void {
-    if (this.#cluster !== null) return
     this.#cluster = cluster
-    const { pubsub } = this.#options
+    const { pubsub } = options
     for (const topic of topics) {
       const name = topicName(cluster, topic)
       pubsub.topicValidators.set(name, this.#validator(topic))
@@ -150,8 +139,8 @@ export class Gossip {
   }
 
   publish(topic: string, message: unknown): void {
-    const { pubsub, logger } = this.#options
-    if (this.#cluster === null) return
+    const { pubsub } = this.#options
+    const { logger } = this.#options.table
     const data = Buffer.from(JSON.stringify(message))
     if (data.length > gossipSizeBytesMax) {
       logger.error(
@@ -186,9 +175,9 @@ export class Gossip {
         message.type === 'signed'
           ? validateGossip(
               topic,
-              parseGossipJson(Buffer.from(message.data).toString('utf8')),
+              tryParseJson(Buffer.from(message.data).toString('utf8')),
               toMemberId(message.from),
-              this.#options,
+              this.#options.table,
             )
           : 'reject'
       if (verdict === 'reject') this.#options.rejections.add(forwarder)

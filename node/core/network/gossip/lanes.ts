@@ -18,7 +18,7 @@ export function publishOnLanes(
   message: unknown,
   to?: MemberId,
 ): boolean {
-  if (table.gossipContext.handlers()?.protocol.topics[topic]?.isGossipsubOnly === true) return false
+  if (table.handlers?.protocol.topics[topic]?.isGossipsubOnly === true) return false
   const peers = to === undefined ? [...unconnected, ...table.connected().map(({ id }) => id)] : [to]
   if (!peers.every((peer) => table.isMemberOfCluster(peer))) return false
   const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))

@@ -2,12 +2,21 @@
  * The slow snapshot work, run in worker threads on their own connections. A snapshot is read in one pass, because the WAL
  * can't be truncated while a reader is open.
  */
-import { closeSync, fsyncSync, openSync, readSync, rmSync, statSync, statfsSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readSync,
+  rmSync,
+  statSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname } from 'node:path'
 import Database from 'better-sqlite3'
 import { SoukError, StorageError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
-import { prepareDatabase } from '../../sqlite/open.ts'
+import { prepareDatabase, ownerOnly } from '../../sqlite/open.ts'
 import { validateSnapshot, stripSnapshot } from './copy.ts'
 import type { CopyKind, SnapshotMetadata, ShopState, SnapshotKind } from './copy.ts'
 import { blockSizeBytes, snapshotRejected, compressBlocks, decompressBlocks } from './format.ts'
@@ -27,7 +36,6 @@ export type PrepareJob = JobFiles & {
   readonly own: ShopState
 }
 
-const ownerOnly = 0o600
 /** The main thread holds locks only briefly. */
 const busyTimeoutMs = 10_000
 
@@ -74,8 +82,7 @@ function* readBlocks(descriptor: number): Generator<Uint8Array> {
 }
 
 function writeAll(descriptor: number, parts: Iterable<Uint8Array>): void {
-  for (const bytes of parts)
-    for (let written = 0; written < bytes.byteLength;) written += writeSync(descriptor, bytes, written)
+  for (const bytes of parts) writeFileSync(descriptor, bytes)
 }
 
 /** A snapshot and its compressed form together take at most this multiple of the database's size. */

@@ -1,4 +1,4 @@
-import { close, existsSync, linkSync, openSync, renameSync, rmSync, write } from 'node:fs'
+import { appendFile, close, existsSync, linkSync, openSync, renameSync, rmSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
@@ -6,7 +6,7 @@ import Database from 'better-sqlite3'
 import { SoukError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
 import type { Connection } from '../../sqlite/connection.ts'
-import { openMemory, reopenFile, syncDirectory } from '../../sqlite/open.ts'
+import { openMemory, reopenFile, syncDirectory, ownerOnly } from '../../sqlite/open.ts'
 import { truncateWriteAheadLog } from '../../sqlite/wiper.ts'
 import { validateSnapshot, keepNewerMembers, checkNotOlder } from './copy.ts'
 import type { ShopState, SnapshotKind } from './copy.ts'
@@ -36,8 +36,7 @@ export type SinkOptions = {
   readonly own: () => ShopState
 }
 
-const ownerOnly = 0o600
-const writeAsync = promisify(write)
+const appendAsync = promisify(appendFile)
 const closeAsync = promisify(close)
 
 /** Converts an error before the swap into a rejection. The node is unchanged, so the error is not fatal. */
@@ -113,10 +112,7 @@ export class FileSink implements SnapshotSink {
     const descriptor = this.#descriptor
     assert(descriptor !== null, 'a finished snapshot accepts no more bytes')
     try {
-      for (let written = 0; written < bytes.length;) {
-        const { bytesWritten } = await writeAsync(descriptor, bytes, written)
-        written += bytesWritten
-      }
+      await appendAsync(descriptor, bytes)
     } catch (error) {
       throw translateError(this.#path, error)
     }

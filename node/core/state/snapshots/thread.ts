@@ -1,20 +1,15 @@
-/** The input of a snapshot worker thread. */
 import { Worker } from 'node:worker_threads'
 import { SoukError, InvariantError, StorageError } from '../../../util/errors.ts'
-import type { ErrorCode, ErrorData } from '../../../util/errors.ts'
 import type { ShopState } from './copy.ts'
 import type { CreatedSnapshot, MakeJob, PrepareJob } from './jobs.ts'
+import { errorFromWire } from '../../network/frames.ts'
+import type { WireError } from '../../network/frames.ts'
 
+/** The input of a snapshot worker thread. */
 export type Job = MakeJob | PrepareJob
 /** An error in a form that can cross the thread boundary. */
 export type SerializedError =
-  | {
-      readonly kind: 'fault'
-      readonly code: ErrorCode
-      readonly message: string
-      readonly data: ErrorData
-      readonly retryAfterSeconds: number | undefined
-    }
+  | { readonly kind: 'expected'; readonly error: WireError }
   | { readonly kind: 'store'; readonly file: string; readonly message: string }
   | { readonly kind: 'bug'; readonly message: string }
 /** The result message of a snapshot worker thread. */
@@ -26,20 +21,9 @@ export type JobResult =
 const threadsMax = 3
 
 function deserializeError(failure: SerializedError): Error {
-  switch (failure.kind) {
-    case 'fault': {
-      const { code, message, data, retryAfterSeconds } = failure
-      return new SoukError(code, message, data, retryAfterSeconds === undefined ? {} : { retryAfterSeconds })
-    }
-    case 'store':
-      return new StorageError(failure.file, failure.message)
-    case 'bug':
-      return new InvariantError(`a snapshot job failed: ${failure.message}`)
-    default: {
-      const never: never = failure
-      return never
-    }
-  }
+  if (failure.kind === 'expected') return errorFromWire(failure.error)
+  if (failure.kind === 'store') return new StorageError(failure.file, failure.message)
+  return new InvariantError(`a snapshot job failed: ${failure.message}`)
 }
 
 /** Runs snapshot jobs in worker threads, and tracks who has `shop.db` open. */
@@ -55,10 +39,7 @@ export class SnapshotThreads {
 
   /** Makes `waitForReaders` wait until `reading` settles. */
   whileReading<T>(reading: Promise<T>): Promise<T> {
-    const ended = reading.then(
-      () => undefined,
-      () => undefined,
-    )
+    const ended = Promise.allSettled([reading])
     this.#reading.add(ended)
     return reading.finally(() => this.#reading.delete(ended))
   }

@@ -4,12 +4,10 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { SoukError, StorageError, assert } from '../../../util/errors.ts'
 import { createSnapshotFile, prepareSnapshotFile } from './jobs.ts'
 import type { SerializedError, Job, JobResult } from './thread.ts'
+import { errorToWire } from '../../network/frames.ts'
 
 function serializeError(error: unknown): SerializedError {
-  if (error instanceof SoukError) {
-    const { code, message, data, retryAfterSeconds } = error
-    return { kind: 'fault', code, message, data, retryAfterSeconds }
-  }
+  if (error instanceof SoukError) return { kind: 'expected', error: errorToWire(error) }
   if (error instanceof StorageError) return { kind: 'store', file: error.file, message: error.reason }
   return { kind: 'bug', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }
 }

@@ -4,9 +4,9 @@ import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product
 import { Link } from '../../../../node/core/network/link.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { createStateMachine, replace } from '../../../fixtures/stores.ts'
-import { Libp2pFixture } from './real-world.ts'
-import { mesh } from './transport-world.ts'
-import type { TestNode } from './transport-world.ts'
+import { Libp2pFixture } from './libp2p-fixture.ts'
+import { mesh } from './transport-fixture.ts'
+import type { TestNode } from './transport-fixture.ts'
 
 test('on libp2p, a small version arrives through gossipsub', async () => {
   const world = new Libp2pFixture()

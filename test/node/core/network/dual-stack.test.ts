@@ -7,7 +7,7 @@ import { DnsResolver } from '../../../../node/core/network/address.ts'
 import type { Lookup } from '../../../../node/core/network/address.ts'
 import { findListenHosts } from '../../../../node/core/network/listen.ts'
 import { needs } from '../../../harness/requirements.ts'
-import { Libp2pFixture, freePort } from './real-world.ts'
+import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 
 const hosts: { readonly [name: string]: readonly string[] } = {
   'dual.test': ['::1', '127.0.0.1'],

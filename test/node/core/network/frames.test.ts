@@ -20,7 +20,7 @@ import {
   decodePrivateKey,
 } from '../../../../node/core/network/identity.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
-import { clusterA, clusterB, buildHello } from './transport-world.ts'
+import { clusterA, clusterB, buildHello } from './transport-fixture.ts'
 
 describe('frames', () => {
   test('round-trip however the bytes are chunked', () => {
@@ -57,8 +57,8 @@ describe('frames', () => {
     ['[]', 'not a frame', null],
     ['{"kind":"__proto__"}', 'unknown frame kind', null],
     ['{"kind":"raft","message":{"kind":"heartbeat","term":1.5,"commitIndex":0,"round":0}}', 'raft', null],
-    ['{"kind":"request","request":{"kind":"members"}}', 'without an id', null],
-    ['{"kind":"request","id":3,"request":null}', 'without a kind', 3],
+    ['{"kind":"request","request":{"kind":"members"}}', 'request: id:', null],
+    ['{"kind":"request","id":3,"request":null}', 'request: no kind', 3],
   ])('%s is malformed', (text, reason, requestId) => {
     const parsed = parseFrame(text)
     expect(parsed).toMatchObject({ ok: false, requestId })

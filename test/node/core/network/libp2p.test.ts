@@ -7,9 +7,9 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'v
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { RawPeer } from './raw-peer.ts'
 import type { RawLane } from './raw-peer.ts'
-import { clusterA, introduce } from './transport-world.ts'
-import type { TestNode } from './transport-world.ts'
-import { Libp2pFixture, freePort, secret } from './real-world.ts'
+import { clusterA, introduce } from './transport-fixture.ts'
+import type { TestNode } from './transport-fixture.ts'
+import { Libp2pFixture, freePort, secret } from './libp2p-fixture.ts'
 
 let world: Libp2pFixture
 let raw: RawPeer | null = null

@@ -12,10 +12,10 @@ import { encodeFrame } from '../../../../node/core/network/frames.ts'
 import type { Frame } from '../../../../node/core/network/frames.ts'
 import { unauthenticatedConnectionsMax } from '../../../../node/core/network/libp2p-node.ts'
 import { PendingConnections } from '../../../../node/core/network/pending-connections.ts'
-import { Libp2pFixture, freePort } from './real-world.ts'
+import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 import { RawLane, RawPeer } from './raw-peer.ts'
-import { clusterA, buildHello, introduce } from './transport-world.ts'
-import type { TestNode } from './transport-world.ts'
+import { clusterA, buildHello, introduce } from './transport-fixture.ts'
+import type { TestNode } from './transport-fixture.ts'
 
 /** libp2p protocol ids. */
 const lanes = ['/souk/main/1', '/souk/bulk/1']

@@ -16,8 +16,8 @@ import type { Libp2pNode } from '../../../../node/core/network/libp2p-node.ts'
 import { GossipPeerFilter } from '../../../../node/core/network/gossip/peers.ts'
 import { PendingConnections } from '../../../../node/core/network/pending-connections.ts'
 import { systemClock } from '../../../../node/process/system.ts'
-import { clusterA, buildHello } from './transport-world.ts'
-import type { TestNode } from './transport-world.ts'
+import { clusterA, buildHello } from './transport-fixture.ts'
+import type { TestNode } from './transport-fixture.ts'
 
 export class RawLane {
   readonly stream: Stream
@@ -71,7 +71,7 @@ export class RawPeer {
       traffic: new GossipTrafficCounter(),
       isRemoved: () => false,
       gossipPeers: new GossipPeerFilter(async () => undefined),
-      strangers: new PendingConnections(10),
+      pendingConnections: new PendingConnections(10),
     })
     await node.start()
     return new RawPeer(identity.memberId, node, keyring)

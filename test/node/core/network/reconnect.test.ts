@@ -5,7 +5,7 @@ import type { MemberId } from '../../../../node/util/ids.ts'
 import { Reconnector } from '../../../../node/core/network/reconnect.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
-import { collectingLogger } from './transport-world.ts'
+import { collectingLogger } from './transport-fixture.ts'
 
 const [low, high] = [parseMemberId('aaa'), parseMemberId('bbb')]
 

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import type { MemberId } from '../../../../node/util/ids.ts'
 import { makeProof } from '../../../../node/core/network/handshake.ts'
 import { SimKeyring } from '../../../sim/machines/network.ts'
-import { SimulatedFixture } from './simulated-world.ts'
-import { mesh } from './transport-world.ts'
-import type { TestNode } from './transport-world.ts'
+import { SimulatedFixture } from './simulated-fixture.ts'
+import { mesh } from './transport-fixture.ts'
+import type { TestNode } from './transport-fixture.ts'
 
 /** Sends the first frame of a circuit to the neighbor `via`, and returns whether `to` accepts the circuit. */
 async function isAccepted(

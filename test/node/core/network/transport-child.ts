@@ -3,7 +3,7 @@ import { parseMemberId } from '../../../../node/util/ids.ts'
 import { Keyring } from '../../../../node/process/keyring.ts'
 import { createIdentity, createTransport } from '../../../../node/core/network/transport.ts'
 import { systemClock, systemRandom } from '../../../../node/process/system.ts'
-import { RecordingHandlers, collectingLogger, buildHello } from './transport-world.ts'
+import { RecordingHandlers, collectingLogger, buildHello } from './transport-fixture.ts'
 
 const [listen = '', secret = '', peer = '', p2p = ''] = process.argv.slice(2)
 const transport = createTransport({

@@ -3,8 +3,8 @@ import { SimKeyring, SimNetwork } from '../../../sim/machines/network.ts'
 import type { NetworkSettings } from '../../../sim/machines/network.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
-import { RecordingHandlers, clusterA, collectingLogger, buildHello } from './transport-world.ts'
-import type { LogLine, NodeRequest, TestNode, TransportFixture } from './transport-world.ts'
+import { RecordingHandlers, clusterA, collectingLogger, buildHello } from './transport-fixture.ts'
+import type { LogLine, NodeRequest, TestNode, TransportFixture } from './transport-fixture.ts'
 
 /** Timeout for a condition, in virtual time. */
 const limitMs = 60_000

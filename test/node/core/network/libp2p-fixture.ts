@@ -7,8 +7,8 @@ import type { Lookup } from '../../../../node/core/network/address.ts'
 import { createIdentity, createTransport } from '../../../../node/core/network/transport.ts'
 import { systemClock, systemRandom } from '../../../../node/process/system.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
-import { RecordingHandlers, clusterA, collectingLogger, buildHello } from './transport-world.ts'
-import type { LogLine, NodeRequest, TestNode, TransportFixture } from './transport-world.ts'
+import { RecordingHandlers, clusterA, collectingLogger, buildHello } from './transport-fixture.ts'
+import type { LogLine, NodeRequest, TestNode, TransportFixture } from './transport-fixture.ts'
 
 /** Timeout for a condition, in real time. Generous for busy machines. */
 const limitMs = 50_000

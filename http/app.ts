@@ -122,10 +122,7 @@ function createUnknownRouteError({ app }: AppContext, context: Context): SoukErr
   return new SoukError('method-not-allowed', `this URL allows ${allow.join(', ')}`, { allow })
 }
 
-/**
- * Builds a separate Hono app per audience, so that excluded routes are missing from both the router and the OpenAPI
- * document.
- */
+/** Builds one Hono app per audience, so that excluded routes are in neither the router nor the OpenAPI document. */
 function createApp(services: Omit<AppContext, 'app' | 'audience' | 'i18n'>, audience: Audience): AppContext {
   const { branding } = services
   const shop: AppContext = {

@@ -25,9 +25,7 @@ import type { Payments } from './security/payment-links.ts'
 import type { ImageUploader } from './images/uploads.ts'
 import type { ImportJobs } from './import-export/jobs.ts'
 
-/**
- * The clients that a port serves. With --admin-http, the public port serves only shoppers, and operators have their own.
- */
+/** The clients that a port serves. With --admin-http, the public port serves only shoppers. */
 export type Audience = 'everybody' | 'shoppers'
 
 /** The services that every handler receives. */

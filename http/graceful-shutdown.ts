@@ -1,7 +1,7 @@
 import { ServerResponse } from 'node:http'
 import type { IncomingMessage, OutgoingHttpHeaders, Server } from 'node:http'
 import { Server as Listener } from 'node:net'
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promises'
 import type { ConnectionLimiter } from './security/connection-limiter.ts'
 import { closeGraceMs } from './common/limits.ts'
 
@@ -13,10 +13,7 @@ const acceptQueueWaitMs = 200
 const idleAfterMs = 250
 const pollIntervalMs = 25
 
-/**
- * Stops listening once the accept queue is empty, because the kernel would reset queued connections. Open connections stay
- * open.
- */
+/** Stops listening once the accept queue is empty, as the kernel would reset queued connections. Open ones remain. */
 export async function closePort(listener: Listener): Promise<void> {
   let accepted = 0
   const count = (): void => void (accepted += 1)
@@ -24,7 +21,7 @@ export async function closePort(listener: Listener): Promise<void> {
   const deadlineMs = performance.now() + acceptQueueWaitMs
   for (let beganMs = performance.now(); beganMs < deadlineMs; beganMs = performance.now()) {
     const before = accepted
-    await nextTurn()
+    await nextTick()
     if (accepted === before && performance.now() - beganMs < idleIterationMs) break
   }
   listener.off('connection', count)
@@ -66,9 +63,7 @@ export class GracefulShutdown {
   }
 }
 
-/**
- * Returns a response class that disables keep-alive once the shutdown has begun, also for requests that arrived earlier.
- */
+/** Returns a response class that disables keep-alive during shutdown, also for requests that arrived before it. */
 export function createResponseClass(shutdown: GracefulShutdown): typeof ServerResponse {
   return class<Request extends IncomingMessage> extends ServerResponse<Request> {
     override writeHead(status: number, reason?: unknown, headers?: unknown): this {

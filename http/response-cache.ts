@@ -27,7 +27,7 @@ type CachedResponse = {
   readonly body: Buffer
   readonly headers: readonly string[]
   /** Compressed variants by encoding. Null for a small body, or with an ETag, which would have to differ per encoding. */
-  readonly packed: Map<Encoding, CachedResponse> | null
+  readonly variants: Map<Encoding, CachedResponse> | null
 }
 
 /** An LRU cache that serves the two most frequent reads, the product list and a single product, bypassing Hono. */
@@ -51,9 +51,7 @@ export class ResponseCache {
     this.#products = shop.metrics.route('GET', `${productPath}{handle}`)
   }
 
-  /**
-   * Serves the request and returns true, or returns false to leave it to the router. `cachedOnly` serves only cache hits.
-   */
+  /** Serves the request and returns true, or leaves it to the router. `cachedOnly` serves only cache hits. */
   serve(request: IncomingMessage, response: ServerResponse, cachedOnly = false): boolean {
     const { method, url, headers } = request
     if (method !== 'GET' || url === undefined || !url.startsWith(listPath)) return false
@@ -64,7 +62,7 @@ export class ResponseCache {
     if (!this.#hasVersion(headers['souk-catalog-version'])) return false
     const found = cachedOnly ? this.#lookup(url) : (this.#lookup(url) ?? this.#load(request, url))
     if (found === null) return false
-    const encoded = packedFor(found, headers['accept-encoding'])
+    const encoded = selectVariant(found, headers['accept-encoding'])
     response.writeHead(200, encoded.headers as string[])
     response.end(encoded.body)
     const route = url.charCodeAt(listPath.length) === 0x2f ? this.#products : this.#lists
@@ -157,7 +155,7 @@ export class ResponseCache {
     const isCompressible = more.length === 0 && isWorthCompressing(body)
     const varied = isCompressible ? ['Vary', 'Accept-Encoding'] : []
     const all = [...fixed, ...more, ...own, ...varied, 'Content-Length', String(body.length)]
-    return { body, headers: all, packed: isCompressible ? new Map() : null }
+    return { body, headers: all, variants: isCompressible ? new Map() : null }
   }
 
   /** Admits a URL only on its second request, so that a crawler cannot flush the cache. */
@@ -178,15 +176,15 @@ export class ResponseCache {
 }
 
 /** Returns the variant for the client's Accept-Encoding, compressing on first use. */
-function packedFor(entry: CachedResponse, accepted: string | string[] | undefined): CachedResponse {
-  const encoding = entry.packed === null ? null : negotiateEncoding(accepted)
+function selectVariant(entry: CachedResponse, accepted: string | string[] | undefined): CachedResponse {
+  const encoding = entry.variants === null ? null : negotiateEncoding(accepted)
   if (encoding === null) return entry
-  const cached = entry.packed?.get(encoding)
+  const cached = entry.variants?.get(encoding)
   if (cached !== undefined) return cached
   const body = compressFast(entry.body, encoding)
   const headers = [...entry.headers.slice(0, -1), String(body.length), 'Content-Encoding', encoding]
-  const compressed = { body, headers, packed: null }
-  entry.packed?.set(encoding, compressed)
+  const compressed = { body, headers, variants: null }
+  entry.variants?.set(encoding, compressed)
   return compressed
 }
 

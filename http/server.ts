@@ -70,9 +70,7 @@ function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): voi
   socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`)
 }
 
-/**
- * Handles request targets that Hono's adapter cannot convert: `*`, a backslash in the path, or a malformed absolute URL.
- */
+/** Handles targets that Hono's adapter cannot convert: `*`, a backslash in the path, or a malformed absolute URL. */
 function handleAdapterError({ responses, logger }: AppContext, error: unknown): Response {
   const isTarget = error instanceof RequestError
   const reported = isTarget
@@ -135,10 +133,7 @@ const badHost = new StaticError(
   'Use the shop’s URL.',
 )
 
-/**
- * Rejects a request with a missing or invalid Host and returns true. Hono's adapter would close the connection without a
- * response.
- */
+/** Rejects a missing or invalid Host and returns true. Hono's adapter would close the connection without a response. */
 function rejectBadHost(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
   // HTTP/1.0 has no Host (RFC 1945), but the adapter needs one.
   if (request.httpVersion === '1.0') request.headers.host ??= new URL(shop.node.self.url).host

@@ -10,10 +10,7 @@ export const streamEndpoint = {
   responses: { 200: { 'text/event-stream': z.string() } },
 } as const
 
-/**
- * Opens an event stream that starts with the frames `first`. `listen` attaches the source and returns its unsubscribe
- * function.
- */
+/** Opens an event stream that starts with `first`. `listen` attaches the source and returns its unsubscribe function. */
 export function openStream(
   shop: AppContext,
   context: Context,
@@ -29,8 +26,8 @@ export function openStream(
   // A HEAD response has no body, so its stream would never be closed.
   if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
   const address = shop.clientIps.resolve(getIncoming(context))
-  const isGood = listener.kind === 'administrator' ? shop.auth.createKeyCheck(context) : listener.isGood
-  const stream = shop.streams.open({ ...listener, isGood, address }, () => end())
+  const isAuthorized = listener.kind === 'administrator' ? shop.auth.createKeyCheck(context) : listener.isAuthorized
+  const stream = shop.streams.open({ ...listener, isAuthorized, address }, () => end())
   const end = listen(stream)
   for (const frame of first) stream.send(frame)
   if (first.length === 0) stream.sendKeepAlive()

@@ -60,10 +60,7 @@ function defineBrand(object: typeof z.object) {
   }).partial()
 }
 
-/**
- * The stored brand. Unset fields fall back to `--theme`, then to the defaults. Unknown fields from a later release are
- * ignored.
- */
+/** The stored brand. Unset fields fall back to `--theme`, then to the defaults. Unknown fields are ignored. */
 export const brandSchema = defineBrand(z.object)
 /** The brand in a request body or a theme directory. Unknown fields are rejected. */
 export const brandBody = defineBrand(z.strictObject as typeof z.object)

@@ -104,10 +104,10 @@ export type StreamClient = {
   /** The user, or another subject of the stream. */
   readonly subject: string
   /** Polled every `sessionCheckMs`. The stream closes when it returns false. */
-  readonly isGood: () => boolean
+  readonly isAuthorized: () => boolean
 }
 
-type Slot = { readonly places: ConcurrencyLimiter; readonly key: string; readonly full: SoukError }
+type Slot = { readonly limiter: ConcurrencyLimiter; readonly key: string; readonly error: SoukError }
 
 const tooMany = new SoukError('overloaded', 'too many event streams')
 const tooManyPerIp = new SoukError('too-many-requests', 'too many event streams from this IP address')
@@ -116,10 +116,7 @@ const tooManyPerUser = new SoukError(
   `a user may have ${streamsPerUserMax} event streams`,
 )
 
-/**
- * Tracks the node's open event streams: enforces their limits, sends keep-alives, and closes those whose credentials are no
- * longer valid.
- */
+/** Limits the node's event streams, sends keep-alives, and closes streams whose credentials have become invalid. */
 export class StreamRegistry {
   readonly #open = new Map<EventStream, StreamClient>()
   readonly #kinds = {
@@ -154,7 +151,7 @@ export class StreamRegistry {
     const taken = this.#acquireSlots(listener)
     const stream: EventStream = new EventStream(() => {
       this.#open.delete(stream)
-      for (const { places, key } of taken) places.release(key)
+      for (const { limiter, key } of taken) limiter.release(key)
       if (this.#open.size === 0) this.#stopTimers()
       closed()
     })
@@ -173,29 +170,29 @@ export class StreamRegistry {
   }
 
   #checkSessions(): void {
-    for (const [stream, { isGood }] of this.#open) if (!isGood()) stream.close()
+    for (const [stream, { isAuthorized }] of this.#open) if (!isAuthorized()) stream.close()
   }
 
   /** Acquires all slots that the stream needs, or none. */
   #acquireSlots(listener: StreamClient): Slot[] {
     const taken: Slot[] = []
     for (const slot of this.#listSlots(listener)) {
-      if (slot.places.tryAcquire(slot.key)) taken.push(slot)
+      if (slot.limiter.tryAcquire(slot.key)) taken.push(slot)
       else {
-        for (const { places, key } of taken) places.release(key)
-        throw slot.full
+        for (const { limiter, key } of taken) limiter.release(key)
+        throw slot.error
       }
     }
     return taken
   }
 
   #listSlots({ kind, address, subject }: StreamClient): Slot[] {
-    const ofKind = { places: this.#kinds[kind], key: kind, full: tooMany }
-    const ofAddress = { key: address, full: tooManyPerIp }
-    if (kind === 'administrator') return [ofKind]
-    if (kind === 'visitor') return [{ places: this.#visitors, ...ofAddress }, ofKind]
-    const ofUser = { places: this.#users, key: subject, full: tooManyPerUser }
-    return [ofUser, { places: this.#shoppers, ...ofAddress }, ofKind]
+    const perKind = { limiter: this.#kinds[kind], key: kind, error: tooMany }
+    const perIp = { key: address, error: tooManyPerIp }
+    if (kind === 'administrator') return [perKind]
+    if (kind === 'visitor') return [{ limiter: this.#visitors, ...perIp }, perKind]
+    const perUser = { limiter: this.#users, key: subject, error: tooManyPerUser }
+    return [perUser, { limiter: this.#shoppers, ...perIp }, perKind]
   }
 
   #stopTimers(): void {
@@ -270,10 +267,7 @@ export class Channel {
   }
 }
 
-/**
- * The channels by subject. A channel outlives its last stream by `replayLifetimeMs`, so that a quick reconnect loses no
- * event.
- */
+/** The channels by subject. A channel outlives its last stream for a while, so that a reconnect loses no event. */
 export class ChannelRegistry {
   readonly #channels = new Map<string, { channel: Channel; stop: () => void; idleSinceMs: number | null }>()
   readonly #now: () => number

@@ -89,10 +89,7 @@ export function requireKnownPreconditions(context: Context, known: readonly stri
       throw invalidField(name, 'this endpoint does not evaluate this header')
 }
 
-/**
- * Parses the query, using the first value of each name. Unknown names are ignored, because links to pages carry tracking
- * parameters.
- */
+/** Parses the query, using the first value of each name. Ignores unknown names, such as tracking parameters. */
 export function readQuery<S extends z.ZodType>(context: Context, schema: S): z.output<S> {
   return checkQuery(context.req.query(), schema)
 }
@@ -148,10 +145,7 @@ function checkContentLength(context: Context, sizeBytesMax: number): void {
   if (Number(context.req.header('content-length') ?? 0) > sizeBytesMax) throw tooLarge(sizeBytesMax)
 }
 
-/**
- * Streams the request body.
- * @throws `too-large` as soon as it exceeds the limit, `unsupported-type` if it is compressed.
- */
+/** Streams the request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
 export async function* bodyChunks(context: Context, sizeBytesMax: number): AsyncGenerator<Uint8Array> {
   checkContentLength(context, sizeBytesMax)
   const body = context.req.raw.body
@@ -177,9 +171,7 @@ export async function readBytes(context: Context, sizeBytesMax: number): Promise
   return Buffer.concat(chunks)
 }
 
-/**
- * Reads a body of known length without a web stream, which costs as much as a small request. Node enforces Content-Length.
- */
+/** Reads a body of known length without a web stream, which would cost as much as a small request. */
 async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer> {
   checkContentLength(context, sizeBytesMax)
   try {

@@ -72,9 +72,7 @@ export const passwordLinkLifetimeMs = 3_600_000
 export const heartbeatMs = 15_000
 /** How often streams revalidate their session, so that they close within a second of a logout. */
 export const sessionCheckMs = 500
-/**
- * The limits of open event streams per node. They are separate, so that anonymous clients cannot starve accounts and staff.
- */
+/** The limits of open event streams per node, by kind, so that anonymous clients cannot starve accounts and staff. */
 export const streamsMax = { guest: 1_500, account: 1_000, visitor: 200, administrator: 100 } as const
 /** The limit of open event streams per user: a few tabs on a few devices. */
 export const streamsPerUserMax = 16
@@ -123,16 +121,10 @@ export const defaultTimeouts = {
   importBytesPerSecondMin: 4_000,
   /** The timeout for a whole upload: the largest import at 2.4 Mbit/s. */
   importMs: 3_600_000,
-  /**
-   * The timeout for a client that does not read its response. Node reports only completed writes, so large writes get extra
-   * time.
-   */
+  /** The timeout for an unread response. Node reports only completed writes, so large writes get extra time. */
   responseMs: 30_000,
   responseBytesPerSecondMin: 10_000,
-  /**
-   * How long a connection stays open after an early response. A client that is still sending would lose the response in a
-   * reset.
-   */
+  /** The delay before closing after an early response, which a client that is still sending would lose in a reset. */
   lingerMs: 500,
   /** How often the timeouts are checked. */
   checkIntervalMs: 1_000,

@@ -241,10 +241,7 @@ const parcelText = z.string().trim().min(1).max(100)
 export const shipmentFields = z
   .strictObject({ carrier: parcelText.optional(), tracking: parcelText.optional() })
   .openapi('Shipment')
-/**
- * The body that changes an order's status. It accepts every status, and the order state machine rejects invalid transitions
- * with `conflict`.
- */
+/** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
 export const orderStatusBody = z
   .strictObject({
     status: orderStatusSchema,

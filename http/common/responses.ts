@@ -26,10 +26,7 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
   if (waiting !== '') yield Buffer.from(waiting)
 }
 
-/**
- * Creates responses with the Souk-Node and Souk-Catalog-Version headers. A middleware that added them would cost more than
- * a catalog query.
- */
+/** Creates responses with Souk-Node and Souk-Catalog-Version. A middleware would cost more than a catalog query. */
 export class ResponseFactory {
   readonly #node: NodeApi
 

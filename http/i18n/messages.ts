@@ -1,4 +1,3 @@
-/** All that shoppers read, in the language of the shop. Each language is one file, in the ICU message syntax. */
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
 import { formatPrice } from '../common/price.ts'
@@ -6,22 +5,25 @@ import de from './de.json' with { type: 'json' }
 import en from './en.json' with { type: 'json' }
 
 type Html = ReturnType<typeof html>
+/** The key of a message. Merchants' overrides are stored by key, so a key never changes. */
 export type MessageKey = keyof typeof en
+/** The messages of one language, in ICU MessageFormat. */
 export type Messages = { readonly [name in MessageKey]: string }
 type Values = { readonly [name: string]: string | number | Html }
 
-/** A language without a file of its own gets English texts, and its own way to write money and dates. */
+/** Other languages fall back to English messages, but keep their formats for money and dates. */
 const languages: { readonly [language: string]: Messages } = { en, de }
 
-/** Souk's own texts in the language of the locale. */
+/** Returns the built-in messages for a locale. */
 export function getBuiltInMessages(locale: string): Messages {
   return { ...en, ...languages[new Intl.Locale(locale).language] }
 }
 
+/** Formats the storefront's messages, money and dates for one locale. */
 export class I18n {
   /** Such as `en` or `de-AT`. */
   readonly locale: string
-  /** The locales to give `Intl`. Without the second one, it would replace an unknown locale with the host's. */
+  /** The locale and `en`. Without that fallback, `Intl` would replace an unknown locale with the host's. */
   readonly locales: string[]
   readonly #currencyDigits: () => number
   readonly #texts: Messages
@@ -30,7 +32,7 @@ export class I18n {
   readonly #day: Intl.DateTimeFormat
   readonly #time: Intl.DateTimeFormat
 
-  /** `currencyDigits` returns the digits of the shop's currency. `own` stands in the place of the texts that it names. */
+  /** `currencyDigits` returns the digits of the shop's currency. `own` overrides built-in messages. */
   constructor(locale: string, currencyDigits: () => number, own: Partial<Messages> = {}) {
     this.locale = locale
     this.locales = [locale, 'en']
@@ -40,19 +42,19 @@ export class I18n {
     this.#time = new Intl.DateTimeFormat(this.locales, { dateStyle: 'medium', timeStyle: 'short' })
   }
 
-  /** A plain text. */
+  /** Formats a message as plain text. */
   t(name: MessageKey, values: { readonly [name: string]: string | number } = {}): string {
     return this.#format(name).format(values) as string
   }
 
-  /** A text with links or other elements in it. */
+  /** Formats a message whose values may be HTML. All other text is escaped. */
   write(name: MessageKey, values: Values): Html {
     return html`${this.#format(name)
       .formatToParts<Html>(values)
       .map(({ value }) => value)}`
   }
 
-  /** `amount` is in the minor units of the currency. */
+  /** Formats an amount in minor units. */
   money(amount: number, currency: string): string {
     const digits = this.#currencyDigits()
     const key = `${currency}/${digits}`
@@ -66,7 +68,7 @@ export class I18n {
       })
       this.#money.set(key, format)
     }
-    // A division would round large amounts.
+    // Pass a decimal string, because floating-point division would round large amounts.
     return format.format(formatPrice(amount, digits) as Intl.StringNumericLiteral)
   }
 

@@ -17,9 +17,7 @@ export function variantTitle(options: { readonly [name: string]: string }): stri
     .replace(/\p{Cs}$/u, '')
 }
 
-/**
- * @throws `invalid-request` if a price has different `digits` than the shop's currency, since its amount would be misread
- */
+/** @throws `invalid-request` if a price's `digits` differ from the shop's, since its amount would be misread */
 function toVariants(variants: ProductBody['variants'], currency: Currency): Variant[] {
   return variants.map(({ sku, title, options, price: { digits = currency.digits, ...price } }, index) => {
     if (digits !== currency.digits)

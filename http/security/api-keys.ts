@@ -29,10 +29,7 @@ const registry: Setting<readonly ApiKey[]> = {
   schema: z.array(keySchema).readonly(),
   initial: [],
 }
-/**
- * The day of last use by key id. It is a separate setting, so that recording a use never conflicts with a change to the
- * keys.
- */
+/** The day of last use by key id. A separate setting, so that recording a use never conflicts with editing keys. */
 const uses: Setting<{ readonly [id: string]: string }> = {
   name: 'key-uses',
   schema: z.record(z.string(), z.string()),
@@ -185,9 +182,7 @@ export class ApiKeys {
   }
 }
 
-/**
- * Throws `forbidden` if a key would outlive its creator's key. The role needs no check, because only operators create keys.
- */
+/** Throws `forbidden` if a key would outlive its creator's. Only operators create keys, so any role is allowed. */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || (ends !== null && Date.parse(ends) <= Date.parse(last))) return
   throw new SoukError('forbidden', `your own key expires at ${last}, and this key must not outlive it`)

@@ -34,10 +34,7 @@ export type Credentials =
 
 /** A shopper's session token with its verified claims. */
 export type Shopper = { readonly token: string; readonly claims: SessionClaims }
-/**
- * An authenticated shopper. If `byCookie` is true, the token came in an HttpOnly cookie and must not appear in a response
- * body.
- */
+/** An authenticated shopper. With `byCookie`, the token is HttpOnly and must not appear in a response body. */
 export type AuthenticatedShopper = Shopper & { readonly byCookie: boolean }
 
 const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])

@@ -50,10 +50,7 @@ function isFull(request: IncomingMessage): boolean {
   return request.readableLength >= request.readableHighWaterMark
 }
 
-/**
- * Delays requests until their body has arrived, so that slow senders do not count as requests in flight, and times out slow
- * bodies.
- */
+/** Delays requests until their body has arrived, so that slow senders are not in flight, and times out slow bodies. */
 export class BodyBuffer {
   readonly #context: StaticErrorContext
   readonly #clientIps: ClientIpResolver

@@ -47,10 +47,7 @@ export class ConnectionLimiter {
     return [...this.#open.keys()].reduce(addTraffic, this.#closedTraffic)
   }
 
-  /**
-   * Tracks a new connection, or destroys it if its IP address or the node is at the limit. Trusted proxies have no per-IP
-   * limit.
-   */
+  /** Tracks a new connection, or destroys it at the limit of the node or, unless it is a trusted proxy, its IP address. */
   add(socket: Socket): void {
     if (this.#open.size >= connectionsMax) {
       socket.destroy()

@@ -1,20 +1,16 @@
-/**
- * Adds the Souk-Home header, which names the shopper's home server, so that clients can call it directly and save a hop.
- */
 import type { Context } from 'hono'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import type { AppContext } from '../context.ts'
 
+/** Adds Souk-Home, which names the shopper's home server, so that clients can call it directly and save a hop. */
 export function withHomeHeader(shop: AppContext, user: UserId, response: Response): Response {
   const home = shop.node.getHomeAddress(user)
   if (home !== null) response.headers.set('Souk-Home', `${home.node} ${home.url}`)
   return response
 }
 
-/**
- * Authenticates the request, and adds Souk-Home if it has a session. For responses that were created before authentication.
- */
+/** Adds Souk-Home if the request has a session. For responses that were created before authentication. */
 export function withHomeHeaderIfAuthenticated(
   shop: AppContext,
   context: Context,

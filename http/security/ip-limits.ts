@@ -1,5 +1,4 @@
 /** Limits per client IP address. Offices and mobile carriers put many shoppers behind one address (NAT). */
-
 export type IpLimits = {
   /** Concurrent connections. */
   readonly connections: number

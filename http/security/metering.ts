@@ -12,9 +12,9 @@ import { getIncoming } from '../common/input.ts'
 type Handler = (context: Context) => Response | Promise<Response>
 
 /** Authenticates without throwing. The route itself reports invalid credentials. */
-function readCredentials({ auth: gate }: AppContext, context: Context): Credentials {
+function readCredentials({ auth }: AppContext, context: Context): Credentials {
   try {
-    return gate.authenticate(context)
+    return auth.authenticate(context)
   } catch (error) {
     if (!isSoukError(error)) throw error
     return { kind: 'invalid' }

@@ -17,10 +17,7 @@ const charactersPerMs = 40_000
 
 type Buckets = { readonly [name in keyof Budgets[Budget]]?: TokenBuckets | undefined }
 
-/**
- * Enforces the budgets on this node, with a token bucket per rate and per IP address or shopper. A request needs a token in
- * every bucket.
- */
+/** Enforces the budgets on this node, with token buckets per IP address and shopper. A request needs a token in each. */
 export class RateLimiter {
   readonly #buckets: ReadonlyMap<string, Buckets>
   readonly #log: ThrottledLog

@@ -9,10 +9,7 @@ import { requireVersion } from '../common/versions.ts'
 
 /** Hono's per-request `env`. */
 export type RequestEnv = { readonly incoming?: Incoming; route?: Route }
-/**
- * Registers a route, with rate limiting and the wait for a requested catalog version. `path` has parameters as `{name}` or
- * `:name`.
- */
+/** Registers a route behind rate limiting and `atVersion`. `path` has parameters as `{name}` or `:name`. */
 export function serve(
   shop: AppContext,
   method: string,
@@ -34,9 +31,7 @@ export function serve(
 
 type Handler = (context: Context) => Response | Promise<Response>
 
-/**
- * Wraps a handler, so that it waits until this node has the catalog version in the request's Souk-Catalog-Version header.
- */
+/** Wraps a handler, so that it waits for the catalog version in the request's Souk-Catalog-Version header. */
 export function atVersion(shop: AppContext, handler: Handler): Handler {
   return (context) => {
     const wanted = readHeader(context, 'souk-catalog-version')

@@ -39,9 +39,7 @@ const verifiedMax = 10_000
 /** No valid token is longer. */
 const tokenLengthMax = 2_000
 
-/**
- * Returns the token `VERSION.PAYLOAD.SIGNATURE…`. During a rotation of the secret, it has one signature per signing key.
- */
+/** Returns the token `VERSION.PAYLOAD.SIGNATURE…`, with one signature per signing key during a rotation. */
 export function signToken(signer: TokenSigner, label: Label, payload: object): string {
   const signed = `${versions[label]}.${Buffer.from(JSON.stringify(payload)).toString('base64url')}`
   return [signed, ...signer.sign(label, signed)].join('.')
@@ -56,10 +54,7 @@ export function verifyToken(signer: TokenSigner, label: Label, raw: string): unk
   return JSON.parse(Buffer.from(payload, 'base64url').toString('utf8'))
 }
 
-/**
- * Returns whether `raw` has the prefix of a session token, without verifying it. Startup rejects an admin token with this
- * prefix.
- */
+/** Returns whether `raw` has the prefix of a session token, which startup forbids for the admin token. */
 export function isSessionToken(raw: string): boolean {
   return raw.startsWith(`${versions.session}.`)
 }

@@ -24,10 +24,7 @@ const descriptionRules: sanitizeHtml.IOptions = {
   nestingLimit: 30,
 }
 
-/**
- * The nesting limit, as in browsers. The parser scans all open elements at each end tag, so deeper nesting takes quadratic
- * time.
- */
+/** The nesting limit, as in browsers. Parsing takes quadratic time in the number of open elements. */
 const openElementsMax = 512
 
 class TooDeep extends Error {}

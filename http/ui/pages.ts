@@ -31,10 +31,7 @@ export type Page = {
   readonly respond: (shop: AppContext, context: Context) => Promise<Response>
 }
 
-/**
- * Returns `get` and `post` functions that define pages. The callback authenticates the visitor, calls the handler and
- * applies the layout.
- */
+/** Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies the layout. */
 export function createPageBuilder<Visit>(
   wrap: (shop: AppContext, context: Context, handler: (visit: Visit) => PageResult) => Promise<Response>,
   permission?: Permission,
@@ -61,10 +58,7 @@ export const visitors = createPageBuilder<Visit>(async (shop, context, handler) 
   return await renderStorefront(shop, shopper, await handler({ shop, context, shopper }))
 })
 
-/**
- * Defines pages without authentication: the console and the API reference. On a port for shoppers only, they use the
- * storefront layout.
- */
+/** Defines the console and the API reference, which need no login. A shoppers-only port uses the storefront layout. */
 export const operators = createPageBuilder<Pick<Visit, 'shop' | 'context'>>(
   async (shop, context, handler) => {
     const result = await handler({ shop, context })

@@ -10,10 +10,7 @@ const escapes: { readonly [character: string]: string } = {
 }
 const escaped = (text: string): string => text.replace(/[&<>"]/g, (character) => escapes[character] ?? '')
 
-/**
- * Renders the page that the service worker shows while no server responds. Its styles are inline, because nothing can be
- * loaded then.
- */
+/** Renders the service worker's offline page. Its styles are inline, because nothing else can be loaded then. */
 export function waitingPage({ name, accent, paper }: ResolvedBrand, i18n: I18n): string {
   const t = (text: Parameters<I18n['t']>[0]): string => escaped(i18n.t(text))
   const { ink, paper: ground, accent: strong } = computePalette(accent, paper)

@@ -116,10 +116,7 @@ function readVariant(draft: Draft, line: number, price: Money): object {
   }
 }
 
-/**
- * Returns the options to save, in form order. Drops a value whose last variant was removed, but keeps declared values that
- * were never used.
- */
+/** Returns the options in form order. Drops values that lost their last variant, but keeps values that never had one. */
 function resolveOptions(body: ProductBody, draft: Draft, before: Product | null): ProductBody['options'] {
   const used = new Map(deriveOptions(body.variants).map(({ name, values }) => [name, values]))
   const usedBefore = new Map(deriveOptions(before?.variants ?? []).map(({ name, values }) => [name, values]))

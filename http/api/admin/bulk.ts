@@ -1,7 +1,4 @@
-/**
- * Bulk product changes. Products modified after the request's `catalogVersion` are skipped, so a retry cannot raise a price
- * twice.
- */
+/** Bulk product changes. Products changed after `catalogVersion` are skipped, so a retry cannot raise a price twice. */
 import { createHash, randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import type { Product, ProductChange } from '../../../node/shop/catalog/product.ts'

@@ -23,9 +23,7 @@ const erasureReportSchema = z
   })
   .openapi('Erasure')
 
-/**
- * Erases a person's data and logs the acting staff member, but not the email. Throws what `ErasureService.erase` throws.
- */
+/** Erases a person's data, and logs who did it but not the email. Throws what `ErasureService.erase` throws. */
 export async function erasePerson(shop: AppContext, staff: Staff, email: string): Promise<ErasureReport> {
   const report = await shop.node.erasures.erase(email)
   const { account, closedOrders, openOrders } = report

@@ -75,10 +75,7 @@ function serializeEventData(event: ShopEvent, currency: Currency, links: Passwor
   }
 }
 
-/**
- * Serializes an event for the feed or a webhook. Pass null as `links` to omit password reset links, which give access to
- * accounts.
- */
+/** Serializes an event for the feed or a webhook. A null `links` omits password reset links, which open accounts. */
 export function serializeEvent(
   event: ShopEvent,
   currency: Currency,

@@ -68,12 +68,12 @@ class FeedStreamer {
   #hasMore = false
 
   constructor(shop: AppContext, stream: EventStream, links: PasswordLinks | null, query: StreamQuery) {
-    const { cursor: place, ...wanted } = query
+    const { cursor, ...wanted } = query
     this.#shop = shop
     this.#stream = stream
     this.#links = links
     this.#query = wanted
-    this.#cursor = place
+    this.#cursor = cursor
   }
 
   /** Reads and sends any new events. A call during a running read causes one more read. */
@@ -148,7 +148,7 @@ export const feedRoutes: readonly Endpoint[] = [
           next: String(page.next),
           more: !page.isEnd,
         })
-      const listener = { kind: 'administrator', subject: 'feed', isGood: () => true } as const
+      const listener = { kind: 'administrator', subject: 'feed', isAuthorized: () => true } as const
       return openStream(shop, context, listener, [], (stream) => {
         const streamer = new FeedStreamer(shop, stream, links, { ...wanted, cursor: page.next })
         streamer.send(page)

@@ -70,7 +70,7 @@ export const importRoutes: readonly Endpoint[] = [
       return await eventStreamResponse(shop, context, {
         kind: 'administrator',
         subject: `import ${id}`,
-        isGood: () => true,
+        isAuthorized: () => true,
         subscribe: (channel) =>
           imports.subscribe(id, (job) => channel.publish('progress', JSON.stringify(job))),
         snapshot: async () => [{ event: 'progress', data: JSON.stringify(await imports.get(id)) }],

@@ -39,10 +39,7 @@ const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).exten
 
 type Body = z.output<typeof orderStatusBody>
 
-/**
- * @throws `invalid-request` for a payment or refund without a reference, which is needed to tell a retry from a second
- * payment
- */
+/** @throws `invalid-request` for a payment or refund without the reference that tells a retry from a second one */
 function toOrderChange(to: OrderStep, { reference, shipment }: Body): OrderChange {
   if (reference === undefined && (to === 'paid' || to === 'refunded'))
     throw invalidRequest(`${to} needs the reference of the payment or refund`, [

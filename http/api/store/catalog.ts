@@ -97,17 +97,12 @@ export function serializeProductList(
   return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}}`
 }
 
-/**
- * Extracts `catalogVersion` from product JSON without parsing it. No option can match, because option values are quoted.
- */
+/** Extracts `catalogVersion` from product JSON without parsing. Options cannot match, as their values are quoted. */
 export function extractCatalogVersion(productText: string): string {
   return /"catalogVersion":(\d+)/.exec(productText)?.[1] ?? '0'
 }
 
-/**
- * Returns whether product JSON has status `active`. A substring hit is confirmed by parsing, since an option may be named
- * "status".
- */
+/** Returns whether product JSON has status `active`. Parses to confirm a hit, as an option may be named "status". */
 export function isActive(productText: string): boolean {
   if (!productText.includes('"status":"draft"') && !productText.includes('"status":"archived"')) return true
   return (JSON.parse(productText) as { status: string }).status === 'active'

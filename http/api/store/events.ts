@@ -22,7 +22,7 @@ export const eventRoutes: readonly Endpoint[] = [
       return eventStreamResponse(shop, context, {
         kind: isGuest(user) ? 'guest' : 'account',
         subject: user,
-        isGood: () => shop.auth.isSessionValid(session.claims),
+        isAuthorized: () => shop.auth.isSessionValid(session.claims),
         subscribe: (channel) =>
           shop.node.cartSubscriptions.listen(user, (event) => {
             const publish = (document: object): void => channel.publish(event.kind, JSON.stringify(document))

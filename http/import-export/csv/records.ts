@@ -13,9 +13,7 @@ export type CsvFile = { readonly header: Header; readonly records: AsyncIterable
 /** A longer record indicates an unclosed quote, since a product field has at most 100,000 characters. */
 const recordLengthMax = 2_000_000
 
-/**
- * Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs per line of the wrong width, even an empty line.
- */
+/** Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs per line of the wrong width. */
 const bytesPerTick = 4_096
 
 type Parsed = { record: string[]; info: { bytes: number } }

@@ -36,9 +36,7 @@ type Form = {
   readonly typed: FormValues
   readonly errors?: Errors
   readonly message?: Html | string
-  /**
-   * Set after an attempt that has no final outcome. Resubmitting the same key and cart hash cannot place a second order.
-   */
+  /** Set after an attempt without a final outcome. Resubmitting the same key and hash cannot order twice. */
   readonly attempt?: { readonly key: string; readonly hash: string }
   readonly saved: readonly SavedAddress[]
   readonly isGuest: boolean

@@ -8,10 +8,7 @@ import { seeOther, visitors } from '../../ui/pages.ts'
 import type { AppContext } from '../../context.ts'
 import { requireOrder } from '../../api/store/orders.ts'
 
-/**
- * Renders "Pay now" if the order is payable. It is a link because the CSP's `form-action` blocks forms that lead to another
- * site.
- */
+/** Renders "Pay now" if the order is payable, as a link, because the CSP blocks forms that lead to another site. */
 export function payLink({ i18n, payments }: AppContext, order: OrderRecord, isButton = true): Html | '' {
   const url = payments.urlFor(order)
   if (url === null) return ''

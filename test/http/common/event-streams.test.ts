@@ -12,7 +12,7 @@ import { Channel, ChannelRegistry, StreamRegistry } from '../../../http/common/e
 import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../../fixtures/shop.ts'
 import type { TestNode } from '../../fixtures/shop.ts'
 
-const listener = { kind: 'guest', address: '192.0.2.1', subject: 'u', isGood: () => true } as const
+const listener = { kind: 'guest', address: '192.0.2.1', subject: 'u', isAuthorized: () => true } as const
 const nothing = (): void => undefined
 
 type Reader = {
@@ -56,7 +56,7 @@ describe('streams', () => {
       const streams = new StreamRegistry(computeIpLimits(1_000))
       let good = true
       const ended = vi.fn<() => void>()
-      const stream = streams.open({ ...listener, isGood: () => good }, ended)
+      const stream = streams.open({ ...listener, isAuthorized: () => good }, ended)
       const reader = createReader(stream.body)
       await vi.advanceTimersByTimeAsync(heartbeatMs)
       expect(await reader.next()).toBe(': alive\n\n')
@@ -155,7 +155,7 @@ test('a stream continues when its user moves to another home server', async () =
 })
 
 describe('events', () => {
-  const idOf = (frame: string): string => /^id: (.*)$/m.exec(frame)?.[1] ?? ''
+  const parseId = (frame: string): string => /^id: (.*)$/m.exec(frame)?.[1] ?? ''
 
   test("a shopper's stream sends a cart snapshot, live events, and missed events after a reconnect", async () => {
     const { app } = await stockedShop()
@@ -167,7 +167,7 @@ describe('events', () => {
     const change = await stream.until(/"items":\[{"sku":"LAMP"/)
     await stream.cancel()
     await fetchFrom(app, '/api/orders', { token, json: { hash: '*' }, headers: { 'idempotency-key': 'k' } })
-    const again = await open(app, '/api/events', { ...headers, 'last-event-id': idOf(change) })
+    const again = await open(app, '/api/events', { ...headers, 'last-event-id': parseId(change) })
     await again.until(/event: order\ndata: .*"status":"placed"/)
     await again.cancel()
     const unknown = await open(app, '/api/events', { ...headers, 'last-event-id': 'other-7' })
@@ -185,9 +185,9 @@ describe('events', () => {
     const first = await stream.until(/"sentence":"The first\."/)
     tell('The second.')
     expect(await stream.next()).toContain('"sentence":"The second."')
-    const since = await open(app, '/api/cluster/events', { ...headers, 'last-event-id': idOf(first) })
+    const since = await open(app, '/api/cluster/events', { ...headers, 'last-event-id': parseId(first) })
     expect(await since.next()).toContain('"sentence":"The second."')
-    const { json } = await fetchFrom(app, `/api/cluster/events?after=${idOf(first)}`)
+    const { json } = await fetchFrom(app, `/api/cluster/events?after=${parseId(first)}`)
     expect(json['items']).toEqual([
       { at: expect.any(String), kind: 'trouble', node: 'n1', sentence: 'The second.' },
     ])

@@ -149,10 +149,10 @@ test('the API keys page creates a key exactly once, and revokes it', async () =>
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   const form = { name: 'till', role: 'orders', ends: '', key: 'form-1' }
-  const secretOf = ({ text }: TestResponse): string | undefined => /value="(souk_[^"]+)"/.exec(text)?.[1]
+  const findSecret = ({ text }: TestResponse): string | undefined => /value="(souk_[^"]+)"/.exec(text)?.[1]
   const made = await clerk.post('/admin/keys', form)
-  expect(secretOf(made)).toMatch(/^souk_[\w-]{43}$/)
-  expect(secretOf(await clerk.post('/admin/keys', form))).toBe(secretOf(made))
+  expect(findSecret(made)).toMatch(/^souk_[\w-]{43}$/)
+  expect(findSecret(await clerk.post('/admin/keys', form))).toBe(findSecret(made))
   const taken = await clerk.post('/admin/keys', { ...form, key: 'form-2' })
   expect([taken.status, taken.text]).toEqual([409, expect.stringContaining('Till has a key already.')])
   // The outcome may be unknown, so the form keeps its idempotency key.

@@ -15,13 +15,13 @@ import type { TestNode, TestShop } from '../../fixtures/shop.ts'
 /** The shortest timeouts that are reliable on a busy machine. */
 const quick = {
   ...defaultTimeouts,
-  headMs: 500,
+  headersMs: 500,
   bodyMs: 500,
   importWindowMs: 500,
-  answerMs: 500,
-  answerBytesPerSecondMin: 1_000_000,
+  responseMs: 500,
+  responseBytesPerSecondMin: 1_000_000,
   lingerMs: 100,
-  lookEveryMs: 50,
+  checkIntervalMs: 50,
 }
 
 let shop: TestShop
@@ -198,7 +198,7 @@ test('a slow reader gets the whole response, even if it is a single write', asyn
   sockets.push(socket)
   socket.write('GET /api/products?limit=200 HTTP/1.1\r\nHost: shop.example\r\nConnection: close\r\n\r\n')
   await once(socket, 'readable')
-  await sleep(4 * quick.lookEveryMs + 100)
+  await sleep(4 * quick.checkIntervalMs + 100)
   expect((await text(socket)).length).toBeGreaterThan(10_000_000)
 })
 

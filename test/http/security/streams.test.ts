@@ -16,7 +16,7 @@ function open(
   address: string,
   subject = `u${(number += 1)}`,
 ): EventStream {
-  return streams.open({ kind, address, subject, isGood: () => true }, nothing)
+  return streams.open({ kind, address, subject, isAuthorized: () => true }, nothing)
 }
 
 /** Opens streams from many IP addresses until one is rejected, and returns how many were opened. */

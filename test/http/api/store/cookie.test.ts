@@ -43,11 +43,11 @@ test('a password change sets a new cookie and returns the token only to bearer c
     })
   const byToken = await change('correct horse', 'battery staple', { token: made })
   const token = String(byToken.json['token'])
-  const cookieOf = ({ headers }: TestResponse): string => headers.get('set-cookie')?.split(';', 1)[0] ?? ''
-  expect(cookieOf(byToken)).toBe(`souk_session=${token}`)
-  const byCookie = await change('battery staple', 'correct horse', { headers: { cookie: cookieOf(byToken) } })
+  const readCookie = ({ headers }: TestResponse): string => headers.get('set-cookie')?.split(';', 1)[0] ?? ''
+  expect(readCookie(byToken)).toBe(`souk_session=${token}`)
+  const byCookie = await change('battery staple', 'correct horse', { headers: { cookie: readCookie(byToken) } })
   expect([byCookie.status, 'token' in byCookie.json]).toEqual([200, false])
-  const fresh = { headers: { cookie: cookieOf(byCookie) } }
+  const fresh = { headers: { cookie: readCookie(byCookie) } }
   expect([
     (await fetchFrom(app, '/api/session', fresh)).status,
     (await fetchFrom(app, '/api/session', { token })).status,

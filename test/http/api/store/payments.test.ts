@@ -175,7 +175,7 @@ describe('a payment reference', () => {
     expect(at(both, 1).resolveReference(referenceBy(old))).toBe(order.id)
     expect(at(fresh, paymentLinkLifetimeMs - 1).resolveReference(referenceBy(both))).toBe(order.id)
     expect(() => at(fresh, 1).resolveReference(referenceBy(old))).toThrow('reference is invalid')
-    expect(() => at(both, paymentLinkLifetimeMs).resolveReference(referenceBy(both))).toThrow('too old')
+    expect(() => at(both, paymentLinkLifetimeMs).resolveReference(referenceBy(both))).toThrow('has expired')
   })
 
   test('is rejected if tampered with, and is not a session token', async () => {

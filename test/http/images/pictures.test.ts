@@ -6,7 +6,7 @@ import { parseImageUrl } from '../../../node/shop/images/image.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '../../fixtures/shop.ts'
 import type { TestResponse, TestNode } from '../../fixtures/shop.ts'
 
-const path = '/api/admin/pictures'
+const path = '/api/admin/images'
 
 /** Left half red, right half blue. */
 function photo(width: number, height: number): Sharp {

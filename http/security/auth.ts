@@ -8,10 +8,13 @@ import { adminGuessWindowMs, adminGuessesMax, throttledLogIntervalMs } from '../
 import type { Role, Staff } from './roles.ts'
 import { parseStaffName, defaultAdminName } from './roles.ts'
 import { isSessionToken } from './tokens.ts'
-import type { SessionClaims } from './tokens.ts'
+import type { SessionClaims, SessionTokens } from './tokens.ts'
 import { getIncoming } from '../common/input.ts'
-import type { AppContext } from '../context.ts'
 import { ThrottledLog } from '../../node/util/throttled-log.ts'
+import type { NodeApi } from '../../node/api.ts'
+import type { Logger } from '../../node/util/clock.ts'
+import type { ApiKeys } from './api-keys.ts'
+import type { ClientIpResolver } from './client-ip.ts'
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
@@ -59,7 +62,14 @@ function sha256(text: string): Buffer {
   return createHash('sha256').update(text).digest()
 }
 
-type Dependencies = Pick<AppContext, 'node' | 'tokens' | 'apiKeys' | 'clientIps' | 'publicUrl' | 'logger'>
+type Dependencies = {
+  readonly node: NodeApi
+  readonly tokens: SessionTokens
+  readonly apiKeys: ApiKeys
+  readonly clientIps: ClientIpResolver
+  readonly publicUrl: string | null
+  readonly logger: Logger
+}
 
 /** Authenticates requests as a shopper or as staff, checks for CSRF, and creates session cookies. */
 export class Authenticator {

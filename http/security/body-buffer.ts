@@ -25,7 +25,7 @@ type PendingBody = {
 }
 
 /** Admin uploads, which are held to a minimum throughput instead of a fixed timeout. */
-const importPath = /^\/(api\/)?admin\/(import|pictures|products|new)([/?]|$)/
+const importPath = /^\/(api\/)?admin\/(import|images|pictures|products|new)([/?]|$)/
 
 const tooMany = new StaticError(
   new SoukError('too-many-requests', 'too many unfinished requests from this IP address'),

@@ -2,7 +2,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { AuthenticatedUser, UserInfo } from '../../../node/shop/accounts/account.ts'
+import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { isGuest } from '../../../node/util/ids.ts'
@@ -25,12 +25,11 @@ import {
 import type { AppContext } from '../../context.ts'
 import { addressRoutes } from './addresses.ts'
 import { nodeResponse } from '../../common/response-schemas.ts'
-import type { HomeLocation } from '../../../node/core/homes/homes.ts'
 
 /** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
-function serializeSession(token: string | null, user: UserInfo, assignment: HomeLocation): object {
-  const { home, epoch, serverSet } = assignment
-  return { ...(token === null ? {} : { token }), user, home, epoch, serverSet }
+function serializeSession(token: string | null, session: Omit<AuthenticatedUser, 'sessionsSince'>): object {
+  const { home, epoch, serverSet } = session.assignment
+  return { ...(token === null ? {} : { token }), user: session.user, home, epoch, serverSet }
 }
 
 const sessionResponse = z
@@ -195,9 +194,9 @@ function respondWithSession(
   status: 200 | 201,
   admitted: AuthenticatedUser,
 ): Response {
-  const { user, assignment, sessionsSince } = admitted
+  const { user, sessionsSince } = admitted
   const issued = shop.tokens.issue(user.id, sessionsSince)
-  const document = serializeSession(issued.token, user, assignment)
+  const document = serializeSession(issued.token, admitted)
   const response = shop.responses.json(document, status, {
     'Set-Cookie': shop.auth.createSessionCookie(context, issued),
   })
@@ -259,8 +258,8 @@ export const accountRoutes: readonly Endpoint[] = [
     responses: { 200: currentSessionResponse },
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
-      const { user, assignment } = await shop.node.users.describe(claims.user)
-      return shop.responses.json(serializeSession(byCookie ? null : token, user, assignment))
+      const described = await shop.node.users.describe(claims.user)
+      return shop.responses.json(serializeSession(byCookie ? null : token, described))
     },
   }),
   shopper.delete('/api/session', {
@@ -281,10 +280,10 @@ export const accountRoutes: readonly Endpoint[] = [
     problems: accountProblems,
     handler: async ({ shop, context, body, session }) => {
       const fresh = await changePassword(shop, context, session.claims.user, body)
-      const { user, assignment } = await shop.node.users
+      const described = await shop.node.users
         .describe(session.claims.user)
         .catch((error: unknown) => rethrowAfterSideEffect('the password was changed', error))
-      const document = serializeSession(session.byCookie ? null : fresh.token, user, assignment)
+      const document = serializeSession(session.byCookie ? null : fresh.token, described)
       return shop.responses.json(document, 200, {
         'Set-Cookie': shop.auth.createSessionCookie(context, fresh),
       })

@@ -26,7 +26,8 @@ export function openStream(
   // A HEAD response has no body, so its stream would never be closed.
   if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
   const address = shop.clientIps.resolve(getIncoming(context))
-  const isAuthorized = listener.kind === 'administrator' ? shop.auth.createKeyCheck(context) : listener.isAuthorized
+  const isAuthorized =
+    listener.kind === 'administrator' ? shop.auth.createKeyCheck(context) : listener.isAuthorized
   const stream = shop.streams.open({ ...listener, isAuthorized, address }, () => end())
   const end = listen(stream)
   for (const frame of first) stream.send(frame)

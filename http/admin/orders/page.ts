@@ -120,9 +120,9 @@ function historyHtml(shop: AppContext, { history }: OrderRecord): Html {
         const { status, at, by, name, reference } = entry
         const person = name ?? actorLabels[by]
         const isCorrection = status === 'shipped' && entry !== shipped
+        const label = isCorrection ? 'Tracking updated' : historyLabels[status]
         return html`<li>
-          ${isCorrection ? 'Tracking updated' : historyLabels[status]}
-          ${person === null ? '' : `by ${person}`}
+          ${person === null ? label : `${label} by ${person}`}
           <small>${relativeTime(shop, at)}</small>
           ${reference === undefined ? '' : html`<small>· ${reference}</small>`}
         </li>`

@@ -199,7 +199,8 @@ describe('orders', () => {
     const body = new URLSearchParams({ ...ada, key: 'the-key', hash: '*' }).toString()
     const page = await fetchFrom(app, '/checkout', { token, from, body, type: formType, headers: asBrowser })
     expectLimited(page)
-    for (const text of ['Too many attempts', 'value="the-key"', ada.email]) expect(page.text).toContain(text)
+    for (const text of ['Please wait a minute', 'value="the-key"', ada.email])
+      expect(page.text).toContain(text)
   })
 })
 

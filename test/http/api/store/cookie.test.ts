@@ -45,7 +45,9 @@ test('a password change sets a new cookie and returns the token only to bearer c
   const token = String(byToken.json['token'])
   const readCookie = ({ headers }: TestResponse): string => headers.get('set-cookie')?.split(';', 1)[0] ?? ''
   expect(readCookie(byToken)).toBe(`souk_session=${token}`)
-  const byCookie = await change('battery staple', 'correct horse', { headers: { cookie: readCookie(byToken) } })
+  const byCookie = await change('battery staple', 'correct horse', {
+    headers: { cookie: readCookie(byToken) },
+  })
   expect([byCookie.status, 'token' in byCookie.json]).toEqual([200, false])
   const fresh = { headers: { cookie: readCookie(byCookie) } }
   expect([

@@ -79,7 +79,7 @@ function readAdminToken(path: string): string {
     throw new UsageError(`--admin-token-file: ${path} holds fewer than ${adminTokenLengthMin} characters`)
   }
   if (isSessionToken(token))
-    throw new UsageError(`--admin-token-file: ${path} looks like the token of a session`)
+    throw new UsageError(`--admin-token-file: ${path} looks like a session token`)
   return token
 }
 
@@ -148,8 +148,8 @@ function checkDirectory({ nodeConfig, dataDirectory }: NodeFlags, { log, shop }:
   const isAlone = nodeConfig.join.every((address) => address === nodeConfig.p2p)
   if (log.identity().clusterId === null && isAlone && nodeConfig.expect !== 1) {
     throw new UsageError(
-      `${dataDirectory} has no cluster's data: give --join with the addresses of all nodes, and --expect N ` +
-        'to begin a cluster when N have met',
+      `${dataDirectory} belongs to no cluster: give --join with the addresses of all nodes, and --expect N ` +
+        'to bootstrap a cluster once N nodes have connected',
     )
   }
   const refusal = checkCurrencyFlag(nodeConfig.currency, shop.members.currency())
@@ -210,7 +210,7 @@ class NodeProcess {
       ...this.#webhookOptions(),
       isSignedBy,
       currentTrace,
-      onFatal: (error) => this.fail(error, 'this node can’t go on'),
+      onFatal: (error) => this.fail(error, 'this node cannot continue'),
       schedule: toBackupSchedule(flags),
     })
     this.#httpApp = this.#createHttpApp(keyring, adminToken)
@@ -277,7 +277,7 @@ class NodeProcess {
     if (publicUrl === null)
       this.#logger.warn(
         { shopUrl },
-        'links in mails lead to this node; give --public-url, the address of the shop',
+        'links in e-mails point to this node; set --public-url to the shop’s URL',
       )
   }
 
@@ -303,11 +303,11 @@ class NodeProcess {
       this.#logger.level = logLevel
       this.#logger.info(
         { keys: keyring.ids, logLevel },
-        'SIGHUP: read the secret, the administrator token, the log level and the theme again',
+        'SIGHUP: reloaded the secret, the administrator token, the log level and the theme',
       )
     } catch (error) {
       if (!(error instanceof UsageError) && !isSoukError(error)) throw error
-      this.#logger.error({ reason: error.message }, 'SIGHUP: a file is wrong, so nothing was changed')
+      this.#logger.error({ reason: error.message }, 'SIGHUP: a file is invalid, so nothing was reloaded')
     }
   }
 
@@ -319,7 +319,7 @@ class NodeProcess {
     this.#logger.info({ signal, stopDelayMs }, 'stopping')
     if (!this.#storage.beforeStop()) return
     const timer = setTimeout(
-      () => this.#onUnexpectedError(new Error('stopping took too long'), 'cut off'),
+      () => this.#onUnexpectedError(new Error('graceful shutdown timed out'), 'forcing exit'),
       stopDelayMs + stopTimeoutMs,
     )
     try {

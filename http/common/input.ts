@@ -101,7 +101,7 @@ export function checkQuery<S extends z.ZodType>(
 ): z.output<S> {
   for (const [name, value] of Object.entries(query)) {
     if (!isCleanText(value))
-      throw invalidRequest(`query: ${name}: not a text`, [{ path: name, message: 'not a text' }])
+      throw invalidRequest(`query: ${name}: not a text`, [{ path: name, message: 'not well-formed text' }])
   }
   return check(schema, query, 'query')
 }
@@ -218,7 +218,7 @@ const forbiddenNames = new Set(['__proto__', 'constructor', 'prototype'])
 
 function findForbidden(value: unknown, path: string, depth: number): FieldError | null {
   if (depth > jsonDepthMax) return { path, message: `deeper than ${jsonDepthMax} levels` }
-  if (typeof value === 'string') return isCleanText(value) ? null : { path, message: 'not a text' }
+  if (typeof value === 'string') return isCleanText(value) ? null : { path, message: 'not well-formed text' }
   if (typeof value === 'number')
     return Number.isFinite(value) ? null : { path, message: 'the number is too large' }
   if (typeof value !== 'object' || value === null) return null

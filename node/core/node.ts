@@ -129,7 +129,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     if (this.#clock.isStopped) return
     const { stores, clock, logger, onFatal, nodeConfig } = this.#options
     this.#halt()
-    ignoreDiskFull(logger, 'the next start finds it out anew', () => stores.log.markStale(reason))
+    ignoreDiskFull(logger, 'the stale directory will be detected again after a restart', () => stores.log.markStale(reason))
     this.#setHello(recoveryRecords)
     clock.timer(lingerMs, () => onFatal(new StaleDataError(`node ${nodeConfig.node}`, reason)))
   }
@@ -160,7 +160,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     // When the whole cluster shuts down, the last voter has no successor. That deserves no warning.
     const others = raftDriver.config.voters.filter((voter) => voter !== selfId)
     if (!isTransferred && others.some((voter) => failureDetector.alive(voter)))
-      this.#options.logger.warn({}, 'no other voter took the lease in time; the voters will elect one')
+      this.#options.logger.warn({}, 'the primary transfer timed out; the voters will hold an election')
   }
 
   /**
@@ -176,7 +176,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
       this.parts.failureDetector.announceShutdown({ isCopy: false })
     } catch (error) {
       // Building the last heartbeat reads the databases, which may fail.
-      logger.warn({ reason: String(error) }, 'the other members could not be told why this node stops')
+      logger.warn({ reason: String(error) }, 'failed to notify the other members that this node is stopping')
     }
     this.#halt()
     clock.timer(lingerMs, () => void transport.stop())
@@ -246,7 +246,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     const { members, failureDetector } = this.parts
     if (members.get(from) !== null) failureDetector.touch(from)
     else if (!this.#isAllowedForNonMember(from, kind))
-      throw new SoukError('forbidden', 'only members may ask this', { membersVersion: members.version() })
+      throw new SoukError('forbidden', 'only members may make this request', { membersVersion: members.version() })
     try {
       return await this.#rpc.dispatch(from, kind, request)
     } catch (error) {

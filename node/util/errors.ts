@@ -69,7 +69,7 @@ export function isSoukError(error: unknown): error is SoukError {
  */
 export function rethrowAfterSideEffect(what: string, error: unknown): never {
   if (!isSoukError(error)) throw error
-  throw new SoukError('outcome-unknown', `${what}; what should follow failed`, {}, { cause: error })
+  throw new SoukError('outcome-unknown', `${what}, but a later step failed`, {}, { cause: error })
 }
 
 /** A violated invariant. It always indicates a bug in Souk, never bad input, and the node must not continue. */

@@ -25,7 +25,7 @@ import {
 
 /** Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`. */
 export function text() {
-  return z.string().refine(isCleanText, 'not a text')
+  return z.string().refine(isCleanText, 'not well-formed text')
 }
 
 /** Wraps an id parser in a schema, so that each id format is defined only once. */

@@ -140,7 +140,7 @@ export function noPrimary(why: string): SoukError {
 
 /** Creates an `outcome-unknown` error: the command may have committed, and only a retry with the same id can tell. */
 export function outcomeUnknown(): SoukError {
-  return new SoukError('outcome-unknown', 'the change was sent to the log, but was not decided in time')
+  return new SoukError('outcome-unknown', 'the change was sent to the log, but did not commit in time')
 }
 
 type Backoff = { readonly minMs: number; readonly maxMs: number }

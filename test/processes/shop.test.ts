@@ -79,7 +79,7 @@ function loggedProblems(cluster: TestCluster, nodes: readonly string[]): string[
   for (const node of nodes) expect(cluster.log(node)).toContain('"level":"info"')
   const lines = nodes.flatMap((node) => cluster.log(node).split('\n'))
   return lines.filter(
-    (line) => /"level":"(warn|error|fatal)"/.test(line) && !line.includes('this process stood still'),
+    (line) => /"level":"(warn|error|fatal)"/.test(line) && !line.includes('this process stalled'),
   )
 }
 

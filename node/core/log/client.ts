@@ -104,7 +104,7 @@ export class LogClient {
     if (this.#proposalCount >= commandsInFlightMax) {
       throw new SoukError(
         'overloaded',
-        'too many commands are under way at this node',
+        'too many commands are in flight at this node',
         {},
         { retryAfterSeconds: 1 },
       )
@@ -147,7 +147,7 @@ export class LogClient {
       const primary = this.#targetPrimary()
       // A long `timeoutMs` is meant for slow commands. A missing primary is still reported after the default timeout.
       if (!maybeSent && this.#options.clock.monotonicMs() - startMs >= proposeTimeoutMs)
-        throw diskFullError ?? noPrimary('no primary takes commands now')
+        throw diskFullError ?? noPrimary('no primary is accepting commands')
       if (primary !== null) {
         try {
           return await this.#attempt(primary.id, id, body, Math.min(remainingMs, attemptTimeoutMs))

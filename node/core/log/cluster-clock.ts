@@ -83,7 +83,7 @@ export class ClusterClock implements ClusterTime {
     const { shop, logger } = this.#options
     const nowMs = this.nowMs()
     if (nowMs - shop.logTimeMs() < clusterTimePersistIntervalMs) return
-    ignoreDiskFull(logger, 'the log time is not written down', () =>
+    ignoreDiskFull(logger, 'cluster time is not persisted', () =>
       shop.transaction((tables) => tables.setLogTimeMs(nowMs)),
     )
   }

@@ -208,7 +208,7 @@ export class RaftDriver {
 
   /** Stops applying until a full snapshot is installed, because this node's state differs from the majority's. */
   haltDiverged(reason: string, options: { repair: boolean }): void {
-    ignoreDiskFull(this.#options.logger, 'a restart finds the divergence anew', () =>
+    ignoreDiskFull(this.#options.logger, 'the divergence will be detected again after a restart', () =>
       this.#options.stores.shop.setDiverged(reason),
     )
     this.#applier.halt(reason)
@@ -333,7 +333,7 @@ export class RaftDriver {
     if (!this.#canLead) this.#enqueue({ kind: 'can-lead', can: false })
     if (this.#fullDisk.recordFailure(error)) {
       metrics.add('log_disk_full_total')
-      logger.error({ role: former.role, successor }, 'the disk is full; the log waits for space')
+      logger.error({ role: former.role, successor }, 'the disk is full; log writes are paused')
     }
     // The old core's lease is already dropped, so the successor may campaign at once.
     if (successor !== null && former.term === this.#raft.term)
@@ -383,7 +383,7 @@ export class RaftDriver {
     const { index, config } = this.#applier.applied
     const cut = planCompaction(stores, index, this.#raft.progress(), oldestRead(), this.#options.limits)
     if (cut === null) return
-    ignoreDiskFull(logger, 'the log is cut later', () => {
+    ignoreDiskFull(logger, 'log compaction is postponed', () => {
       stores.shop.flush()
       // `config` may be newer than the compaction point. That is safe: replaying the remaining entries yields it again.
       stores.log.compact(cut.index, cut.term, config)

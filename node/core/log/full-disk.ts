@@ -46,7 +46,7 @@ export class DiskFullGuard {
       return work()
     } catch (error) {
       if (!isDiskFull(error)) throw error
-      this.#ports.logger.error({ reason: error.message }, 'the disk is full; applying waits for space')
+      this.#ports.logger.error({ reason: error.message }, 'the disk is full; applying is paused')
       this.#isApplyBlocked = true
       this.#ports.clock.timer(applyRetryDelayMs, () => {
         this.#isApplyBlocked = false
@@ -102,7 +102,7 @@ export class DiskFullGuard {
       return
     }
     this.#error = null
-    logger.info({}, 'the disk has space again; the log takes writes')
+    logger.info({}, 'the disk has space again; log writes have resumed')
   }
 }
 

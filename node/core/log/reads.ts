@@ -115,7 +115,7 @@ export class VoterReads {
     }
     throw lastError?.code === 'overloaded'
       ? lastError
-      : noPrimary('no voter could confirm a current read in time')
+      : noPrimary('no voter could serve a linearizable read in time')
   }
 
   #pickVoter(attempt: number): MemberId | null {
@@ -154,7 +154,7 @@ export class VoterReads {
     if (this.#options.raftDriver.halted !== null) throw noPrimary('this voter has stopped applying the log')
     if (current) {
       const index = await withTimeout(this.#options.clock, this.#readIndex(timeoutMs), timeoutMs, () =>
-        noPrimary('no majority of the voters confirmed the read'),
+        noPrimary('no quorum confirmed the read'),
       )
       await this.waitApplied(index, timeoutMs)
     }

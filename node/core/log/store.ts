@@ -163,7 +163,7 @@ export class LogStore implements LogReader {
   /** Binds this node to a cluster permanently. */
   setClusterId(clusterId: ClusterId): void {
     const own = this.#identity.clusterId
-    assert(own === null || own === clusterId, 'a node belongs to one cluster for life')
+    assert(own === null || own === clusterId, 'a node never changes its cluster')
     if (own !== null) return
     this.#connection.run('UPDATE node SET cluster_id = ?', clusterId)
     this.#identity = { ...this.#identity, clusterId }
@@ -171,7 +171,7 @@ export class LogStore implements LogReader {
 
   /** Bootstraps a cluster with this node as its only voter. The cluster id and configuration are written atomically. */
   bootstrap(clusterId: ClusterId): void {
-    assert(this.#identity.clusterId === null && this.#lastIndex === 0, 'only a node without data begins')
+    assert(this.#identity.clusterId === null && this.#lastIndex === 0, 'only an empty node bootstraps a cluster')
     const config: RaftConfig = { voters: [this.#identity.memberId], learners: [] }
     this.#connection.transaction(() => {
       this.#connection.run('UPDATE node SET cluster_id = ?', clusterId)
@@ -234,7 +234,7 @@ export class LogStore implements LogReader {
   persist(write: Write, durability?: Durability): void {
     const { hardState, truncateFrom, append } = write
     const lastKept = truncateFrom === null ? this.#lastIndex : Math.min(this.#lastIndex, truncateFrom - 1)
-    assert(lastKept >= this.#snapshot.index, 'what a snapshot covers is committed and never truncated')
+    assert(lastKept >= this.#snapshot.index, 'compacted entries are never truncated')
     append.forEach((entry, position) =>
       assert(entry.index === lastKept + 1 + position, 'the log has no gaps and no entry twice'),
     )
@@ -265,7 +265,7 @@ export class LogStore implements LogReader {
   compact(index: LogIndex, term: Term, config: RaftConfig): void {
     if (index <= this.#snapshot.index) return
     assert(index <= this.#lastIndex, 'only entries that exist are dropped')
-    assert(this.termAt(index) === term, 'the state that covers the dropped entries was applied from them')
+    assert(this.termAt(index) === term, 'the applied state matches the compacted entries')
     this.#writeSnapshotPoint({ index, term, config }, index + 1)
     this.#setSnapshotPoint({ index, term, config })
     this.#tail.dropThrough(index)

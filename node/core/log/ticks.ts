@@ -115,7 +115,7 @@ export class Ticker {
   /** Logs a stall. Short ones are normal on a busy machine, so it warns only if an election was possible. */
   #reportStall(lateMs: number): void {
     const { logger, nodeConfig, onStall: stoodStill } = this.#options
-    const message = 'this process stood still'
+    const message = 'this process stalled'
     if (lateMs < nodeConfig.electionTimeoutMaxMs) return logger.debug({ lateMs: Math.round(lateMs) }, message)
     logger.warn({ lateMs: Math.round(lateMs) }, message)
     stoodStill(lateMs)

@@ -101,7 +101,7 @@ export class RaftLog {
 
   append(entry: LogEntry): void {
     assert(entry.index === this.#lastIndex + 1, 'the log has no gaps')
-    assert(entry.term >= this.#lastTerm, 'terms never fall along the log')
+    assert(entry.term >= this.#lastTerm, 'terms never decrease along the log')
     this.#tail.push(entry)
     this.#tailBytes += entrySizeBytes(entry)
     this.#lastIndex = entry.index
@@ -111,7 +111,7 @@ export class RaftLog {
   /** Deletes the entries at and after `index`, which must be uncommitted. */
   truncateFrom(index: LogIndex): void {
     const term = this.termAt(index - 1)
-    assert(term !== undefined, 'a log is never cut below its snapshot')
+    assert(term !== undefined, 'a log is never truncated below its snapshot')
     if (index <= this.#tailFirst) {
       this.#clearTail(index)
     } else {

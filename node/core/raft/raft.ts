@@ -207,7 +207,7 @@ function onSnapshotInstalled(core: RaftState, index: LogIndex, term: Term, confi
   if (core.role !== 'follower' || term > core.term) becomeFollower(core, Math.max(term, core.term), null)
   core.log.reload()
   const isInstalled = onDisk.snapshotIndex() >= index && core.log.termAt(index) === term
-  assert(isInstalled, 'a snapshot is on disk before the core is told')
+  assert(isInstalled, 'a snapshot is durable before the core adopts it')
   core.configs.reset(index, config)
   core.readConfigs(index + 1)
   if (index > core.commitIndex) core.commitThrough(index)

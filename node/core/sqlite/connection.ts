@@ -287,7 +287,7 @@ export class Connection {
   #statement(sql: string): Statement {
     const known = this.#statements.get(sql)
     if (known !== undefined) return known
-    assert(this.#statements.size < statementsMax, 'statement texts come from closed sets')
+    assert(this.#statements.size < statementsMax, 'SQL texts come from a finite set')
     const statement = this.#database.prepare<unknown[], unknown>(preventReplanning(sql))
     this.#statements.set(sql, statement)
     return statement

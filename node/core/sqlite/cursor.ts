@@ -7,7 +7,7 @@ export type CursorPosition = { readonly key: string | number; readonly id: strin
 const cursorLengthMax = 2_000
 
 function invalidCursor(): SoukError {
-  return new SoukError('invalid-request', 'the cursor is not one of this list; start again without it')
+  return new SoukError('invalid-request', 'the cursor does not belong to this list; start again without it')
 }
 
 /** Encodes an opaque pagination cursor. `list` names the list and its sort order. */

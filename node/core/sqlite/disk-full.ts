@@ -9,7 +9,7 @@ export function ignoreDiskFull(logger: Logger, consequence: string, work: () => 
     return true
   } catch (error) {
     if (!isDiskFull(error)) throw error
-    logger.warn({ meanwhile: consequence }, 'the disk is full')
+    logger.warn({ consequence }, 'the disk is full')
     return false
   }
 }

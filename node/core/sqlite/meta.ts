@@ -39,7 +39,7 @@ export class Meta {
   /** Binds this database to a cluster permanently. */
   setClusterId(clusterId: ClusterId): void {
     const own = this.clusterId()
-    assert(own === null || own === clusterId, 'a node belongs to one cluster for life')
+    assert(own === null || own === clusterId, 'a node never changes its cluster')
     if (own === null) this.set('cluster_id', clusterId)
   }
 

@@ -97,7 +97,7 @@ function checkExisting(
   if (readableSince > schema.migrations.length)
     throw new StorageError(
       file,
-      `format ${version} is newer than this program knows (${schema.migrations.length}); start a newer Souk`,
+      `format ${version} is newer than this release supports (${schema.migrations.length}); start a newer Souk`,
     )
   if (version < 1) throw new CorruptDatabaseError(file, 'damaged: it has no format version')
   const table = findCorruptTable(database, check)

@@ -59,7 +59,7 @@ export class Wiper {
   step(database: Database.Database): boolean {
     if (!this.#emptyWriteAheadLog(database)) return false
     const pageCount = Number(database.pragma('page_count', { simple: true }))
-    assert(pageCount < pagesMax, 'overflow pages can be told from b-tree pages')
+    assert(pageCount < pagesMax, 'overflow pages are distinguishable from b-tree pages')
     const pageSizeBytes = Number(database.pragma('page_size', { simple: true }))
     const descriptor = (this.#descriptor ??= openSync(this.#file, 'r+'))
     this.#log ??= new WriteAheadLogReader(`${this.#file}-wal`)

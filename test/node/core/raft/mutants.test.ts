@@ -147,7 +147,7 @@ const mutants: readonly Mutant[] = [
   {
     name: 'section 7: keeps using the old log after installing a snapshot',
     scenario: [electA, 'propose a x; settle a b; compact a 2', 'snapshot a c; propose a y; settle'],
-    violation: /a snapshot is on disk before the core is told/,
+    violation: /a snapshot is durable before the core adopts it/,
     apply: () => mutate(RaftLog.prototype, 'reload', () => undefined),
   },
 ]

@@ -78,8 +78,7 @@ function readAdminToken(path: string): string {
   if (token.length < adminTokenLengthMin) {
     throw new UsageError(`--admin-token-file: ${path} holds fewer than ${adminTokenLengthMin} characters`)
   }
-  if (isSessionToken(token))
-    throw new UsageError(`--admin-token-file: ${path} looks like a session token`)
+  if (isSessionToken(token)) throw new UsageError(`--admin-token-file: ${path} looks like a session token`)
   return token
 }
 

@@ -58,7 +58,7 @@ function emptyShop(voters: readonly MemberId[]): ShopDatabase {
     setApplied: (state: AppliedState) => (applied = state),
     replaced: new Emitter(),
     flush: () => undefined,
-    feed: () => 'log',
+    replicationMode: () => 'log',
     diverged: () => null,
     logTimeMs: () => 0,
     results: { get: () => null, put: () => undefined },
@@ -91,7 +91,7 @@ const [members] = (await once(process, 'message')) as [Members]
 
 const config = { voters: members.map(({ id }) => id), learners: [] }
 opened.log.resetTo(0, 0, config)
-opened.shop.setFeed('log')
+opened.shop.setReplicationMode('log')
 opened.shop.setApplied({ index: 0, term: 0, config })
 const stores = isBare ? { ...opened, shop: emptyShop(config.voters) } : opened
 const transport = createTransport({ ...base, identity, listen: p2p, keyring: new Keyring(secret) })

@@ -101,7 +101,9 @@ export function checkQuery<S extends z.ZodType>(
 ): z.output<S> {
   for (const [name, value] of Object.entries(query)) {
     if (!isCleanText(value))
-      throw invalidRequest(`query: ${name}: not a text`, [{ path: name, message: 'not well-formed text' }])
+      throw invalidRequest(`query: ${name}: not well-formed text`, [
+        { path: name, message: 'not well-formed text' },
+      ])
   }
   return check(schema, query, 'query')
 }

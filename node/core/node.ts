@@ -20,6 +20,7 @@ import type { Core } from './wiring.ts'
 import { wireCore } from './wiring.ts'
 import { MessageFields } from './cluster/fields.ts'
 import { coreCollector, coreCounters } from './metrics.ts'
+import { noPrimary } from '../util/timing.ts'
 
 /** The timeout of the primary transfer at shutdown. It is longer than an election, so the transfer rarely misses it. */
 const transferTimeoutMs = 2_500
@@ -104,7 +105,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     for (const service of [...this.#background, ...this.#moduleServices]) service.start?.()
   }
 
-  #setHello(successions = this.#options.stores.log.successions()): void {
+  #setHello(successions = this.#options.stores.log.recoveryRecords()): void {
     const { transport, nodeConfig } = this.#options
     const { log, shop } = this.#options.stores
     const { starts, id: life } = log.incarnation()
@@ -129,7 +130,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
     if (this.#clock.isStopped) return
     const { stores, clock, logger, onFatal, nodeConfig } = this.#options
     this.#halt()
-    ignoreDiskFull(logger, 'the stale directory will be detected again after a restart', () => stores.log.markStale(reason))
+    ignoreDiskFull(logger, 'the stale directory will be detected again after a restart', () =>
+      stores.log.markStale(reason),
+    )
     this.#setHello(recoveryRecords)
     clock.timer(lingerMs, () => onFatal(new StaleDataError(`node ${nodeConfig.node}`, reason)))
   }
@@ -237,8 +240,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.parts.siblings.observeHello(peer)
     const own = this.#options.stores.log.identity().clusterId
     if (!this.#clock.isStopped && own !== null && own === peer.hello.clusterId) this.#incarnations.admit(peer)
-    if (this.#clock.isStopped)
-      throw new SoukError('no-primary', 'this node is stopping', {}, { retryAfterSeconds: 1 })
+    if (this.#clock.isStopped) throw noPrimary('this node is stopping')
   }
 
   async #handleRequest(from: MemberId, kind: string, request: unknown): Promise<unknown> {
@@ -246,7 +248,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
     const { members, failureDetector } = this.parts
     if (members.get(from) !== null) failureDetector.touch(from)
     else if (!this.#isAllowedForNonMember(from, kind))
-      throw new SoukError('forbidden', 'only members may make this request', { membersVersion: members.version() })
+      throw new SoukError('forbidden', 'only members may make this request', {
+        membersVersion: members.version(),
+      })
     try {
       return await this.#rpc.dispatch(from, kind, request)
     } catch (error) {

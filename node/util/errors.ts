@@ -39,7 +39,7 @@ export type ErrorData = { readonly [name: string]: unknown }
 
 /** An expected error with a code. Anything else that is thrown is a bug and is reported as `internal`. */
 export class SoukError extends Error {
-  override readonly name = 'Fault'
+  override readonly name = 'SoukError'
   readonly code: ErrorCode
   readonly data: ErrorData
   /** The value of the `Retry-After` header. */
@@ -79,7 +79,7 @@ export class InvariantError extends Error {
 
 /** A database is unusable: I/O error, corruption, or a file of another cluster. The node stops voting and exits. */
 export class StorageError extends Error {
-  override readonly name = 'StoreFailure'
+  override readonly name = 'StorageError'
   /** The path of the affected file or directory. */
   readonly file: string
   /** The message without the path. */

@@ -138,6 +138,11 @@ export function noPrimary(why: string): SoukError {
   return new SoukError('no-primary', why, {}, { retryAfterSeconds: 1 })
 }
 
+/** Creates an `overloaded` error: the request had no effect, and can be retried in a second. */
+export function overloaded(why: string): SoukError {
+  return new SoukError('overloaded', why, {}, { retryAfterSeconds: 1 })
+}
+
 /** Creates an `outcome-unknown` error: the command may have committed, and only a retry with the same id can tell. */
 export function outcomeUnknown(): SoukError {
   return new SoukError('outcome-unknown', 'the change was sent to the log, but did not commit in time')

@@ -150,7 +150,7 @@ async function installKeys(cluster: TestCluster, keys: readonly string[]): Promi
   // All nodes share one secret file, and each rereads it on SIGHUP.
   writeFileSync(join(cluster.directory, 'cluster-secret'), `${keys.join('\n')}\n`)
   for (const node of nodes) {
-    const heard = (): number => cluster.log(node).split('SIGHUP: read the secret').length
+    const heard = (): number => cluster.log(node).split('SIGHUP: reloaded the secret').length
     const before = heard()
     process.kill(cluster.pid(node), 'SIGHUP')
     await until(`${node} has read the secret`, () => heard() > before)

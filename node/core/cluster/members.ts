@@ -26,7 +26,7 @@ const removalGraceMs = 1_500
 
 type MembersOptions = Environment & {
   nodeConfig: Pick<NodeConfig, 'node'>
-  clusterTime: Pick<ClusterClock, 'introduced'>
+  clusterTime: Pick<ClusterClock, 'initialize'>
   transport: Transport
   stores: ClusterStores
   rpc: RpcRouter
@@ -181,7 +181,7 @@ export class Members {
 
   /** Adopts a peer's list if its version is newer. Non-voters also persist it; voters get it through the log. */
   take(list: MemberList): void {
-    this.#options.clusterTime.introduced(list.logTimeMs)
+    this.#options.clusterTime.initialize(list.logTimeMs)
     if (list.membersVersion <= this.#version) return
     const { shop } = this.#options.stores
     if (shop.replicationMode() !== 'log') {

@@ -183,7 +183,9 @@ export class PrimaryTracker {
     if (hint.configIndex <= raftDriver.appliedIndex && raftDriver.config.voters.includes(selfId)) return
     if (clock.monotonicMs() - this.#lastAppendMs < appendSilenceMs) return
     if (
-      ignoreDiskFull(logger, 'cannot switch to the catalog broadcast', () => stores.shop.setFeed('broadcast'))
+      ignoreDiskFull(logger, 'cannot switch to the catalog broadcast', () =>
+        stores.shop.setReplicationMode('broadcast'),
+      )
     )
       logger.info({}, 'no longer a voter: following the catalog broadcast from now on')
   }

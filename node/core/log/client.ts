@@ -9,7 +9,7 @@ import { nextTimestampMs } from './cluster-time.ts'
 import { VoterReads } from './reads.ts'
 import type { LogClientOptions, QueryDefinition, QueryOptions } from './reads.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { noPrimary, outcomeUnknown, withTimeout } from '../../util/timing.ts'
+import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/timing.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import { proposeRpc } from './messages.ts'
@@ -28,13 +28,16 @@ const commandSizeBytesMax = 3 * 1024 * 1024
 /** How long `waitLocal` waits for this node to apply the command. */
 const applyWaitMs = 2_000
 
+/** The result of a command, and a log index at which it has been applied. */
+type Committed = { readonly result: CommandResult; readonly index: LogIndex }
+
 /** Gives any node access to the replicated log: proposes commands at the primary, and queries voters. */
 export class LogClient {
   readonly #options: LogClientOptions
   /** Waiters for entries that this node appended but has not yet applied, by log index. */
   readonly #entries = new WaiterMap<AppliedEntry>()
-  readonly #inFlight = new Map<CommandId, Promise<{ result: CommandResult; index: LogIndex }>>()
-  readonly #reads: VoterReads
+  readonly #inFlight = new Map<CommandId, Promise<Committed>>()
+  readonly reads: VoterReads
   /** Emitted when this node learns of a new primary or term. */
   readonly changed = new Emitter()
   readonly #wakeUps = new Set<() => void>()
@@ -43,7 +46,7 @@ export class LogClient {
 
   constructor(options: LogClientOptions) {
     this.#options = options
-    this.#reads = new VoterReads(options, {
+    this.reads = new VoterReads(options, {
       waitForPrimary: () => this.#waitForPrimary(retryDelayMs),
       whilePrimary: (primary, response) => this.#whilePrimary(primary, response),
     })
@@ -61,11 +64,6 @@ export class LogClient {
       proposeRpc,
       async (_from, { id, body, timeoutMs }) => await this.proposeLocally(id, body, timeoutMs),
     )
-  }
-
-  /** The client and handlers for reads that only voters can serve. */
-  get reads(): VoterReads {
-    return this.#reads
   }
 
   /** Returns the last known primary, or null if none is known. */
@@ -101,14 +99,8 @@ export class LogClient {
     fields: NoInfer<Body>,
     options: { timeoutMs?: number; waitLocal?: boolean } = {},
   ): Promise<Value> {
-    if (this.#proposalCount >= commandsInFlightMax) {
-      throw new SoukError(
-        'overloaded',
-        'too many commands are in flight at this node',
-        {},
-        { retryAfterSeconds: 1 },
-      )
-    }
+    if (this.#proposalCount >= commandsInFlightMax)
+      throw overloaded('too many commands are in flight at this node')
     this.#proposalCount += 1
     try {
       const body = { kind: command.kind, ...fields }
@@ -126,16 +118,12 @@ export class LogClient {
   /** Waits for the local apply. A timeout is ignored, because the command is already committed. */
   async #waitForLocalApply(index: LogIndex): Promise<void> {
     if (!this.#options.primaryTracker.followsLog()) return
-    await this.#reads.waitApplied(index, applyWaitMs).catch((error: unknown) => {
+    await this.reads.waitApplied(index, applyWaitMs).catch((error: unknown) => {
       if (!isSoukError(error)) throw error
     })
   }
 
-  async #proposeWithRetry(
-    id: CommandId,
-    body: CommandBody,
-    timeoutMs: number,
-  ): Promise<{ result: CommandResult; index: LogIndex }> {
+  async #proposeWithRetry(id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
     const startMs = this.#options.clock.monotonicMs()
     const deadlineMs = startMs + timeoutMs
     let maybeSent = false
@@ -176,12 +164,7 @@ export class LogClient {
     return primaryTracker.voters().join() === selfId ? { id: selfId, term: raftDriver.raft.term } : null
   }
 
-  async #attempt(
-    primary: MemberId,
-    id: CommandId,
-    body: CommandBody,
-    timeoutMs: number,
-  ): Promise<{ result: CommandResult; index: LogIndex }> {
+  async #attempt(primary: MemberId, id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
     if (primary === this.#options.selfId) return this.proposeLocally(id, body, timeoutMs)
     this.#options.metrics.add('commands_forwarded_total')
     const attemptMs = Math.max(1, Math.ceil(timeoutMs))
@@ -209,22 +192,14 @@ export class LogClient {
    * Appends a command to this node's log and waits until it is applied.
    * @throws `no-primary` or `disk-full` if it was not appended; `outcome-unknown` if it was not committed in time.
    */
-  proposeLocally(
-    id: CommandId,
-    body: CommandBody,
-    timeoutMs: number,
-  ): Promise<{ result: CommandResult; index: LogIndex }> {
+  proposeLocally(id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
     const { diskFull } = this.#options.raftDriver
     if (diskFull !== null) return Promise.reject(diskFull)
     if (!this.#acceptsCommands()) {
       const primary = this.#options.primaryTracker.primary()
+      const data = { primary: primary?.id ?? null }
       return Promise.reject(
-        new SoukError(
-          'no-primary',
-          'this node is not the primary',
-          { primary: primary?.id ?? null },
-          { retryAfterSeconds: 1 },
-        ),
+        new SoukError('no-primary', 'this node is not the primary', data, { retryAfterSeconds: 1 }),
       )
     }
     const stored = this.#options.checks.storedResult({ id, body })
@@ -244,7 +219,7 @@ export class LogClient {
     return isNew || this.isPrimary()
   }
 
-  #append(id: CommandId, body: CommandBody): Promise<{ result: CommandResult; index: LogIndex }> {
+  #append(id: CommandId, body: CommandBody): Promise<Committed> {
     this.#lastAtMs = nextTimestampMs(this.#lastAtMs, this.#options.clock.wallMs())
     const logTimeMs = this.#options.clusterTime.advance()
     const command: Command = { v: commandVersion, id, atMs: this.#lastAtMs, logTimeMs, body }
@@ -273,7 +248,7 @@ export class LogClient {
   }
 
   /** Waits until the entry at `index` is applied, which may already have happened. */
-  #waitForResult(command: Command, index: LogIndex): Promise<{ result: CommandResult; index: LogIndex }> {
+  #waitForResult(command: Command, index: LogIndex): Promise<Committed> {
     const { id } = command
     if (this.#options.raftDriver.appliedIndex >= index) {
       const result = this.#options.checks.storedResult(command)
@@ -297,7 +272,7 @@ export class LogClient {
     query: QueryDefinition<Request, Response>,
     handler: (request: Request) => NoInfer<Response>,
   ): void {
-    this.#reads.handle(query, handler)
+    this.reads.handle(query, handler)
   }
 
   /**
@@ -309,7 +284,7 @@ export class LogClient {
     request: NoInfer<Request>,
     options: QueryOptions = {},
   ): Promise<Response> {
-    return query.response.parse(await this.#reads.send({ kind: query.kind, ...request }, options))
+    return query.response.parse(await this.reads.send({ kind: query.kind, ...request }, options))
   }
 
   #waitForPrimary(timeoutMs: number): Promise<void> {

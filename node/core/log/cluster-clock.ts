@@ -1,5 +1,5 @@
 import type { LogRows } from './rows.ts'
-import { advancedLogTimeMs, initialClusterTimeMs, followClusterTimeMs } from './cluster-time.ts'
+import { advanceClusterTimeMs, initialClusterTimeMs, followClusterTimeMs } from './cluster-time.ts'
 import type { Clock, Logger, ClusterTime } from '../../util/clock.ts'
 import { ignoreDiskFull } from '../sqlite/disk-full.ts'
 
@@ -42,7 +42,7 @@ export class ClusterClock implements ClusterTime {
     const wallMs = clock.wallMs()
     const isFirst = this.#timeMs === 0
     this.#set(
-      isFirst ? initialClusterTimeMs(wallMs) : advancedLogTimeMs(this.#timeMs, wallMs, this.#elapsedMs()),
+      isFirst ? initialClusterTimeMs(wallMs) : advanceClusterTimeMs(this.#timeMs, wallMs, this.#elapsedMs()),
     )
     return this.nowMs()
   }
@@ -54,7 +54,7 @@ export class ClusterClock implements ClusterTime {
   }
 
   /** Initializes cluster time on a joining node from the member list that it received. */
-  introduced(receivedMs: number): void {
+  initialize(receivedMs: number): void {
     if (this.#timeMs === 0) this.#set(receivedMs)
   }
 

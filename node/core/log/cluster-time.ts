@@ -21,7 +21,7 @@ export function initialClusterTimeMs(wallMs: number): number {
 }
 
 /** Returns the primary's cluster time after `elapsedMs`, slewed toward its wall clock. */
-export function advancedLogTimeMs(timeMs: number, wallMs: number, elapsedMs: number): number {
+export function advanceClusterTimeMs(timeMs: number, wallMs: number, elapsedMs: number): number {
   const stepMs = Math.min(Math.max(elapsedMs, 0), stepMaxMs)
   return Math.min(Math.max(wallMs, timeMs + stepMs * rateMin), timeMs + stepMs * rateMax)
 }

@@ -10,7 +10,7 @@ import { RaftWaiters } from './pending.ts'
 import { planCompaction } from './compaction.ts'
 import { DiskFullGuard, chooseSuccessor } from './full-disk.ts'
 import { Ticker, toRaftTiming } from './ticks.ts'
-import { CoalescedTask } from '../../util/timing.ts'
+import { CoalescedTask, overloaded, noPrimary } from '../../util/timing.ts'
 import { isDiskFull, ignoreDiskFull } from '../sqlite/disk-full.ts'
 import type { AppliedEntry, StateMachine } from './commands.ts'
 import type { Limits } from './limits.ts'
@@ -42,9 +42,9 @@ export class RaftDriver {
   /** Emitted when the role, term, known primary or configuration changes. */
   readonly changed = new Emitter()
   /** Emitted after this node has transferred the primary role that it held in `term`. */
-  readonly handedOver = new Emitter<[term: Term]>()
+  readonly transferred = new Emitter<[term: Term]>()
   /** Emitted after the process stalled for long enough that an election may have taken place. */
-  readonly stoodStill = new Emitter<[lastedMs: number]>()
+  readonly stalled = new Emitter<[lastedMs: number]>()
   /** Emitted on the primary when a member needs entries that were compacted. */
   readonly snapshotWanted = new Emitter<[member: MemberId]>()
   /** Emitted on every tick while this node needs a full snapshot. */
@@ -75,7 +75,7 @@ export class RaftDriver {
     this.#ticks = new Ticker({
       ...options,
       wake: (isLate) => this.#wake(isLate),
-      onStall: (lastedMs) => this.stoodStill.emit(lastedMs),
+      onStall: (lastedMs) => this.stalled.emit(lastedMs),
     })
     this.#applier = options.applier
     this.#isRepairing = this.halted !== null
@@ -175,11 +175,8 @@ export class RaftDriver {
 
   /** Appends a command and resolves with its position. A later primary may still overwrite the entry. */
   propose(data: string): Promise<{ index: LogIndex; term: Term }> {
-    if (this.#inbox.length >= inboxInputsMax) {
-      return Promise.reject(
-        new SoukError('overloaded', 'too many commands are waiting', {}, { retryAfterSeconds: 1 }),
-      )
-    }
+    if (this.#inbox.length >= inboxInputsMax)
+      return Promise.reject(overloaded('too many commands are waiting'))
     return this.#whileRunning(() =>
       this.#waiters.proposal((ref) => this.#enqueue({ kind: 'propose', ref, data })),
     )
@@ -202,7 +199,7 @@ export class RaftDriver {
     const isDone = await this.#whileRunning(() =>
       this.#waiters.transfer((ref) => this.#enqueue({ kind: 'transfer', ref, to })),
     )
-    if (isDone) this.handedOver.emit(term)
+    if (isDone) this.transferred.emit(term)
     return isDone
   }
 
@@ -230,7 +227,7 @@ export class RaftDriver {
 
   #whileRunning<T>(work: () => Promise<T>): Promise<T> {
     if (!this.#stopped) return work()
-    return Promise.reject(new SoukError('no-primary', 'this node is stopping', {}, { retryAfterSeconds: 1 }))
+    return Promise.reject(noPrimary('this node is stopping'))
   }
 
   #enqueue(input: RaftInput): void {

@@ -124,10 +124,8 @@ function needsNoWrite(input: RaftInput, term: Term): boolean {
     case 'change-config':
     case 'peer-gone':
       return false
-    default: {
-      const never: never = input
-      return never
-    }
+    default:
+      return input satisfies never
   }
 }
 

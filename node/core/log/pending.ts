@@ -1,7 +1,7 @@
 import type { ProposalResult, RaftEffects } from '../raft/types.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, Term } from '../../util/ids.ts'
-import { outcomeUnknown } from '../../util/timing.ts'
+import { outcomeUnknown, overloaded, noPrimary } from '../../util/timing.ts'
 
 type RejectionReason = Extract<ProposalResult, { accepted: false }>['reason']
 type LogPosition = { readonly index: LogIndex; readonly term: Term }
@@ -100,16 +100,14 @@ export class RaftWaiters {
 function toSoukError(reason: RejectionReason): SoukError {
   switch (reason) {
     case 'too-many':
-      return new SoukError('overloaded', 'too many commands are in flight', {}, { retryAfterSeconds: 1 })
+      return overloaded('too many commands are in flight')
     case 'change-pending':
     case 'invalid-change':
       return new SoukError('conflict', `the voters can't be changed now: ${reason}`)
     case 'not-primary':
     case 'transferring':
-      return new SoukError('no-primary', 'this node is not the primary', {}, { retryAfterSeconds: 1 })
-    default: {
-      const never: never = reason
-      return never
-    }
+      return noPrimary('this node is not the primary')
+    default:
+      return reason satisfies never
   }
 }

@@ -62,7 +62,7 @@ export class LogRows {
     return this.meta.get<'log' | 'broadcast'>('feed', 'broadcast')
   }
 
-  setFeed(mode: 'log' | 'broadcast'): void {
+  setReplicationMode(mode: 'log' | 'broadcast'): void {
     this.meta.set('feed', mode)
   }
 

@@ -171,7 +171,10 @@ export class LogStore implements LogReader {
 
   /** Bootstraps a cluster with this node as its only voter. The cluster id and configuration are written atomically. */
   bootstrap(clusterId: ClusterId): void {
-    assert(this.#identity.clusterId === null && this.#lastIndex === 0, 'only an empty node bootstraps a cluster')
+    assert(
+      this.#identity.clusterId === null && this.#lastIndex === 0,
+      'only an empty node bootstraps a cluster',
+    )
     const config: RaftConfig = { voters: [this.#identity.memberId], learners: [] }
     this.#connection.transaction(() => {
       this.#connection.run('UPDATE node SET cluster_id = ?', clusterId)
@@ -354,7 +357,7 @@ export class LogStore implements LogReader {
     this.#incarnation = { ...this.#incarnation, age }
   }
 
-  successions(): readonly RecoveryRecord[] {
+  recoveryRecords(): readonly RecoveryRecord[] {
     return this.#recoveryRecords
   }
 

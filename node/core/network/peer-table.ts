@@ -16,6 +16,7 @@ import { PeerConnection } from './peer-connection.ts'
 import { notSentError } from './requests.ts'
 import type { Clock, Logger } from '../../util/clock.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
+import { noPrimary } from '../../util/timing.ts'
 
 /** Time allowed for the handshake, and for the acknowledgment of a repeated hello. */
 const handshakeTimeoutMs = 5_000
@@ -229,7 +230,7 @@ export class PeerTable {
 
   #requireHandlers(): TransportHandlers {
     if (this.#handlers !== null) return this.#handlers
-    throw new SoukError('no-primary', 'this node is stopping', {}, { retryAfterSeconds: 1 })
+    throw noPrimary('this node is stopping')
   }
 
   sameCluster(hello: Hello): boolean {

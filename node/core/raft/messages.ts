@@ -25,11 +25,9 @@ function rejectStale(core: RaftState, from: MemberId, message: RaftMessage): voi
   const { term, log } = core
   switch (message.kind) {
     case 'pre-vote':
-      core.send(from, { kind: 'pre-vote-reply', term, granted: false })
-      return
+      return core.send(from, { kind: 'pre-vote-reply', term, granted: false })
     case 'vote':
-      core.send(from, { kind: 'vote-reply', term, granted: false })
-      return
+      return core.send(from, { kind: 'vote-reply', term, granted: false })
     case 'append': {
       const { previousIndex: matchIndex, round } = message
       const refusal = { ok: false, matchIndex, conflictIndex: 0, conflictTerm: 0 }
@@ -37,18 +35,20 @@ function rejectStale(core: RaftState, from: MemberId, message: RaftMessage): voi
       return
     }
     case 'heartbeat':
-      core.send(from, { kind: 'heartbeat-reply', term, round: message.round, lastIndex: log.lastIndex })
-      return
+      return core.send(from, {
+        kind: 'heartbeat-reply',
+        term,
+        round: message.round,
+        lastIndex: log.lastIndex,
+      })
     case 'pre-vote-reply':
     case 'vote-reply':
     case 'append-reply':
     case 'heartbeat-reply':
     case 'timeout-now':
       return
-    default: {
-      const never: never = message
-      return never
-    }
+    default:
+      return message satisfies never
   }
 }
 
@@ -74,10 +74,8 @@ function handleHigherTerm(core: RaftState, from: MemberId, message: RaftMessage)
     case 'heartbeat':
     case 'timeout-now':
       break
-    default: {
-      const never: never = message
-      return never
-    }
+    default:
+      return message satisfies never
   }
   becomeFollower(core, message.term, null)
   return true
@@ -91,39 +89,29 @@ function isNonMemberReply(core: RaftState, from: MemberId): boolean {
 function dispatch(core: RaftState, from: MemberId, message: RaftMessage): void {
   switch (message.kind) {
     case 'pre-vote':
-      onPreVote(core, from, message)
-      return
+      return onPreVote(core, from, message)
     case 'pre-vote-reply':
-      onPreVoteReply(core, from, message)
-      return
+      return onPreVoteReply(core, from, message)
     case 'vote':
-      onVote(core, from, message)
-      return
+      return onVote(core, from, message)
     case 'vote-reply':
-      onVoteReply(core, from, message)
-      return
+      return onVoteReply(core, from, message)
     case 'append':
       followPrimary(core, from)
-      onAppend(core, from, message)
-      return
+      return onAppend(core, from, message)
     case 'heartbeat':
       followPrimary(core, from)
-      onHeartbeat(core, from, message)
-      return
+      return onHeartbeat(core, from, message)
     case 'append-reply':
-      onAppendReply(core, from, message)
-      return
+      return onAppendReply(core, from, message)
     case 'heartbeat-reply':
       onHeartbeatReply(core, from, message)
       if (core.transfer?.target === from) driveTransfer(core, true)
       return
     case 'timeout-now':
-      onTimeoutNow(core, from)
-      return
-    default: {
-      const never: never = message
-      return never
-    }
+      return onTimeoutNow(core, from)
+    default:
+      return message satisfies never
   }
 }
 

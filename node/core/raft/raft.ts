@@ -138,46 +138,33 @@ export class Raft {
 function handleInput(core: RaftState, input: RaftInput): void {
   switch (input.kind) {
     case 'tick':
-      onTick(core)
-      return
+      return onTick(core)
     case 'message':
-      onMessage(core, input.from, input.message)
-      return
+      return onMessage(core, input.from, input.message)
     case 'propose':
-      propose(core, input.ref, input.data)
-      return
+      return propose(core, input.ref, input.data)
     case 'change-config':
-      changeConfig(core, input.ref, input.config)
-      return
+      return changeConfig(core, input.ref, input.config)
     case 'persisted':
-      core.log.persisted(input.index, input.term)
-      return
+      return core.log.persisted(input.index, input.term)
     case 'peer-gone':
-      peerGone(core, input.member)
-      return
+      return peerGone(core, input.member)
     case 'read':
       if (core.role !== 'primary' || !core.reads.add(input.ref)) core.effects.readsFailed.push(input.ref)
       return
     case 'transfer':
-      beginTransfer(core, input.ref, input.to)
-      return
+      return beginTransfer(core, input.ref, input.to)
     case 'can-lead':
-      setCanLead(core, input.can)
-      return
+      return setCanLead(core, input.can)
     case 'snapshot-sent':
-      onSnapshotSent(core, input.to, input.ok, input.index)
-      return
+      return onSnapshotSent(core, input.to, input.ok, input.index)
     case 'snapshot-installed':
-      onSnapshotInstalled(core, input.index, input.term, input.config)
-      return
+      return onSnapshotInstalled(core, input.index, input.term, input.config)
     case 'peer-connected':
     case 'peer-disconnected':
-      restartProgress(core, input.member, input.kind === 'peer-connected')
-      return
-    default: {
-      const never: never = input
-      return never
-    }
+      return restartProgress(core, input.member, input.kind === 'peer-connected')
+    default:
+      return input satisfies never
   }
 }
 

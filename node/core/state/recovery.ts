@@ -117,7 +117,7 @@ function rebindShop(
     tables.members.setPlacements([])
     tables.members.setVersion(logStart.index)
     tables.versions.skipTo(skipAhead('catalogVersion', tables.versions.current().version, clusterId))
-    shop.setFeed('log')
+    shop.setReplicationMode('log')
     shop.setApplied(logStart)
     setClusterId(connection, clusterId)
   })

@@ -59,7 +59,7 @@ function begin({ log, shop, local }: Stores, clusterId: ClusterId, index: LogInd
   const config = { voters: [log.identity().memberId], learners: [] }
   shop.transaction(() => {
     shop.setClusterId(clusterId)
-    shop.setFeed('log')
+    shop.setReplicationMode('log')
     shop.setApplied({ index, term: 1, config })
   })
   local.setClusterId(clusterId)

@@ -42,7 +42,7 @@ export class CoreRows extends LogRows {
       for (const key of select(this.layout.meta, isPulled))
         if (!permanentKeys.includes(key)) this.meta.delete(key)
       this.clearApplied()
-      this.setFeed('log')
+      this.setReplicationMode('log')
     })
   }
 }

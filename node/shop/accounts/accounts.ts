@@ -369,7 +369,7 @@ export class UserService {
   /** Accepts tokens from before a cluster recovery, but not from before a restore, which loses later revocations. */
   #acceptsTokensFrom(cluster: string): boolean {
     if (cluster === this.cluster()) return true
-    return this.#context.stores.log.successions().some(({ from }) => from.startsWith(cluster))
+    return this.#context.stores.log.recoveryRecords().some(({ from }) => from.startsWith(cluster))
   }
 }
 

@@ -2,6 +2,7 @@ import type { Core } from '../../core/wiring.ts'
 import type { Rpc } from '../../core/network/messages.ts'
 import { SoukError } from '../../util/errors.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
+import { overloaded } from '../../util/timing.ts'
 
 /** Short, because the admin UI polls every second. */
 const requestTimeoutMs = 2_000
@@ -54,12 +55,7 @@ export class ImportFinder {
     const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
     // A node that did not respond may have the job.
     if (id !== null && all.length === 0 && found.includes(null))
-      throw new SoukError(
-        'overloaded',
-        'a node that may have the import did not respond',
-        {},
-        { retryAfterSeconds: 1 },
-      )
+      throw overloaded('a node that may have the import did not respond')
     return all
   }
 

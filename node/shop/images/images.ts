@@ -1,6 +1,6 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
-import { noPrimary } from '../../util/timing.ts'
+import { noPrimary, overloaded } from '../../util/timing.ts'
 import type { ImageContext } from './module.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import type { ImageInventory } from './inventory.ts'
@@ -101,7 +101,7 @@ export class ImageService {
     if (own !== null) return own
     const fetches = this.#onDemandFetches
     if (fetches.size >= fetchesMax && !fetches.has(name))
-      throw new SoukError('overloaded', 'too many images are being fetched', {}, { retryAfterSeconds: 1 })
+      throw overloaded('too many images are being fetched')
     fetches.add(name)
     const file = await this.file(name).finally(() => fetches.delete(name))
     if (file === null) return null

@@ -21,12 +21,12 @@ export function readSelfReport(heartbeat: Heartbeat | null): SelfReport | null {
 export function provideSelfReport(core: Core): void {
   const { metrics, draining, failureDetector, raftDriver, scrubber } = core
   const observed = { ...emptyReport }
-  raftDriver.stoodStill.on((lastedMs) => {
+  raftDriver.stalled.on((lastedMs) => {
     observed.standstills += 1
     observed.lastStandstillMs = Math.round(lastedMs)
     failureDetector.announce()
   })
-  raftDriver.handedOver.on((term) => {
+  raftDriver.transferred.on((term) => {
     observed.handedOverTerm = term
     failureDetector.announce()
   })

@@ -80,10 +80,10 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
     false,
     new Map([['idn2' as MemberId, { ...log.incarnation(), lastTerm: 3, lastIndex: 6 }]]),
   )
-  shop.setFeed('log')
+  shop.setReplicationMode('log')
   const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
   while (applier.applied.index < applied) applier.applyNext(applied)
-  shop.setFeed(feed)
+  shop.setReplicationMode(feed)
   fillLocal(local)
   local.carts.setSoldWatermark(heardIndex)
   stores.close()
@@ -157,7 +157,7 @@ function readState(directory: string) {
     homes: local.records.page(null, 10).map(({ record }) => [record.epoch, record.home === self]),
     carts: [user, otherUser].map((one) => local.carts.head(one)).map((cart) => cart?.delivered),
     succeeds: log
-      .successions()
+      .recoveryRecords()
       .map(({ from, to, by, addresses }) => [from, to, by === self, addresses.length]),
     kept: [
       local.outbox.all().length,

@@ -49,7 +49,7 @@ export class Intruder {
     })
     const hello = { clusterId: known, node: 'intruder', starts: maxInteger, life }
     const end = { lastTerm: maxInteger, lastIndex: maxInteger }
-    this.#transport.setHello({ ...hello, ...end, successions: this.#successions() })
+    this.#transport.setHello({ ...hello, ...end, successions: this.#recoveryRecords() })
   }
 
   /** Connects to every node, and keeps reconnecting. */
@@ -96,7 +96,7 @@ export class Intruder {
   }
 
   /** Forges recovery records in the intruder's name and in the members' names. */
-  #successions(): Hello['successions'] {
+  #recoveryRecords(): Hello['successions'] {
     const members = [this.id, ...this.#cluster.hosts.map(({ id }) => id)]
     const over = { from: this.#clusterId, to: 'f'.repeat(32) as ClusterId, addresses: [] }
     return members.slice(0, recoveryRecordsMax).map((by) => ({ ...over, by, signature: 'made up' }))

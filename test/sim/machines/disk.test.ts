@@ -31,7 +31,7 @@ const writes: [string, (stores: Stores) => unknown][] = [
     'a revocation',
     ({ local }) => local.revocations.revoke([{ id: 'x', expiresAtMs: 1 }], { isInLog: false }),
   ],
-  ['the feed', ({ shop }) => shop.setFeed('log')],
+  ['the feed', ({ shop }) => shop.setReplicationMode('log')],
   ['the log', ({ log }) => log.persist({ hardState: null, truncateFrom: 1, append: [] })],
   ['a transaction', ({ shop }) => shop.transaction((tables) => tables.members.setCurrency('EUR'))],
 ]

@@ -151,7 +151,7 @@ export const cartMutants: readonly Mutant[] = [
     scenario: clockJump,
     violation: lostInTheEnd,
     apply: () =>
-      mutate(clusterTime, 'advancedLogTimeMs', (_advance, timeMs, wallMs) => Math.max(timeMs, wallMs)),
+      mutate(clusterTime, 'advanceClusterTimeMs', (_advance, timeMs, wallMs) => Math.max(timeMs, wallMs)),
   },
   {
     name: 'a cart change is acknowledged before a second replica has it',

@@ -51,7 +51,7 @@ export class RecoveryFence {
   connected({ id, hello }: PeerInfo): void {
     const { stores, members, logger, learnt } = this.#options
     if (hello.successions.length === 0 || members.get(id) === null) return
-    const merged = mergeRecoveryRecords(stores.log.successions(), hello.successions)
+    const merged = mergeRecoveryRecords(stores.log.recoveryRecords(), hello.successions)
     if (merged === null) return
     if (ignoreDiskFull(logger, 'cannot store a recovery record', () => stores.log.setRecoveryRecords(merged)))
       learnt()

@@ -1,6 +1,6 @@
 import { checkCurrencyFlag } from '../../../util/currencies.ts'
 import { SoukError } from '../../../util/errors.ts'
-import { every } from '../../../util/timing.ts'
+import { every, noPrimary } from '../../../util/timing.ts'
 import type { CommandId, MemberId } from '../../../util/ids.ts'
 import type { LogClient } from '../../log/client.ts'
 import type { ClusterClock } from '../../log/cluster-clock.ts'
@@ -140,8 +140,7 @@ export class Admission {
       await log.propose(declareMember, id, { member }, { waitLocal: true })
       await this.#catchUp()
     }
-    if (members.get(from) === null)
-      throw new SoukError('no-primary', 'the member list is not up to date yet', {}, { retryAfterSeconds: 1 })
+    if (members.get(from) === null) throw noPrimary('the member list is not up to date yet')
     return this.#list()
   }
 
@@ -173,7 +172,7 @@ export class Admission {
 }
 
 function notInCluster(): SoukError {
-  return new SoukError('no-primary', 'this node is not in a cluster yet', {}, { retryAfterSeconds: 1 })
+  return noPrimary('this node is not in a cluster yet')
 }
 
 function matchesRecord(known: MemberRecord | null, { node, url, p2p, level }: MemberJoin): boolean {

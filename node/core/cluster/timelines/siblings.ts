@@ -89,7 +89,7 @@ export class SiblingDetector {
     const { stores, members, nodeConfig } = this.#options
     const { timelines } = stores.shop
     const known = [
-      ...stores.log.successions().flatMap(({ addresses }) => addresses),
+      ...stores.log.recoveryRecords().flatMap(({ addresses }) => addresses),
       ...timelines.formerMembers().map(({ p2p }) => p2p),
       ...(timelines.current() === null ? [] : nodeConfig.join),
     ]

@@ -115,7 +115,7 @@ export function validateSnapshot(
   if (digest.toDigest() !== rows.versions.current().digest)
     throw snapshotRejected('its catalog does not match its digest')
   rows.transaction(() => {
-    rows.setFeed(kind === 'full' ? 'log' : 'broadcast')
+    rows.setReplicationMode(kind === 'full' ? 'log' : 'broadcast')
     if (kind === 'catalog') rows.clearApplied()
   })
   return readShopState(rows)

@@ -14,6 +14,7 @@ import { snapshotRejected, createChunkReader, decompressBlocks } from './format.
 import { toDatabasePath, listSnapshotFiles } from './jobs.ts'
 import type { SnapshotThreads } from './thread.ts'
 import type { CoreRows } from '../rows.ts'
+import { overloaded } from '../../../util/timing.ts'
 
 /** Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the new. */
 export interface SnapshotSink {
@@ -171,12 +172,7 @@ export class FileSink implements SnapshotSink {
     const { connection } = this.#options
     connection.endCheckpoint()
     if (!truncateWriteAheadLog(connection.database))
-      throw new SoukError(
-        'overloaded',
-        'another process is reading the database',
-        {},
-        { retryAfterSeconds: 1 },
-      )
+      throw overloaded('another process is reading the database')
   }
 
   /**

@@ -1,6 +1,6 @@
 /** Snapshot transfer between nodes (Raft dissertation, chapter 5). The receiver pulls the chunks. */
 import type { Environment } from '../../../util/environment.ts'
-import { pause } from '../../../util/timing.ts'
+import { pause, overloaded } from '../../../util/timing.ts'
 import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
 import type { ShopDatabase } from '../shop.ts'
@@ -294,5 +294,5 @@ export class SnapshotTransfer {
 }
 
 function busy(): SoukError {
-  return new SoukError('overloaded', 'a snapshot is being received already', {}, { retryAfterSeconds: 1 })
+  return overloaded('a snapshot is being received already')
 }

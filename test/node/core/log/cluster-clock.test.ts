@@ -11,7 +11,7 @@ function node(feed: 'log' | 'broadcast', rowMs: number | null): { start: () => C
   const scheduler = new Scheduler()
   const clock = new SimClock(scheduler)
   const { shop } = memoryStores()
-  shop.setFeed(feed)
+  shop.setReplicationMode(feed)
   if (rowMs !== null) shop.transaction((tables) => tables.setLogTimeMs(rowMs))
   return { scheduler, clock, shop, start: () => new ClusterClock({ clock, shop, logger: silent }) }
 }

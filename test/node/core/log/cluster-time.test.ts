@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
-  advancedLogTimeMs,
+  advanceClusterTimeMs,
   applyClusterTimeMs,
   initialClusterTimeMs,
   followClusterTimeMs,
@@ -25,7 +25,7 @@ test('a day of cluster time lasts a day to within 10%, whatever the wall clock r
       let timeMs = startMs
       let passedMs = 0
       for (const step of all) {
-        timeMs = advancedLogTimeMs(timeMs, step.wallMs, step.passedMs)
+        timeMs = advanceClusterTimeMs(timeMs, step.wallMs, step.passedMs)
         passedMs += step.passedMs
         expect(timeMs - startMs).toBeGreaterThanOrEqual(passedMs * 0.9 - 1)
         expect(timeMs - startMs).toBeLessThanOrEqual(passedMs * 1.1 + 1)
@@ -44,7 +44,7 @@ test('cluster time converges on a correct wall clock', () => {
         let timeMs = startMs + offMs
         for (let passedMs = 0; passedMs <= 11 * Math.abs(offMs); passedMs += stepMs) {
           wallMs += stepMs
-          timeMs = advancedLogTimeMs(timeMs, wallMs, stepMs)
+          timeMs = advanceClusterTimeMs(timeMs, wallMs, stepMs)
         }
         expect(timeMs).toBeCloseTo(wallMs, 0)
       },
@@ -53,7 +53,7 @@ test('cluster time converges on a correct wall clock', () => {
 })
 
 test('a monotonic clock that jumps by weeks moves cluster time only by minutes', () => {
-  const timeMs = advancedLogTimeMs(startMs, startMs + 40 * dayMs, 40 * dayMs)
+  const timeMs = advanceClusterTimeMs(startMs, startMs + 40 * dayMs, 40 * dayMs)
   expect(timeMs - startMs).toBeLessThanOrEqual(11 * 60_000)
 })
 

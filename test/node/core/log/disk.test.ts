@@ -92,7 +92,7 @@ describe('the disk under the primary’s log is full', () => {
     first.log = 'full'
     await world.propose(first, 'sent')
     await world.until('it knows', () => first.raftDriver.isFull)
-    first.stores.shop.setFeed('broadcast')
+    first.stores.shop.setReplicationMode('broadcast')
     // A former voter receives no messages.
     first.isCut = true
     first.log = 'fine'

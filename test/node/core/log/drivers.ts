@@ -31,7 +31,7 @@ const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error:
 /** `full`: writes fail for lack of space. `failing`: the next write gets an I/O error. */
 type DiskState = 'fine' | 'full' | 'failing'
 
-const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setFeed'])
+const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setReplicationMode'])
 
 /** One Raft driver with its stores and injectable disk faults. */
 export class DriverNode {
@@ -58,7 +58,7 @@ export class DriverNode {
     const opened = openStores({ memory: {} }, options())
     setCluster(opened)
     opened.log.resetTo(0, 0, { voters: [...voters], learners: [] })
-    opened.shop.setFeed('log')
+    opened.shop.setReplicationMode('log')
     this.stores = {
       log: this.#guard(opened.log, () => this.log),
       shop: this.#guard(opened.shop, () => this.shop),

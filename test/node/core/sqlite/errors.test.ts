@@ -21,7 +21,7 @@ describe('disk errors', () => {
       })
     for (let attempt = 1; attempt <= 3; attempt += 1) {
       expect(fill).toThrow(
-        expect.objectContaining({ name: 'Fault', code: 'disk-full', retryAfterSeconds: 5 }),
+        expect.objectContaining({ name: 'SoukError', code: 'disk-full', retryAfterSeconds: 5 }),
       )
       expect(connection.all('SELECT b FROM a')).toEqual([{ b: 'kept' }])
     }

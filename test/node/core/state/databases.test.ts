@@ -126,7 +126,7 @@ describe('a new directory', () => {
 })
 
 describe('no directory', () => {
-  test('a directory that can’t be made is a StoreFailure', () => {
+  test('a directory that can’t be made is a StorageError', () => {
     const directory = temporaryDirectory()
     writeFileSync(join(directory, 'file'), '')
     expect(catchOpenFailure(join(directory, 'file', 'n1')).file).toContain('n1')
@@ -214,7 +214,7 @@ describe('format versions', () => {
       database.pragma('user_version = 99')
       database.close()
       const before = readFiles(directory)
-      expect(catchOpenFailure(directory).message).toContain('newer than this program')
+      expect(catchOpenFailure(directory).message).toContain('newer than this release')
       expect(readFiles(directory)).toEqual(before)
     }
   })

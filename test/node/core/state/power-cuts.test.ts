@@ -39,7 +39,7 @@ test('wherever the WAL is truncated, the rows are consistent and the log replays
   const directory = join(temporaryDirectory(), 'n1')
   const stores = openStores(directory, options())
   setCluster(stores)
-  stores.shop.setFeed('log')
+  stores.shop.setReplicationMode('log')
   const writeAheadLog = (of: string): string => join(of, 'shop.db-wal')
   for (let index = 1; index <= 20; index += 1) changeProduct(stores, index)
   stores.shop.flush()

@@ -278,7 +278,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
       tables.results.put('c1' as CommandId, 1, { ok: true, value: 1 })
       tables.results.put('c2' as CommandId, 200_000, { ok: false, code: 'conflict', message: 'no', data: {} })
     })
-    stores.shop.setFeed('log')
+    stores.shop.setReplicationMode('log')
     stores.shop.setApplied({ index: 5, term: 2, config: { voters: ['m1' as MemberId], learners: [] } })
     const { shop } = world.reopen(stores)
     expect(shop.accounts.byEmail('ADA@example.COM ')).toEqual(account)
@@ -386,7 +386,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
       tables.members.setVersion(4)
       tables.members.remove('m3' as MemberId)
     })
-    stores.shop.setFeed('broadcast')
+    stores.shop.setReplicationMode('broadcast')
     stores.shop.startFromLog()
     const { shop } = world.reopen(stores)
     const { members } = shop

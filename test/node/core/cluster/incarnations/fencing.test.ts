@@ -59,7 +59,7 @@ test('a member that joined later fences old members when the survivor is dead', 
   const later = cluster.addHost()
   later.nodeConfig = { ...later.nodeConfig, join: [survivor.nodeConfig.p2p] }
   later.start()
-  await cluster.waitFor('it knows', () => later.incarnation?.stores.log.successions().length === 1)
+  await cluster.waitFor('it knows', () => later.incarnation?.stores.log.recoveryRecords().length === 1)
   survivor.kill({ dark: true })
   for (const host of others) host.start()
   await waitUntilFenced(cluster, others)

@@ -47,7 +47,7 @@ describe('a snapshot that was installed before the log was reset', () => {
     )
     stores.log.persist({ hardState: { term: 1, vote: null }, truncateFrom: null, append })
     stores.shop.setApplied({ index: 5, term: 2, config })
-    stores.shop.setFeed(feed)
+    stores.shop.setReplicationMode(feed)
     prepareStores(stores)
     expect([stores.log.lastIndex(), stores.log.termAt(5), stores.shop.replicationMode()]).toEqual([
       5,

@@ -1,10 +1,10 @@
-/** The state of a node's process. */
 import { formatTable } from '../../cli/terminal.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { fetchClusterView, isReady } from './http.ts'
 import { processState } from './process.ts'
 
+/** The state of a node's process. */
 export type NodeState = 'ready' | 'starting' | 'paused' | 'stopped' | 'dead'
 type Role = 'primary' | 'voter' | 'member' | 'not admitted' | 'unknown'
 

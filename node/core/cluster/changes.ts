@@ -11,10 +11,10 @@ import type { RaftDriver } from '../log/driver.ts'
 import { rpc } from '../network/messages.ts'
 import type { Rpc } from '../network/messages.ts'
 import type { RpcRouter } from '../network/rpc.ts'
-import type { Stores } from '../state/databases.ts'
 import type { Announcer } from './announcements.ts'
 import { fields } from './fields.ts'
 import type { Fields, MessageFields } from './fields.ts'
+import type { ClusterStores } from './members-table.ts'
 import { announcementSchema } from './messages.ts'
 import type { Replication } from './replication.ts'
 
@@ -89,7 +89,7 @@ type Follower<Request, Page> = {
 }
 
 type Options = ChangePullerContext & {
-  readonly stores: Pick<Stores, 'shop'>
+  readonly stores: Pick<ClusterStores, 'shop'>
   readonly rpc: RpcRouter
   readonly fields: MessageFields
   readonly raftDriver: Pick<RaftDriver, 'applied'>

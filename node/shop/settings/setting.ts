@@ -1,6 +1,6 @@
-/** The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema. */
 import type { z } from 'zod'
 
+/** The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema. */
 export type Setting<Value> = {
   /** Lowercase with hyphens. It is stored, so it must never change. */
   readonly name: string

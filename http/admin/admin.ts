@@ -1,5 +1,4 @@
 import { synonymPages } from './synonyms.ts'
-import type { Page } from '../ui/pages.ts'
 import { bulkPages } from './products/bulk-page.ts'
 import { erasurePages } from './erasures.ts'
 import { loginPages } from './login.ts'
@@ -22,7 +21,7 @@ import { brandPages } from './brand.ts'
 import { adminContentPages } from './content-pages.ts'
 
 /** The pages of the admin UI. */
-export const adminPages: readonly Page[] = [
+export const adminPages = [
   ...loginPages,
   ...dashboardPages,
   ...searchPages,

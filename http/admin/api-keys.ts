@@ -8,7 +8,6 @@ import type { Role } from '../security/roles.ts'
 import { check } from '../common/input.ts'
 import { keyField } from '../common/request-schemas.ts'
 import type { Html, View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
 import { alert, hidden, table } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
@@ -192,7 +191,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
 }
 
 /** The admin pages on which operators create, edit and revoke API keys. */
-export const keyPages: readonly Page[] = [
+export const keyPages = [
   adminPage('system').get(path, ({ shop }) => keysView(shop)),
   adminPage('system').post(path, create),
   adminPage('system').get(`${path}/:name`, (visit) => keyView(visit.shop, requireKey(visit))),

@@ -5,7 +5,6 @@ import type { AdminVisit } from './login.ts'
 import { adminPage } from './login.ts'
 import { problemKinds } from '../common/problems.ts'
 import type { Html, View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { readMultipart, seeOther } from '../ui/pages.ts'
 import { alert, hidden } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
@@ -240,7 +239,7 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
 }
 
 /** The admin page that edits the branding. */
-export const brandPages: readonly Page[] = [
+export const brandPages = [
   adminPage('catalog:read').get('/admin/shop', ({ shop, context }) => {
     const { value, revision } = shop.node.settings.read(brandSetting)
     const isSaved = context.req.query('saved') === 'true'

@@ -9,7 +9,6 @@ import { adminPage } from './login.ts'
 import { slugify } from './products/draft.ts'
 import { plainTextToHtml } from './products/plain-text.ts'
 import type { Html, View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
 import { alert, hidden, table } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
@@ -138,7 +137,7 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
 }
 
 /** The admin pages that list and edit content pages. */
-export const adminContentPages: readonly Page[] = [
+export const adminContentPages = [
   adminPage('catalog:read').get(listPath, ({ shop, context }) => {
     const { revision } = shop.node.settings.read(contentPagesSetting)
     return listView(shop, { title: '', text: '', revision }, null, context.req.query('saved') === 'true')

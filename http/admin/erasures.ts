@@ -2,7 +2,6 @@ import { html } from 'hono/html'
 import type { ErasureReport } from '../../node/shop/erasure/erasure.ts'
 import { check } from '../common/input.ts'
 import type { Html, View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { readForm } from '../ui/pages.ts'
 import { descriptionList, hidden } from '../ui/components.ts'
 import type { AdminVisit } from './login.ts'
@@ -84,7 +83,7 @@ async function erase(visit: AdminVisit): Promise<View> {
 }
 
 /** The admin pages that erase a person's data: search by email, preview, confirm. Operators only. */
-export const erasurePages: readonly Page[] = [
+export const erasurePages = [
   adminPage('system').get(path, () => searchView()),
   adminPage('system').post(`${path}/preview`, preview),
   adminPage('system').post(path, erase),

@@ -7,7 +7,7 @@ import type { Role, Staff, Permission } from '../security/roles.ts'
 import { render } from '../ui/layout.ts'
 import type { View } from '../ui/layout.ts'
 import { findLandingPath, adminLayout } from '../ui/admin-layout.ts'
-import type { Page, PageResult } from '../ui/pages.ts'
+import type { PageResult } from '../ui/pages.ts'
 import { createPageBuilder, readForm, seeOther, visitors, wantsPage, movedPage } from '../ui/pages.ts'
 import { staffProblemView } from '../ui/problem-view.ts'
 import { reportError } from '../common/error-responses.ts'
@@ -132,7 +132,7 @@ function loginView(message: string | null, typed: { readonly [name: string]: str
 }
 
 /** The login and logout routes of the admin UI. */
-export const loginPages: readonly Page[] = [
+export const loginPages = [
   visitors.get('/admin/login', ({ context }) => {
     const query = context.req.query()
     const isExpired = query['over'] !== undefined

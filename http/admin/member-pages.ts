@@ -7,7 +7,6 @@ import type { NodeName } from '../../node/util/ids.ts'
 import { check, pathId } from '../common/input.ts'
 import { problemKinds } from '../common/problems.ts'
 import type { View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
 import { alert, hidden } from '../ui/components.ts'
 import type { AdminVisit } from './login.ts'
@@ -82,7 +81,7 @@ function confirmation(
 }
 
 /** The confirmation pages for operator actions on a member: primary transfer, drain, undrain, replace, remove. */
-export const memberPages: readonly Page[] = [
+export const memberPages = [
   adminPage('system').get('/admin/cluster/:node/:action', (visit) => confirmation(parseAction(visit))),
   adminPage('system').post('/admin/cluster/:node/:action', async (visit) => {
     const { shop, context } = visit

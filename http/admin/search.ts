@@ -6,7 +6,6 @@ import { checkQuery } from '../common/input.ts'
 import { adminProductsQuery } from '../common/request-schemas.ts'
 import { toQueryString } from '../ui/format.ts'
 import type { Html, View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { seeOther } from '../ui/pages.ts'
 import { table } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
@@ -87,4 +86,4 @@ async function searchView({ shop, context, staff }: AdminVisit): Promise<View | 
 }
 
 /** The admin search page, which finds products, and orders by number, name, email or content. */
-export const searchPages: readonly Page[] = [adminPage('catalog:read').get('/admin/search', searchView)]
+export const searchPages = [adminPage('catalog:read').get('/admin/search', searchView)]

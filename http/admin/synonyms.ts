@@ -11,7 +11,6 @@ import { productFormSizeBytesMax } from '../common/limits.ts'
 import { adminPage } from './login.ts'
 import { renderWithError } from './components.ts'
 import type { View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
 import { alert, textarea, hidden } from '../ui/components.ts'
 
@@ -62,7 +61,7 @@ const errorMessages: { readonly [code: string]: string } = {
 }
 
 /** The admin page that edits the search synonyms. */
-export const synonymPages: readonly Page[] = [
+export const synonymPages = [
   adminPage('catalog:read').get('/admin/synonyms', ({ shop, context }) => {
     const { value, revision } = shop.node.settings.read(synonyms)
     return synonymsView(formatSynonyms(value), revision, null, context.req.query('saved') !== undefined)

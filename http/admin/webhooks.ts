@@ -10,7 +10,6 @@ import { parseFeedCursor, feedCursorSchema } from '../api/admin/event-serializer
 import { check, invalidRequest } from '../common/input.ts'
 import { keyField } from '../common/request-schemas.ts'
 import type { Html, View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
 import { alert, hidden, table } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
@@ -311,7 +310,7 @@ async function withErrorNotice(
 }
 
 /** The admin pages that manage webhooks and show their deliveries. */
-export const webhookPages: readonly Page[] = [
+export const webhookPages = [
   adminPage('system').get('/admin/webhooks', async ({ shop }) =>
     listView(shop, await shop.node.webhooks.list()),
   ),

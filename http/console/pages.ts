@@ -2,7 +2,6 @@ import { html } from 'hono/html'
 import { SoukError } from '../../node/util/errors.ts'
 import { problemKinds } from '../common/problems.ts'
 import type { View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { operators } from '../ui/pages.ts'
 import { table } from '../ui/components.ts'
 import { consoleView } from './console.ts'
@@ -37,7 +36,7 @@ function problemView(name: string): View {
 }
 
 /** The operations console, the API reference and the documentation of the problem types. */
-export const clusterPages: readonly Page[] = [
+export const clusterPages = [
   operators.get('/cluster', ({ shop }) => consoleView(shop)),
   operators.get('/docs', ({ shop }) => docsView(shop)),
   operators.get('/problems', problemsView),

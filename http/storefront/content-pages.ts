@@ -3,7 +3,6 @@ import { html } from 'hono/html'
 import { SoukError } from '../../node/util/errors.ts'
 import { safeDescription } from '../ui/format.ts'
 import type { View } from '../ui/layout.ts'
-import type { Page } from '../ui/pages.ts'
 import { visitors } from '../ui/pages.ts'
 import { plainText } from '../ui/seo.ts'
 import type { AppContext } from '../context.ts'
@@ -33,6 +32,6 @@ function contentPageView(page: ContentPage): View {
 }
 
 /** The storefront route that shows a content page. */
-export const storefrontContentPages: readonly Page[] = [
+export const storefrontContentPages = [
   visitors.get('/pages/:name', (visit) => contentPageView(requirePage(visit))),
 ]

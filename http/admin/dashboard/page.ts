@@ -8,7 +8,6 @@ import type { ImportJob } from '../../common/response-schemas.ts'
 import { toQueryString } from '../../ui/format.ts'
 import { defaultAdminName } from '../../security/roles.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../login.ts'
@@ -245,4 +244,4 @@ async function dashboardView({ shop, staff }: AdminVisit): Promise<View> {
 }
 
 /** The admin dashboard: orders to ship, sales, best sellers and recent problems. */
-export const dashboardPages: readonly Page[] = [adminPage('orders:read').get('/admin', dashboardView)]
+export const dashboardPages = [adminPage('orders:read').get('/admin', dashboardView)]

@@ -7,7 +7,6 @@ import {
   imageUploadSizeBytesMax,
   productFormSizeBytesMax,
 } from '../../common/limits.ts'
-import type { Page } from '../../ui/pages.ts'
 import { readForm, readMultipart } from '../../ui/pages.ts'
 import type { UploadedImage } from '../../images/uploads.ts'
 import type { AppContext } from '../../context.ts'
@@ -84,4 +83,4 @@ async function receive({ shop, context }: AdminVisit): Promise<Response> {
 }
 
 /** The route to which the product form's script uploads an image. */
-export const imageUploadPages: readonly Page[] = [adminPage('catalog:write').post('/admin/pictures', receive)]
+export const imageUploadPages = [adminPage('catalog:write').post('/admin/pictures', receive)]

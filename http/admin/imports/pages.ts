@@ -9,7 +9,6 @@ import { importFormSizeBytesMax } from '../../common/limits.ts'
 import { problemKinds } from '../../common/problems.ts'
 import { exportQuery, keyField } from '../../common/request-schemas.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { readMultipart, seeOther } from '../../ui/pages.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -148,7 +147,7 @@ async function importsView(shop: AppContext, message: string | null = null): Pro
 }
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
-export const importPages: readonly Page[] = [
+export const importPages = [
   adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
   adminPage('catalog:write').post(path, async ({ shop, context, staff }) => {
     const { id } = await shop.imports.start(async () => {

@@ -8,7 +8,6 @@ import { adminOrdersQuery, orderExportQuery } from '../../common/request-schemas
 import { staleHeaders } from '../../common/serializers.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { seeOther } from '../../ui/pages.ts'
 import { hidden, nextPageLink, select, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -179,7 +178,7 @@ export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
 }
 
 /** The admin order list and its export. */
-export const orderListPages: readonly Page[] = [
+export const orderListPages = [
   adminPage('orders:read').get('/admin/orders', ordersView),
   adminPage('orders:read').get('/admin/orders/export', ({ shop, context }) =>
     exportOrders(shop, context, checkQuery(nonEmptyQuery(context), orderExportQuery)),

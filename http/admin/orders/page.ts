@@ -10,7 +10,6 @@ import { staleHeaders } from '../../common/serializers.ts'
 import { toQueryString } from '../../ui/format.ts'
 import { formatRevision, parseRevision } from '../../common/versions.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -212,7 +211,7 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
 }
 
 /** The admin page of one order, and the route of its forms. */
-export const orderPages: readonly Page[] = [
+export const orderPages = [
   adminPage('orders:read').get('/admin/orders/:id', async ({ shop, context }) =>
     orderView(shop, await shop.node.orders.get(pathOrder(context))),
   ),

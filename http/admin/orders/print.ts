@@ -4,7 +4,6 @@ import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { check, pathOrder } from '../../common/input.ts'
 import { productFormSizeBytesMax } from '../../common/limits.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { readForm } from '../../ui/pages.ts'
 import { table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -70,7 +69,7 @@ function sheetsView(shop: AppContext, orders: readonly OrderRecord[], sheet: She
 }
 
 /** Printable packing slips and invoices, one page per order, for a single order or a selection. */
-export const printPages: readonly Page[] = [
+export const printPages = [
   adminPage('orders:write').post('/admin/orders/print', async ({ shop, context }) => {
     const form = await readForm(context, productFormSizeBytesMax)
     const sheet = check(sheetSchema, form['sheet'], 'form: sheet')

@@ -8,7 +8,6 @@ import { check, computeCommandId } from '../../common/input.ts'
 import { productFormSizeBytesMax } from '../../common/limits.ts'
 import { shipmentFields } from '../../common/request-schemas.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -125,7 +124,7 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
 }
 
 /** The routes that ship selected orders, directly or through a form for tracking numbers. */
-export const shipPages: readonly Page[] = [
+export const shipPages = [
   adminPage('orders:write').post('/admin/orders/ship', ship),
   adminPage('orders:write').post('/admin/orders/parcels', async ({ shop, context }) => {
     const form = await readForm(context, productFormSizeBytesMax)

@@ -9,7 +9,6 @@ import { productFormSizeBytesMax } from '../../common/limits.ts'
 import { parsePrice } from '../../common/price.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { readForm } from '../../ui/pages.ts'
 import { alert, hidden, select } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -174,4 +173,4 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
 }
 
 /** The route that previews and applies a bulk change. */
-export const bulkPages: readonly Page[] = [adminPage('catalog:write').post('/admin/bulk', bulkView)]
+export const bulkPages = [adminPage('catalog:write').post('/admin/bulk', bulkView)]

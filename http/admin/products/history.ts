@@ -8,7 +8,6 @@ import type { Handle } from '../../../node/util/ids.ts'
 import { checkQuery } from '../../common/input.ts'
 import { historyQuery } from '../../common/request-schemas.ts'
 import type { Html } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { hidden, nextPageLink, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
 import { nonEmptyQuery, adminPage } from '../login.ts'
@@ -87,7 +86,7 @@ export async function productHistory(
 }
 
 /** The admin page that lists catalog changes. */
-export const historyPages: readonly Page[] = [
+export const historyPages = [
   adminPage('catalog:read').get('/admin/history', async ({ shop, context }) => {
     const query = checkQuery(nonEmptyQuery(context), historyQuery)
     const { items, next } = await shop.node.catalog.history(omitUndefined(query))

@@ -8,7 +8,6 @@ import { adminProductsQuery } from '../../common/request-schemas.ts'
 import { toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { hidden, nextPageLink, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../login.ts'
@@ -102,6 +101,4 @@ function productsView({ shop, context }: AdminVisit): View {
 }
 
 /** The admin product list, with search, facets and bulk actions. */
-export const productListPages: readonly Page[] = [
-  adminPage('catalog:read').get('/admin/products', productsView),
-]
+export const productListPages = [adminPage('catalog:read').get('/admin/products', productsView)]

@@ -8,7 +8,6 @@ import { parseHandle } from '../../../node/util/ids.ts'
 import { computeCommandId, invalidRequest, pathHandle } from '../../common/input.ts'
 import { problemKinds } from '../../common/problems.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -296,7 +295,7 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
 }
 
 /** The admin pages that create, edit, delete and restore a product. */
-export const productPages: readonly Page[] = [
+export const productPages = [
   adminPage('catalog:write').get(newPath, ({ shop }) => newView(shop, { draft: { status: 'draft' } })),
   adminPage('catalog:write').post(newPath, createProduct),
   adminPage('catalog:read').get('/admin/products/:handle', ({ shop, context }) => {

@@ -3,7 +3,6 @@ import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { catalogPages } from '../../storefront/catalog/pages.ts'
 import { pathHandle } from '../../common/input.ts'
-import type { Page } from '../../ui/pages.ts'
 import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../login.ts'
 import { adminPage } from '../login.ts'
@@ -51,7 +50,7 @@ async function preview(visit: AdminVisit, handle: Handle, before: Product | null
 }
 
 /** The route that renders an unsaved product form as its storefront page. */
-export const previewPages: readonly Page[] = [
+export const previewPages = [
   // The form of a new product posts to the placeholder handle `-`.
   adminPage('catalog:write').post('/admin/products/:handle/preview', (visit) => {
     const handle = pathHandle(visit.context)

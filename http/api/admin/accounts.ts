@@ -1,9 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 
 /** Exports all accounts as JSON Lines: the initial load for an integration that then follows the event feed. */
-export const accountExportRoutes: readonly Endpoint[] = [
+export const accountExportRoutes = [
   administrator('orders:read').get('/api/admin/accounts/export', {
     summary: 'Export all accounts as JSON Lines: `id`, `email`, `name` and `createdAt`',
     responses: { 200: { 'application/jsonl': z.string() } },

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import type { ApiKey, ApiKeys } from '../../security/api-keys.ts'
 import { roles, parseStaffName } from '../../security/roles.ts'
@@ -76,7 +75,7 @@ function keyName(context: Context): string {
 }
 
 /** The endpoints that list, create, update and revoke API keys. */
-export const keyRoutes: readonly Endpoint[] = [
+export const keyRoutes = [
   administrator('system').get('/api/admin/keys', {
     summary: 'List API keys, without their secrets',
     responses: { 200: createListSchema(apiKeySchema) },

@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { readIfMatch } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
@@ -11,7 +10,7 @@ function brandResponse({ responses, node }: AppContext): Response {
 }
 
 /** The endpoints that read and replace the branding. */
-export const brandRoutes: readonly Endpoint[] = [
+export const brandRoutes = [
   administrator('catalog:read').get('/api/admin/shop', {
     summary: 'Get the branding: name, logo, colors, footer, text overrides and locale',
     responses: { 200: brandSchema },

@@ -6,7 +6,6 @@ import { priceAmountMax } from '../../../node/util/money.ts'
 import { SoukError, InvariantError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { toProductQuery } from '../store/catalog.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import type { BulkResponse } from '../../common/response-schemas.ts'
 import { bulkResponse } from '../../common/response-schemas.ts'
@@ -125,7 +124,7 @@ export async function applyBulkChange(
 }
 
 /** The endpoint for bulk product changes. */
-export const bulkRoutes: readonly Endpoint[] = [
+export const bulkRoutes = [
   administrator('catalog:write').post('/api/admin/products/bulk', {
     summary: 'Change the status or prices of many products. With `dryRun=true`, preview the changes',
     query: importQuery,

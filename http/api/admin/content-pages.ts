@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '../endpoint.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { brandSizeBytesMax } from '../../brand/brand.ts'
 import { contentPagesSetting, contentPagesSchema } from '../../brand/content-page.ts'
 
@@ -12,7 +11,7 @@ const pagesBodySchema = z
   .openapi('OwnPages')
 
 /** The endpoints that read and replace all content pages. */
-export const contentPageRoutes: readonly Endpoint[] = [
+export const contentPageRoutes = [
   administrator('catalog:read').get('/api/admin/pages', {
     summary: 'List the content pages, such as a legal notice',
     responses: { 200: pagesBodySchema },

@@ -2,7 +2,6 @@
 import { z } from '@hono/zod-openapi'
 import { openOrdersListedMax } from '../../../node/shop/erasure/erasure.ts'
 import type { ErasureReport } from '../../../node/shop/erasure/erasure.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import type { Staff } from '../../security/roles.ts'
 import type { AppContext } from '../../context.ts'
@@ -32,7 +31,7 @@ export async function erasePerson(shop: AppContext, staff: Staff, email: string)
 }
 
 /** The endpoints that preview and perform an erasure. Operators only. */
-export const erasureRoutes: readonly Endpoint[] = [
+export const erasureRoutes = [
   administrator('system').post('/api/admin/erasures/preview', {
     summary: 'Preview an erasure, without changing anything',
     body: erasureBody,

@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
 import type { PasswordLinks } from '../../security/password-links.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import type { EventStream } from '../../common/event-streams.ts'
 import { check } from '../../common/input.ts'
@@ -118,7 +117,7 @@ class FeedStreamer {
 }
 
 /** The endpoint for the shop's event feed, as JSON pages or as server-sent events. */
-export const feedRoutes: readonly Endpoint[] = [
+export const feedRoutes = [
   administrator('orders:read').get('/api/admin/events', {
     summary:
       'Read the event feed of orders, accounts and products, in order. Streams with `Accept: text/event-stream`',

@@ -1,5 +1,4 @@
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { catalogHistoryResponse, createListSchema } from '../../common/response-schemas.ts'
 import { pathHandle } from '../../common/input.ts'
@@ -11,7 +10,7 @@ const historyEndpoint = {
 } as const
 
 /** The endpoints that list the changes of the catalog or of one product. */
-export const historyRoutes: readonly Endpoint[] = [
+export const historyRoutes = [
   administrator('catalog:read').get('/api/admin/history', {
     ...historyEndpoint,
     summary: 'List catalog changes, newest first. The last 200,000 are retained',

@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { readBytes, requireBody, requireType } from '../../common/input.ts'
 import { imageUploadSizeBytesMax } from '../../common/limits.ts'
@@ -35,7 +34,7 @@ const upload = administrator('catalog:write').post('/api/admin/images', {
 })
 
 /** The endpoint that uploads a product image, at its current and its former URL. */
-export const imageUploadRoutes: readonly Endpoint[] = [
+export const imageUploadRoutes = [
   upload,
   { ...upload, path: '/api/admin/pictures', summary: 'Former URL of `POST /api/admin/images`' },
 ]

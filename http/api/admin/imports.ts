@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { importResponse, importJobResponse, createListSchema } from '../../common/response-schemas.ts'
 import { bodyChunks, idempotencyKey, requireBody, requireType } from '../../common/input.ts'
@@ -19,7 +18,7 @@ function wantsAsync(context: Context): boolean {
 }
 
 /** The endpoints for catalog import, import progress and catalog export. */
-export const importRoutes: readonly Endpoint[] = [
+export const importRoutes = [
   administrator('catalog:write').post('/api/admin/import', {
     summary:
       'Import products from Shopify CSV or JSON Lines. A retry with the same Idempotency-Key resumes the import',

@@ -6,7 +6,6 @@ import { parseUserId } from '../../../node/util/ids.ts'
 import type { NodeApi } from '../../../node/api.ts'
 import type { OrderChange, OrderStep } from '../../../node/shop/orders/order.ts'
 import { orderStepSchema } from '../../../node/shop/orders/order.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import {
   cartResponse,
@@ -60,7 +59,7 @@ async function implicitRevision(
 }
 
 /** The admin endpoints for the orders and shopping carts of all users. */
-export const adminOrderRoutes: readonly Endpoint[] = [
+export const adminOrderRoutes = [
   administrator('orders:read').get('/api/admin/orders', {
     summary: 'List the orders of all users. With `local=true`, read this node’s replica',
     query: adminOrdersQuery,

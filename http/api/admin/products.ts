@@ -10,7 +10,6 @@ import {
   productList,
   extractCatalogVersion,
 } from '../store/catalog.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { productResponse } from '../../common/response-schemas.ts'
 import {
@@ -129,7 +128,7 @@ const changeEndpoint = {
 } as const
 
 /** The admin endpoints that list, read and change products of any status. */
-export const productRoutes: readonly Endpoint[] = [
+export const productRoutes = [
   administrator('catalog:read').get('/api/admin/products', {
     summary: 'List products of any status',
     query: adminProductsQuery,

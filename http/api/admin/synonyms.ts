@@ -6,7 +6,6 @@ import {
   synonyms,
 } from '../../../node/shop/catalog/synonyms.ts'
 import { administrator } from '../endpoint.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { productSizeBytesMax } from '../../common/limits.ts'
 
 const synonymsBodySchema = z
@@ -23,7 +22,7 @@ const synonymsBodySchema = z
   .openapi('Synonyms')
 
 /** The endpoints that read and replace the search synonyms. */
-export const synonymRoutes: readonly Endpoint[] = [
+export const synonymRoutes = [
   administrator('catalog:read').get('/api/admin/synonyms', {
     summary: 'List the search synonyms',
     responses: { 200: synonymsBodySchema },

@@ -8,7 +8,6 @@ import {
   webhookUrlLengthMax,
 } from '../../../node/shop/webhooks/webhook.ts'
 import type { Delivery, WebhookView } from '../../../node/shop/webhooks/webhook.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator } from '../endpoint.ts'
 import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './event-serializer.ts'
 import { pathId, requireSameAsPath } from '../../common/input.ts'
@@ -120,7 +119,7 @@ export function unknownWebhook(): SoukError {
 const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
 
 /** The endpoints that manage, test and replay webhooks. */
-export const webhookRoutes: readonly Endpoint[] = [
+export const webhookRoutes = [
   administrator('system').get('/api/admin/webhooks', {
     summary: 'List webhooks with their delivery state',
     responses: { 200: z.object({ items: z.array(webhookResponseSchema) }) },

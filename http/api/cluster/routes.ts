@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { omitUndefined, idSchema } from '../../../node/util/id-schemas.ts'
 import { parseNodeName } from '../../../node/util/ids.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator, anybody } from '../endpoint.ts'
 import {
   clusterResponse,
@@ -45,7 +44,7 @@ const memberChangeSpec = {
 } as const
 
 /** The endpoints for cluster status, membership changes and backups. */
-export const clusterRoutes: readonly Endpoint[] = [
+export const clusterRoutes = [
   anybody.get('/api/cluster', {
     summary: 'Get the cluster status, as this node sees it',
     responses: { 200: clusterResponse },

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { Collector } from '../../../node/util/metrics.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { administrator, anybody } from '../endpoint.ts'
 import { logLevelBody } from '../../common/request-schemas.ts'
 import { openApiDocument } from '../openapi.ts'
@@ -27,7 +26,7 @@ function httpCollector(shop: AppContext): Collector {
 }
 
 /** The endpoints for health checks, metrics, the log level and the OpenAPI document. */
-export const systemRoutes: readonly Endpoint[] = [
+export const systemRoutes = [
   anybody.get('/healthz', {
     summary: 'Liveness probe',
     responses: { 200: z.object({ status: z.literal('ok') }) },

@@ -6,7 +6,6 @@ import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { isGuest } from '../../../node/util/ids.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { anybody, shopper } from '../endpoint.ts'
 import type { Shopper } from '../../security/auth.ts'
 import { withHomeHeader } from '../../security/home-header.ts'
@@ -210,7 +209,7 @@ function loggedOutResponse(shop: AppContext, context: Context): Response {
 const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'] as const
 
 /** The endpoints for guests, registration, sessions, passwords and addresses. */
-export const accountRoutes: readonly Endpoint[] = [
+export const accountRoutes = [
   anybody.post('/api/guests', {
     summary: 'Create a guest session',
     responses: { 201: sessionResponse },

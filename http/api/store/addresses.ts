@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
 import { addressResponse } from '../../common/response-schemas.ts'
 import { requireSameAsPath } from '../../common/input.ts'
@@ -20,7 +19,7 @@ function parseAddressId(raw: string | undefined): string {
 }
 
 /** The JSON API of an account's address book. */
-export const addressRoutes: readonly Endpoint[] = [
+export const addressRoutes = [
   shopper.get('/api/account/addresses', {
     summary: 'List the account’s saved addresses; empty for a guest',
     responses: { 200: addressListResponse },

@@ -5,7 +5,6 @@ import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { Sku, UserId } from '../../../node/util/ids.ts'
 import { parseSku } from '../../../node/util/ids.ts'
 import type { CartChange, CartChangeResult } from '../../../node/shop/carts/cart.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
 import { cartResponse } from '../../common/response-schemas.ts'
 import { idempotencyKey } from '../../common/input.ts'
@@ -69,7 +68,7 @@ const addEndpoint = {
 } as const
 
 /** The JSON API of the shopping cart. */
-export const cartRoutes: readonly Endpoint[] = [
+export const cartRoutes = [
   shopper.get('/api/cart', {
     summary: 'Get the shopping cart',
     responses: { 200: cartResponse },

@@ -5,7 +5,6 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { NodeApi } from '../../../node/api.ts'
 import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { anybody } from '../endpoint.ts'
 import { createListSchema, productResponse, moneyResponse } from '../../common/response-schemas.ts'
 import { pathHandle } from '../../common/input.ts'
@@ -123,7 +122,7 @@ export function activeProduct(shop: AppContext, context: Context): string {
 }
 
 /** The public endpoints for products, categories and search suggestions. */
-export const catalogRoutes: readonly Endpoint[] = [
+export const catalogRoutes = [
   anybody.get('/api/products', {
     summary: 'List, search and filter active products',
     query: productsQuery,

@@ -1,5 +1,4 @@
 import { isGuest } from '../../../node/util/ids.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { shopper } from '../endpoint.ts'
 import type { ServerSentEvent } from '../../common/event-streams.ts'
 import { serializeCart, serializeOrderForShopper } from '../../common/serializers.ts'
@@ -12,7 +11,7 @@ function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
 }
 
 /** The endpoint that streams a shopper's cart and order events. */
-export const eventRoutes: readonly Endpoint[] = [
+export const eventRoutes = [
   shopper.get('/api/events', {
     ...streamEndpoint,
     summary: 'Stream the user’s `cart` and `order` events, starting with the current cart',

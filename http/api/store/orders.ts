@@ -4,7 +4,6 @@ import type { OrderRecord, PlaceOrderResult, OrderReadResult } from '../../../no
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { shopper, shopperOrAdministrator } from '../endpoint.ts'
 import {
   orderResponse,
@@ -97,7 +96,7 @@ export async function requireOrder(
 }
 
 /** The endpoints with which a shopper places, reads and cancels orders. */
-export const orderRoutes: readonly Endpoint[] = [
+export const orderRoutes = [
   shopper.post('/api/orders', {
     summary: 'Place an order for the cart, once per Idempotency-Key',
     headers: keyHeader.required(),

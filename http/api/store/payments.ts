@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { isUnpaid } from '../../../node/shop/orders/order.ts'
-import type { Endpoint } from '../endpoint.ts'
 import { anybody } from '../endpoint.ts'
 import { moneyResponse, orderResponse } from '../../common/response-schemas.ts'
 import { serializeOrder, serializeMoney } from '../../common/serializers.ts'
@@ -16,7 +15,7 @@ const paymentResponseSchema = visibleOrderSchema
   .openapi('Payment')
 
 /** The endpoint with which the payment integration resolves a signed reference to the order and the amount due. */
-export const paymentRoutes: readonly Endpoint[] = [
+export const paymentRoutes = [
   anybody.get('/api/payments/{reference}', {
     summary: 'Get the payment for the `reference` that the payment page received',
     responses: { 200: paymentResponseSchema },

@@ -9,7 +9,7 @@ import type { Shopper } from '../../security/auth.ts'
 import { hasErrors } from '../../ui/fields.ts'
 import type { Errors, FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page, Visit } from '../../ui/pages.ts'
+import type { Visit } from '../../ui/pages.ts'
 import { readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { alert } from '../../ui/components.ts'
 import type { I18n } from '../../i18n/messages.ts'
@@ -95,7 +95,7 @@ async function saveAddress({ shop, context }: Visit, { claims }: Shopper): Promi
 }
 
 /** The pages that add, edit and delete a saved address. */
-export const addressPages: readonly Page[] = [
+export const addressPages = [
   visitors.get(
     `${addressBookPath}/new`,
     requireAccount(async (visit, shopper) =>

@@ -189,7 +189,7 @@ function loggedOutResponse({ shop, context }: Visit): Response {
 }
 
 /** All storefront pages for accounts, including password reset and the address book. */
-export const accountPages: readonly Page[] = [
+export const accountPages = [
   ...authPages(
     'log-on',
     () => ({}),

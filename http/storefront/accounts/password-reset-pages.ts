@@ -7,7 +7,7 @@ import { resetRequestBody, resetBody } from '../../common/request-schemas.ts'
 import { field, hasErrors } from '../../ui/fields.ts'
 import type { Errors, FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page, Visit } from '../../ui/pages.ts'
+import type { Visit } from '../../ui/pages.ts'
 import { readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { withProblemStatus } from '../../ui/problem-view.ts'
 import { alert, hidden } from '../../ui/components.ts'
@@ -123,7 +123,7 @@ async function submitNewPassword(visit: Visit): Promise<View | Response> {
 }
 
 /** The `/forgot` and `/new-password` pages. */
-export const passwordResetPages: readonly Page[] = [
+export const passwordResetPages = [
   visitors.get('/forgot', async ({ shop, shopper }) => {
     const { email = '' } = shopper === null ? {} : await prefillContact(shop, shopper)
     return resetRequestView(shop.i18n, { email })

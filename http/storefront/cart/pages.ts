@@ -282,7 +282,7 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
 }
 
 /** The `/cart` page and the routes of its forms. */
-export const cartPages: readonly Page[] = [
+export const cartPages = [
   visitors.get('/cart', async ({ shop, context, shopper }) => {
     const { i18n } = shop
     if (shopper === null)

@@ -10,7 +10,7 @@ import { toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { visitors } from '../../ui/pages.ts'
-import type { Page, Visit } from '../../ui/pages.ts'
+import type { Visit } from '../../ui/pages.ts'
 import { hidden, select } from '../../ui/components.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Filter, FacetPanel } from './filters.ts'
@@ -188,7 +188,7 @@ function browse({ shop, context }: Visit): View {
 }
 
 /** The product list, product and search suggestion pages. */
-export const catalogPages: readonly Page[] = [
+export const catalogPages = [
   visitors.get('/', browse),
   visitors.get('/products/:handle', productPage),
   visitors.get('/suggestions', suggestionsList),

@@ -20,7 +20,7 @@ import { field, hasErrors } from '../../ui/fields.ts'
 import type { Errors, FormState, FormValues } from '../../ui/fields.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page, Visit } from '../../ui/pages.ts'
+import type { Visit } from '../../ui/pages.ts'
 import { readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { withProblemStatus } from '../../ui/problem-view.ts'
 import { alert, hidden } from '../../ui/components.ts'
@@ -241,7 +241,7 @@ async function submitOrder({ shop, context }: Visit, shopper: Shopper): Promise<
 }
 
 /** The checkout form, and the route that places its order. */
-export const checkoutPages: readonly Page[] = [
+export const checkoutPages = [
   visitors.get('/checkout', async ({ shop, shopper }) => {
     if (shopper === null) return seeOther(shop, '/cart')
     const [cart, contact, saved] = await Promise.all([

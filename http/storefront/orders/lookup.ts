@@ -6,7 +6,7 @@ import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { field } from '../../ui/fields.ts'
 import type { FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page, Visit } from '../../ui/pages.ts'
+import type { Visit } from '../../ui/pages.ts'
 import { readForm, visitors } from '../../ui/pages.ts'
 import { withProblemStatus } from '../../ui/problem-view.ts'
 import { alert } from '../../ui/components.ts'
@@ -96,7 +96,7 @@ async function find({ shop, context }: Visit): Promise<View> {
 }
 
 /** The `/find-order` page. */
-export const lookupPages: readonly Page[] = [
+export const lookupPages = [
   visitors.get('/find-order', ({ shop }) => formView(shop.i18n, {}, null)),
   visitors.post('/find-order', find),
 ]

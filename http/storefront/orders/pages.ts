@@ -17,7 +17,7 @@ import { keyField, ordersQuery } from '../../common/request-schemas.ts'
 import { staleHeaders } from '../../common/serializers.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page, Visit } from '../../ui/pages.ts'
+import type { Visit } from '../../ui/pages.ts'
 import { readForm, seeOther, visitors } from '../../ui/pages.ts'
 import { alert, hidden, nextPageLink, table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
@@ -249,7 +249,7 @@ async function showOrder(visit: Visit): Promise<View | Response> {
 }
 
 /** The storefront pages for checkout, payment, order lookup and the shopper's orders. */
-export const orderPages: readonly Page[] = [
+export const orderPages = [
   ...checkoutPages,
   ...lookupPages,
   ...payPages,

@@ -3,7 +3,6 @@ import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { pathOrder } from '../../common/input.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import type { Page } from '../../ui/pages.ts'
 import { seeOther, visitors } from '../../ui/pages.ts'
 import type { AppContext } from '../../context.ts'
 import { requireOrder } from '../../api/store/orders.ts'
@@ -47,7 +46,7 @@ function paymentRedirectView(shop: AppContext, order: OrderRecord, url: string):
 }
 
 /** The page that forwards the shopper from checkout to payment. */
-export const payPages: readonly Page[] = [
+export const payPages = [
   visitors.get('/orders/:id/pay', async ({ shop, context, shopper }) => {
     const id = pathOrder(context)
     if (shopper === null) return seeOther(shop, `/orders/${id}`)

@@ -1,6 +1,7 @@
 import type { SoukNode } from './node.ts'
 import type { ClusterTime } from './util/clock.ts'
 import type { UserId } from './util/ids.ts'
+import type { ShopTimeline } from './shop/events/timeline.ts'
 
 /** What `http/` may call: the services of all modules, and a few facts of the core. Expected errors are SoukErrors. */
 export type NodeApi = ReturnType<typeof createApi>
@@ -15,7 +16,7 @@ export function createApi({ parts, services }: Pick<SoukNode, 'parts' | 'service
     /** The clock for everything that expires. It does not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
     /** Returns the first event number of the current timeline: 0 unless the shop was restored or recovered. */
-    timelineOffset: () => stores.shop.timelines.current()?.firstEvent ?? 0,
+    timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,
     /** Returns the address of the user's home server as far as this node knows it, or null. */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),
   }

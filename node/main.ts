@@ -143,7 +143,7 @@ function hasTerminal(): boolean {
 }
 
 /** Throws `UsageError` if the flags contradict the data directory. */
-function checkDirectory({ nodeConfig, dataDirectory }: NodeFlags, { log, shop }: OpenedStores): void {
+function checkDirectory({ nodeConfig, dataDirectory }: NodeFlags, { log, shop }: ShopStores): void {
   const isAlone = nodeConfig.join.every((address) => address === nodeConfig.p2p)
   if (log.identity().clusterId === null && isAlone && nodeConfig.expect !== 1) {
     throw new UsageError(
@@ -151,7 +151,7 @@ function checkDirectory({ nodeConfig, dataDirectory }: NodeFlags, { log, shop }:
         'to bootstrap a cluster once N nodes have connected',
     )
   }
-  const refusal = checkCurrencyFlag(nodeConfig.currency, shop.members.currency())
+  const refusal = checkCurrencyFlag(nodeConfig.currency, shop.currency.code())
   if (refusal !== null) throw new UsageError(refusal)
 }
 

@@ -13,6 +13,7 @@ import { CommandTable } from './state/commands.ts'
 import { checkState } from './state/state-digest.ts'
 import type { Baseline, Layout } from './state/layout.ts'
 import { createLayout } from './state/layout.ts'
+import type { AnyCommand } from './log/commands.ts'
 
 /** The modules that a node runs, and everything that the core derives from them. */
 export type Application<Modules extends readonly Module[] = readonly Module[]> = Protocol & {
@@ -65,11 +66,11 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
   const topics = [clusterTopics, ...modules.map((module) => module.topics ?? [])]
     .flat()
     .map((topic: Topic) => ({ ...topic, message: withFields(topic.message, fields) }))
-  const commands = new CommandTable([
-    ...clusterCommands,
-    checkState,
-    ...modules.flatMap((module) => module.commands ?? []),
-  ])
+  const commands = new CommandTable(
+    [...clusterCommands, checkState, ...modules.flatMap((module) => module.commands ?? [])].map(
+      (command: AnyCommand) => ({ ...command, body: withFields(command.body, fields) }),
+    ),
+  )
   const layout = createLayout(modules, baseline)
   return {
     modules,

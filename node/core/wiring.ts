@@ -79,7 +79,7 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
   const log = new LogClient({ ...cluster, checks: base.commands.checks(base.shop) })
   const admission = new Admission({ ...cluster, log })
   const discovery = new Discovery({ ...cluster, log })
-  const draining = new DrainTracker({ ...cluster, local: base.stores.local })
+  const draining = new DrainTracker(cluster)
   const replication = new Replication({ ...cluster, draining })
   replication.register({ kind: 'log', label: 'the log', handOff: 'log' }, createLogBacklog(cluster))
   const snapshots = new SnapshotTransfer(cluster)

@@ -6,12 +6,13 @@ import type { ClusterId, LogIndex } from '../util/ids.ts'
 import type { Identity } from '../core/log/store.ts'
 import { formatOrderNumber } from '../shop/orders/orders-table.ts'
 import { Applier } from '../core/state/applier.ts'
-import { forkTimeline } from '../shop/backup/fork.ts'
 import { Metrics } from '../util/metrics.ts'
+import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
 import type { LogStart, RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
 import type { Logger, Random } from '../util/clock.ts'
 import { application } from '../shop/modules.ts'
 import type { ShopStores } from '../shop/modules.ts'
+import type { ShopTimeline } from '../shop/events/timeline.ts'
 
 /** Hex digits of the cluster id that the operator must type to confirm. */
 const confirmationDigits = 8
@@ -66,7 +67,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
   const selfId = log.identity().memberId
   const members = shop.members.all()
   const member = members.find(({ id }) => id === selfId)
-  if (clusterId === null || shop.members.currency() === null)
+  if (clusterId === null || shop.currency.code() === null)
     return refuse('this node was never in a bootstrapped cluster: there is nothing to recover')
   if (member === undefined)
     return refuse('this node is not a member of its cluster: it was removed, or never joined')
@@ -202,16 +203,16 @@ function computeLogStart(
   id: ClusterId,
 ): LogStart {
   const known = [shop.members.version(), shop.orders.newestIndex(), shop.accounts.newestIndex()]
-  const index = skipAhead('logIndex', Math.max(lastIndex, pulledIndex, ...known), id)
+  const index = skipAhead(Math.max(lastIndex, pulledIndex, ...known), id)
   return { index, term: log.hardState().term + 1, config: { voters: [member.id], learners: [] } }
 }
 
 /** Returns one line per renumbered order. Shoppers and integrations may still use the old numbers. */
 function listRenumbered({ shop }: RecoveryStores): string[] {
-  const timeline = shop.timelines.current()
+  const timeline = shop.timelines.current<ShopTimeline>()
   assert(timeline !== null, 'a recovery begins a timeline')
   const { id, forkOrder } = timeline
-  const skippedTo = skipAhead('order', forkOrder, id)
+  const skippedTo = skipOrderNumbers(forkOrder, id)
   return Array.from(
     { length: shop.orders.numberCount() - skippedTo },
     (_, index) =>

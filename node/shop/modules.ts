@@ -13,10 +13,12 @@ import { monitoringModule } from './monitoring/module.ts'
 import { localMigrations } from './schema/local.ts'
 import { shopMigrations } from './schema/shop.ts'
 import type { StoresOf } from '../core/state/databases.ts'
+import { currencyModule } from './currency/module.ts'
 
 /** The shop. To add a feature, append its module to this list. */
 export const application = defineApplication({
   modules: [
+    currencyModule,
     settingsModule,
     catalogModule,
     imagesModule,

@@ -1,16 +1,10 @@
-import type { Environment } from '../../util/environment.ts'
 import { every } from '../../util/timing.ts'
 import { Emitter } from '../../util/emitter.ts'
-import type { RaftDriver } from '../log/driver.ts'
-import type { RpcRouter } from '../network/rpc.ts'
-import type { ClusterRows } from './members-table.ts'
-import type { Members } from './members.ts'
 import { isFarAhead } from '../raft/types.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
-import type { ClusterClock } from '../log/cluster-clock.ts'
 import { announcementSchema, announcementTopic } from './messages.ts'
-import type { MessageFields } from './fields.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** Announcements are repeated for members that missed one. */
 const announceIntervalMs = 1_000
@@ -30,14 +24,9 @@ type LeaseHint = {
 }
 
 /** The dependencies of `Announcer`. */
-export type AnnouncerOptions = Environment & {
-  shop: ClusterRows
-  fields: MessageFields
-  members: Pick<Members, 'changed' | 'selfIsMember' | 'version'>
-  clusterTime: Pick<ClusterClock, 'advance'>
-  raftDriver: Pick<RaftDriver, 'changed' | 'isPrimary' | 'raft'>
-  rpc: RpcRouter
-}
+export type AnnouncerOptions = Dependencies<
+  'clusterTime' | 'fields' | 'members' | 'raftDriver' | 'rpc' | 'shop'
+>
 
 /**
  * Gossips the primary's announcements (term, voters, newest versions) and tracks the newest one received. A term learned by

@@ -2,20 +2,15 @@
 import { z } from 'zod'
 import type { LogIndex, MemberId } from '../../util/ids.ts'
 import { commonFeatureLevel, command } from '../log/commands.ts'
-import type { EntryPosition } from '../log/commands.ts'
 import { succeeded, failed, effect } from '../log/outcome.ts'
 import type { ApplyOutcome } from '../log/outcome.ts'
 import type { MemberJoin, MemberRecord } from './member.ts'
 import type { ClusterRows } from './members-table.ts'
 import { memberIdSchema } from '../../util/id-schemas.ts'
-import { currencyDigitsSchema, currencySchema } from '../../util/money.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 
 /** Reports that the member list has changed. */
 export const membersChanged = effect()
-
-/** For the command kinds that predate zones. */
-const withoutZone = memberJoinSchema.omit({ zone: true })
 
 type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
 
@@ -40,33 +35,18 @@ function isSameMember(a: MemberRecord, b: MemberRecord): boolean {
   )
 }
 
-/** Adds the first member and sets the currency, unless a restore has already set it. */
-function applyClusterBegin(
-  tables: ClusterRows,
-  begin: { readonly currency: string; readonly currencyDigits?: number; readonly member: MemberJoin },
-  { index }: EntryPosition,
-): MemberOutcome {
-  if (tables.members.all().length > 0) return failed('conflict', 'the cluster already exists')
-  if (tables.members.currency() === null) tables.members.setCurrency(begin.currency, begin.currencyDigits)
-  return saveMember(tables, { ...begin.member, draining: false, joinedIndex: index }, index)
-}
+/** The body of `cluster.create`. Modules extend it with `fields`. */
+export const createClusterSchema = z.object({ member: memberJoinSchema })
 
-/** The first command of a cluster. */
+/** The first command of a cluster, which adds the first member. */
 export const createCluster = command('cluster.create', {
   level: 9,
-  body: z.object({
-    currency: currencySchema,
-    currencyDigits: currencyDigitsSchema,
-    member: memberJoinSchema,
-  }),
-  apply: applyClusterBegin,
-})
-
-/** The first command of a cluster created before release 0.6.0. */
-const legacyCreateCluster = command('cluster.begin', {
-  level: 1,
-  body: z.object({ currency: currencySchema, member: withoutZone }),
-  apply: applyClusterBegin,
+  body: createClusterSchema,
+  apply(tables: ClusterRows, body, { index }) {
+    if (tables.members.all().length > 0) return failed('conflict', 'the cluster already exists')
+    tables.members.storing.emit(body)
+    return saveMember(tables, { ...body.member, draining: false, joinedIndex: index }, index)
+  },
 })
 
 /** Returns why a new node may not take this member's name, or null if an operator marked the member replaceable. */
@@ -88,7 +68,7 @@ function applyMemberJoin(
   index: LogIndex,
   draining = false,
 ): MemberOutcome {
-  if (tables.members.currency() === null) return failed('conflict', 'the cluster does not exist yet')
+  if (tables.members.version() === 0) return failed('conflict', 'the cluster does not exist yet')
   if (tables.members.removed().includes(join.id))
     return failed(
       'forbidden',
@@ -122,7 +102,7 @@ function applyMemberJoin(
 /** Superseded by `declareMember`. It remains for old log entries. */
 const legacyJoinMember = command('member.join', {
   level: 1,
-  body: z.object({ member: withoutZone }),
+  body: z.object({ member: memberJoinSchema.omit({ zone: true }) }),
   apply: (tables: ClusterRows, { member }, { index }) => applyMemberJoin(tables, member, index),
 })
 
@@ -211,7 +191,7 @@ export const weighMember = command('member.weigh', {
   },
 })
 
-/** Drops the placements older than member list `version`, whose cart hand-off is complete. */
+/** Drops the placements older than member list `version`, whose hand-off is complete. */
 export const completeHandOff = command('member.settled', {
   level: 5,
   body: z.object({ version: z.int().min(0) }),
@@ -243,7 +223,6 @@ export const removeMember = command('member.remove', {
 /** All commands that change the member list. */
 export const clusterCommands = [
   createCluster,
-  legacyCreateCluster,
   legacyJoinMember,
   declareMember,
   updateMember,

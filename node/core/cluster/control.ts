@@ -1,22 +1,14 @@
-import type { Environment } from '../../util/environment.ts'
 import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
-import type { Admission } from './joining/admission.ts'
-import type { PrimaryTracker } from './primary-tracker.ts'
-import type { LogClient } from '../log/client.ts'
-import type { Members } from './members.ts'
 import type { RequestOf, ResponseOf } from '../network/messages.ts'
 import type { CommandDefinition } from '../log/commands.ts'
-import type { RpcRouter } from '../network/rpc.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName, Term } from '../../util/ids.ts'
 import type { LogLevel } from '../../util/log-level.ts'
 import { Emitter } from '../../util/emitter.ts'
-import type { FailureDetector } from './failure-detector.ts'
 import { waitUntilDispensable } from './removal-guard.ts'
-import type { RaftDriver } from '../log/driver.ts'
 import { joinRpc, logLevelRpc, membersRpc, transferPrimaryRpc } from './messages.ts'
-import type { Replication } from './replication.ts'
 import { removeMember, retireMember, updateMember } from './commands.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
 const transferTimeoutMs = 4_000
@@ -40,16 +32,16 @@ export type MemberPatch = {
   replaceable?: boolean
 }
 
-type ClusterControlOptions = Environment & {
-  members: Pick<Members, 'byName' | 'get' | 'list' | 'take' | 'version'>
-  log: LogClient
-  rpc: RpcRouter
-  failureDetector: Pick<FailureDetector, 'alive'>
-  replication: Replication
-  raftDriver: RaftDriver
-  primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'voters'>
-  admission: Pick<Admission, 'admit'>
-}
+type ClusterControlOptions = Dependencies<
+  | 'admission'
+  | 'failureDetector'
+  | 'log'
+  | 'members'
+  | 'primaryTracker'
+  | 'raftDriver'
+  | 'replication'
+  | 'rpc'
+>
 
 /** Carries out operator actions: transfer the primary role, update or remove a member, and set a member's log level. */
 export class ClusterControlService {
@@ -67,8 +59,8 @@ export class ClusterControlService {
       return {}
     })
     // The joining node shows the error to its operator, so include the remedy.
-    options.rpc.handle(joinRpc, (from, { member, currency = null }) =>
-      this.#withRemedy(() => options.admission.admit(from, member, currency)),
+    options.rpc.handle(joinRpc, (from, request) =>
+      this.#withRemedy(() => options.admission.admit(from, request)),
     )
   }
 

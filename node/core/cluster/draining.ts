@@ -1,10 +1,6 @@
-import type { Environment } from '../../util/environment.ts'
-import type { RaftDriver } from '../log/driver.ts'
-import type { Readiness } from './readiness.ts'
-import type { Members } from './members.ts'
-import type { FailureDetector } from './failure-detector.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** Why a member drains on its own initiative. */
 export type DrainReason =
@@ -30,13 +26,7 @@ const retryDelayMs = 5_000
 /** Free space required before draining ends. With less, the first returning user would fill the disk again. */
 const spaceMinBytes = 1024 * 1024
 
-type DrainTrackerOptions = Environment & {
-  local: { reserve(sizeBytes: number): void }
-  members: Pick<Members, 'get'>
-  failureDetector: Pick<FailureDetector, 'alive' | 'announce' | 'get' | 'report'>
-  readiness: Readiness
-  raftDriver: Pick<RaftDriver, 'halted' | 'isFull'>
-}
+type DrainTrackerOptions = Dependencies<'failureDetector' | 'members' | 'raftDriver' | 'readiness' | 'stores'>
 
 /**
  * Tracks which members are draining. A draining member gives up its users and the primary role where another member can
@@ -99,10 +89,10 @@ export class DrainTracker {
   }
 
   #retryLater(): void {
-    const { clock, local } = this.#options
+    const { clock, stores } = this.#options
     clock.timer(retryDelayMs, () => {
       try {
-        local.reserve(spaceMinBytes)
+        stores.local.reserve(spaceMinBytes)
         this.#isLocalFull = false
       } catch (error) {
         if (!isDiskFull(error)) throw error

@@ -1,17 +1,11 @@
-import type { Environment } from '../../util/environment.ts'
 import { emptyDigest } from '../../util/digest.ts'
-import type { RaftDriver } from '../log/driver.ts'
-import type { RpcRouter } from '../network/rpc.ts'
-import type { ClusterStores } from './members-table.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { alignedDelayMs } from '../../util/timing.ts'
-import type { Members } from './members.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
-import type { PeerInfo, Transport } from '../network/port.ts'
-import type { IncarnationTracker } from './incarnations/incarnations.ts'
+import type { PeerInfo } from '../network/port.ts'
 import { heartbeatSchema, heartbeatTopic } from './messages.ts'
-import type { MessageFields } from './fields.ts'
+import type { Dependencies } from './dependencies.ts'
 
 const heartbeatIntervalMs = 1_000
 /** Above this size the interval grows with the cluster. Otherwise the heartbeats of 25 members keep two cores busy. */
@@ -63,15 +57,9 @@ const defaultHeartbeat: Omit<Heartbeat, 'heardAtMs'> = {
 }
 
 /** The dependencies of `FailureDetector`. */
-export type FailureDetectorOptions = Environment & {
-  stores: ClusterStores
-  fields: MessageFields
-  incarnations: IncarnationTracker
-  transport: Transport
-  members: Pick<Members, 'get' | 'isRemoved' | 'list' | 'selfIsMember' | 'version'>
-  rpc: RpcRouter
-  raftDriver: Pick<RaftDriver, 'input'>
-}
+export type FailureDetectorOptions = Dependencies<
+  'fields' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores' | 'transport'
+>
 
 /** Sends heartbeats and tracks which members are alive. Liveness is only a hint; safety never depends on it. */
 export class FailureDetector {

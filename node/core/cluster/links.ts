@@ -1,12 +1,6 @@
-import type { Environment } from '../../util/environment.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
-import type { Transport } from '../network/port.ts'
-import type { DrainTracker } from './draining.ts'
-import type { Members } from './members.ts'
-import type { FailureDetector } from './failure-detector.ts'
-import type { PrimaryTracker } from './primary-tracker.ts'
-import type { Readiness } from './readiness.ts'
+import type { Dependencies } from './dependencies.ts'
 
 const pollIntervalMs = 1_000
 /** Longer than it takes to find a relay or to forget a dead primary. */
@@ -17,14 +11,9 @@ const cutPollsMin = 5
 /** The names of the two members at the ends of a link. */
 type Ends = readonly [string, string]
 
-type LinkMonitorOptions = Environment & {
-  readonly transport: Pick<Transport, 'connected' | 'routing'>
-  readonly members: Pick<Members, 'get' | 'list'>
-  readonly failureDetector: Pick<FailureDetector, 'alive' | 'heard' | 'lastSaid' | 'report'>
-  readonly primaryTracker: Pick<PrimaryTracker, 'primary'>
-  readonly readiness: Pick<Readiness, 'add'>
-  readonly draining: Pick<DrainTracker, 'because'>
-}
+type LinkMonitorOptions = Dependencies<
+  'draining' | 'failureDetector' | 'members' | 'primaryTracker' | 'readiness' | 'transport'
+>
 
 /**
  * Exchanges the state of direct links in heartbeats, and takes this node out of service while it has no route to the

@@ -1,15 +1,8 @@
-import type { Environment } from '../../util/environment.ts'
 import { LagTracker } from '../../util/lag.ts'
-import type { RaftDriver } from '../log/driver.ts'
-import type { Announcer } from './announcements.ts'
-import type { PrimaryTracker } from './primary-tracker.ts'
 import type { BacklogSource } from './replication.ts'
+import type { Dependencies } from './dependencies.ts'
 
-type LogBacklogOptions = Environment & {
-  readonly announcer: Pick<Announcer, 'heard' | 'hint'>
-  readonly raftDriver: Pick<RaftDriver, 'appliedIndex' | 'raft'>
-  readonly primaryTracker: Pick<PrimaryTracker, 'followsLog'>
-}
+type LogBacklogOptions = Dependencies<'announcer' | 'primaryTracker' | 'raftDriver'>
 
 /** Reports the committed entries that a voter or learner has not applied, even while it waits for a snapshot. */
 export function createLogBacklog(options: LogBacklogOptions): BacklogSource {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import type { Environment } from '../../util/environment.ts'
 import { memberIdSchema, nodeNameSchema, text, zoneSchema } from '../../util/id-schemas.ts'
 import type { NodeName } from '../../util/ids.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** The name and public URL of a node. */
 export type NodeAddress = { readonly node: NodeName; readonly url: string }
@@ -45,11 +45,8 @@ export const memberJoinSchema = memberRecordSchema.omit({
 /** The fields that a node declares about itself when it joins. */
 export type MemberJoin = z.infer<typeof memberJoinSchema>
 
-/** What a node's declaration is built from. */
-export type SelfOptions = Environment & { readonly commands: { readonly featureLevel: number } }
-
 /** Returns this node's declaration, built from its flags. */
-export function describeSelf({ selfId, nodeConfig, commands }: SelfOptions): MemberJoin {
+export function describeSelf({ selfId, nodeConfig, commands }: Dependencies<'commands'>): MemberJoin {
   const { node, nodeUrl: url, p2p, eligible, capacity, zone } = nodeConfig
   const member = { id: selfId, node, url, p2p, eligible, capacity, level: commands.featureLevel }
   return zone === null ? member : { ...member, zone }

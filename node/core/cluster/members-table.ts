@@ -7,16 +7,15 @@ import type { ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
 import type { LogRows } from '../log/rows.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
-import { legacyCurrency } from '../../util/currencies.ts'
-import type { Currency } from '../../util/currencies.ts'
+import { Emitter } from '../../util/emitter.ts'
 
-/** The part of `shop.db` that the cluster module uses: its own tables, and the progress of the shop's tables. */
+/** The part of `shop.db` that the cluster module uses. */
 export type ClusterRows = LogRows & {
   readonly members: MemberTable
   readonly timelines: TimelineTable
   startFromLog(): void
 }
-/** A member list as used for cart placement, and the list version since which it applies. */
+/** A member list as used to place users, and the list version since which it applies. */
 export type Placement = {
   readonly since: LogIndex
   /** `capacity` is the effective capacity, with the weight applied. */
@@ -30,6 +29,7 @@ export type ClusterLocal = {
   clusterId(): ClusterId | null
   setClusterId(clusterId: ClusterId): void
   writtenRows(): number
+  reserve(sizeBytes: number): void
 }
 
 /** The three databases as the cluster module sees them. */
@@ -39,32 +39,16 @@ export type ClusterStores = {
   readonly local: ClusterLocal
 }
 
-/** Stores the tables `members` and `removed_members`, the placements, and the shop's currency. */
+/** Stores the tables `members` and `removed_members`, and the placements. */
 export class MemberTable {
+  /** Emitted in the transaction that applies `cluster.create` or stores a peer's list, so that modules store their fields. */
+  readonly storing = new Emitter<[message: object]>()
   readonly #connection: Connection
   readonly #meta: Meta
 
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
     this.#meta = meta
-  }
-
-  /** Returns the currency code, or null before the cluster is created. */
-  currency(): string | null {
-    return this.#meta.get<string | null>('currency', null)
-  }
-
-  /** Returns the currency and the number of minor-unit digits of its amounts, or null before the cluster is created. */
-  currencyWithDigits(): Currency | null {
-    const code = this.currency()
-    if (code === null) return null
-    return { code, digits: this.#meta.get('currency_digits', legacyCurrency(code).digits) }
-  }
-
-  /** Stores the currency. Without `digits`, the defaults from before release 0.6.0 apply. */
-  setCurrency(code: string, digits?: number): void {
-    this.#meta.set('currency', code)
-    if (digits !== undefined) this.#meta.set('currency_digits', digits)
   }
 
   /** Returns the log index of the last change to the member list. */
@@ -91,7 +75,7 @@ export class MemberTable {
   }
 
   /**
-   * Returns the current placement, then earlier ones. Carts may remain where an earlier placement put them until
+   * Returns the current placement, then earlier ones. Users' data may remain where an earlier placement put it until
    * `member.settled` is applied.
    */
   placements(): readonly Placement[] {

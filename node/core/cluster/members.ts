@@ -1,45 +1,35 @@
-import type { Environment } from '../../util/environment.ts'
-import type { RaftDriver } from '../log/driver.ts'
-import type { ClusterStores, Placement } from './members-table.ts'
+import type { Placement } from './members-table.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { RejectionMonitor } from './joining/acceptance.ts'
+import { RejectionMonitor } from './joining/rejection-monitor.ts'
 import { TrustedSources } from './joining/trusted-sources.ts'
 import type { MemberRecord, NodeAddress } from './member.ts'
 import type { MemberList } from './messages.ts'
-import type { RpcRouter } from '../network/rpc.ts'
-import type { Transport } from '../network/port.ts'
-import type { NodeConfig } from '../../util/node-config.ts'
 import { StorageError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, NodeName } from '../../util/ids.ts'
-import type { ClusterClock } from '../log/cluster-clock.ts'
-import { legacyCurrency } from '../../util/currencies.ts'
-import type { Currency } from '../../util/currencies.ts'
 import { membersRpc } from './messages.ts'
 import { collectEffects } from '../log/outcome.ts'
 import { membersChanged } from './commands.ts'
+import type { Dependencies } from './dependencies.ts'
 
 const memberListTimeoutMs = 1_500
-/** Short, because a node serves carts as incomplete until it has received a list. */
+/** Short, because a node serves users' data as incomplete until it has received a list. */
 const retryDelayMs = 1_000
 /** How long a removed member stays connected. The new list is announced within 30 ms and then once a second. */
 const removalGraceMs = 1_500
 
-type MembersOptions = Environment & {
-  nodeConfig: Pick<NodeConfig, 'node'>
-  clusterTime: Pick<ClusterClock, 'initialize'>
-  transport: Transport
-  stores: ClusterStores
-  rpc: RpcRouter
-  raftDriver: Pick<RaftDriver, 'applied'>
+type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed'> & {
+  placements: readonly Placement[]
 }
+
+type MembersOptions = Dependencies<'clusterTime' | 'raftDriver' | 'rpc' | 'stores' | 'transport'>
 
 /**
  * The member list as this node knows it. Voters read it from the log; non-voters fetch the newest version from any member.
  */
 export class Members {
   readonly #options: MembersOptions
-  /** Emitted when the list has changed. */
-  readonly changed = new Emitter()
+  /** Emitted when the list has changed. A list from a peer also has the modules' fields. */
+  readonly changed = new Emitter<[list: object]>()
   /** Emitted when a newly connected peer has responded with its member list. */
   readonly heard = new Emitter<[list: MemberList]>()
   /** Peers at `--join` addresses. */
@@ -52,7 +42,6 @@ export class Members {
   #placements: readonly Placement[] = []
   #byId = new Map<MemberId, MemberRecord>()
   #removed = new Set<MemberId>()
-  #currency: Currency | null
   #fetching: Promise<void> | null = null
   /** True during the grace period after a removal. */
   #isRejectionPending = false
@@ -60,7 +49,6 @@ export class Members {
 
   constructor(options: MembersOptions) {
     this.#options = options
-    this.#currency = options.stores.shop.members.currencyWithDigits()
     const isVouchedFor = (peer: MemberId): boolean => this.#vouchedFor.has(peer)
     this.#sources = new TrustedSources({ ...options, members: () => this.#members, isVouchedFor })
     this.#rejections = new RejectionMonitor({ ...options, members: () => this.#members })
@@ -77,8 +65,8 @@ export class Members {
   }
 
   /** Sets the peers at `--join` addresses, whose member lists are trusted. */
-  vouchFor(rpc: readonly MemberId[]): void {
-    this.#vouchedFor = new Set(rpc)
+  vouchFor(peers: readonly MemberId[]): void {
+    this.#vouchedFor = new Set(peers)
   }
 
   version(): LogIndex {
@@ -120,15 +108,9 @@ export class Members {
     return this.#rejections.refusal()
   }
 
-  /** Returns the shop's currency, or null while this node knows no cluster. */
-  currency(): Currency | null {
-    return this.#currency
-  }
-
   /** Reloads the list from `shop.db`, after a command was applied or a snapshot installed. */
   refresh(): void {
     const tables = this.#options.stores.shop
-    this.#currency = tables.members.currencyWithDigits() ?? this.#currency
     if (tables.members.version() <= this.#version && this.#version > 0) return
     this.#adopt({
       membersVersion: tables.members.version(),
@@ -138,14 +120,8 @@ export class Members {
     })
   }
 
-  #adopt({
-    membersVersion,
-    members,
-    removed,
-    placements,
-  }: Pick<MemberList, 'membersVersion' | 'members' | 'removed'> & {
-    placements: readonly Placement[]
-  }): void {
+  #adopt(list: KnownList): void {
+    const { membersVersion, members, removed, placements } = list
     const isFirst = this.#version === 0
     const hasNewRemoval = !isFirst && removed.some((id) => !this.#removed.has(id))
     this.#version = membersVersion
@@ -163,12 +139,12 @@ export class Members {
         'this node was removed from the cluster; stop it',
       )
     }
-    this.changed.emit()
+    this.changed.emit(list)
   }
 
   /**
    * Rejects removed members after a grace period in which they can fetch the new list. A member must learn of its removal,
-   * or it keeps serving carts that no other member has. A member that was offline fetches the list when it reconnects.
+   * or it keeps accepting writes that no other member has. A member that was offline fetches the list when it reconnects.
    */
   #rejectRemovedSoon(): void {
     if (this.#isRejectionPending) return
@@ -186,7 +162,7 @@ export class Members {
     const { shop } = this.#options.stores
     if (shop.replicationMode() !== 'log') {
       shop.transaction((tables) => {
-        if (tables.members.currency() === null) tables.members.setCurrency(list.currency, list.currencyDigits)
+        tables.members.storing.emit(list)
         const present = new Set(list.members.map((member) => member.id))
         for (const member of tables.members.all())
           if (!present.has(member.id)) tables.members.remove(member.id)
@@ -196,10 +172,6 @@ export class Members {
         tables.members.setVersion(list.membersVersion)
         tables.members.setPlacements(list.placements)
       })
-    }
-    this.#currency ??= {
-      code: list.currency,
-      digits: list.currencyDigits ?? legacyCurrency(list.currency).digits,
     }
     this.#adopt(list)
   }

@@ -8,7 +8,6 @@ import {
   zoneSchema,
 } from '../../util/id-schemas.ts'
 import { logLevels } from '../../util/log-level.ts'
-import { currencyDigitsSchema, currencySchema } from '../../util/money.ts'
 import { backlogsSchema } from './backlog.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
@@ -25,9 +24,6 @@ export const siblingNodesMax = 3
 /** The member list as exchanged between nodes. Modules extend it with `fields`. */
 export const memberListSchema = z.object({
   clusterId: clusterIdSchema,
-  currency: currencySchema,
-  /** Not sent by release 0.5.0, which only runs in shops without stored digits. */
-  currencyDigits: currencyDigitsSchema.optional(),
   /** Log index of the last change to the list. The higher version wins. */
   membersVersion: index,
   members: z.array(memberRecordSchema).max(1_000),
@@ -58,9 +54,11 @@ export const backlogsRpc = rpc('backlogs', {
   response: z.object({ backlogs: backlogsSchema.nullable() }),
 })
 
-/** Requests membership. Any member forwards it to the primary. `currency` is the node's `--currency`. */
+/** A join request. Modules extend it with `fields`, and may object to their values. */
+export const joinSchema = z.object({ member: memberJoinSchema })
+/** Requests membership. Any member forwards it to the primary. */
 export const joinRpc = rpc('join', {
-  request: z.object({ member: memberJoinSchema, currency: currencySchema.optional() }),
+  request: joinSchema,
   response: memberListSchema,
   openTo: 'outsiders',
 })
@@ -72,9 +70,11 @@ export const membersRpc = rpc('members', {
   openTo: 'non-members',
 })
 
+/** A bootstrap proposal. Modules extend it with `fields`, and may object to their values. */
+export const bootstrapSchema = z.object({ nodes: z.array(memberIdSchema).max(1_000) })
 /** Bootstrap: an empty node that has met `nodes` asks for consent to create a cluster. */
 export const bootstrapRpc = rpc('may-begin', {
-  request: z.object({ nodes: z.array(memberIdSchema).max(1_000), currency: currencySchema }),
+  request: bootstrapSchema,
   /** The reason for refusing, or null for consent. */
   response: z.object({ refusal: text().max(500).nullable() }),
   openTo: 'outsiders',

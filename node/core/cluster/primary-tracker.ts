@@ -1,16 +1,10 @@
-import type { Environment } from '../../util/environment.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { every } from '../../util/timing.ts'
-import type { ClusterStores } from './members-table.ts'
-import type { Members } from './members.ts'
-import type { IncarnationTracker } from './incarnations/incarnations.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import type { MemberId, Term } from '../../util/ids.ts'
-import type { RpcRouter } from '../network/rpc.ts'
-import type { Announcer } from './announcements.ts'
-import type { RaftDriver } from '../log/driver.ts'
 import { ignoreDiskFull } from '../sqlite/disk-full.ts'
 import { snapshotRequestRpc } from './messages.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** Polling is needed because an announcement expires without an event. */
 const pollIntervalMs = 500
@@ -21,14 +15,9 @@ const snapshotRequestTimeoutMs = 1_000
 const diskFullRetryDelayMs = 500
 
 /** The dependencies of `PrimaryTracker`. */
-export type PrimaryTrackerOptions = Environment & {
-  incarnations: IncarnationTracker
-  rpc: RpcRouter
-  stores: ClusterStores
-  members: Pick<Members, 'get'>
-  raftDriver: RaftDriver
-  announcer: Announcer
-}
+export type PrimaryTrackerOptions = Dependencies<
+  'announcer' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores'
+>
 
 /** A primary and its term. */
 export type Primary = { readonly id: MemberId; readonly term: Term }

@@ -1,21 +1,13 @@
-import type { ClusterRows, ClusterStores } from './members-table.ts'
-import type { LogClient } from '../log/client.ts'
-import type { Members } from './members.ts'
-import type { FailureDetector } from './failure-detector.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { describeSelf } from './member.ts'
-import type { RpcRouter } from '../network/rpc.ts'
-import type { CommandId, LogIndex, MemberId } from '../../util/ids.ts'
+import type { CommandId, MemberId } from '../../util/ids.ts'
 import { nextVoterChange } from './voters.ts'
-import type { IncarnationTracker } from './incarnations/incarnations.ts'
 import { WeightController } from './capacity/weights.ts'
-import type { DrainTracker } from './draining.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import { every, noPrimary } from '../../util/timing.ts'
-import { initialCurrency } from '../../util/currencies.ts'
 import { snapshotRequestRpc } from './messages.ts'
-import type { SelfOptions } from './member.ts'
-import { createCluster } from './commands.ts'
+import { createCluster, createClusterSchema } from './commands.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** The reconciler also runs after each applied batch, so a membership change in progress does not wait for a tick. */
 const reconcileIntervalMs = 200
@@ -26,19 +18,20 @@ const recordAcksIntervalMs = 10_000
 /** Backoff after a failed snapshot transfer, for example to a member with a full disk. */
 const snapshotRetryDelayMs = 1_000
 
-type ReconcilerOptions = SelfOptions & {
-  shop: ClusterRows
-  stores: ClusterStores
-  rpc: RpcRouter
-  members: Pick<Members, 'changed' | 'get' | 'list'>
-  failureDetector: Pick<FailureDetector, 'alive' | 'get'>
-  draining: DrainTracker
-  log: LogClient
-  raftDriver: RaftDriver
-  /** Sends a full snapshot to a member and resolves with the snapshot's log index. */
-  snapshots: { send(to: MemberId): Promise<LogIndex> }
-  incarnations: IncarnationTracker
-}
+type ReconcilerOptions = Dependencies<
+  | 'commands'
+  | 'draining'
+  | 'failureDetector'
+  | 'fields'
+  | 'incarnations'
+  | 'log'
+  | 'members'
+  | 'raftDriver'
+  | 'rpc'
+  | 'shop'
+  | 'snapshots'
+  | 'stores'
+>
 
 /**
  * The primary's control loop: creates the cluster, keeps the set of voters right, transfers leadership when draining, and
@@ -121,15 +114,16 @@ export class Reconciler {
   }
 
   #createCluster(): void {
-    const { shop, nodeConfig, log, logger } = this.#options
+    const { shop, fields, log, logger } = this.#options
     if (this.#isCreatingCluster || shop.members.version() > 0) return
     this.#isCreatingCluster = true
-    const { code: currency, digits: currencyDigits } =
-      shop.members.currencyWithDigits() ?? initialCurrency(nodeConfig.currency)
-    const member = describeSelf(this.#options)
+    const shared = fields.collect(createClusterSchema)
     log
-      .propose(createCluster, 'cluster.begin' as CommandId, { currency, currencyDigits, member })
-      .then(() => logger.info({ currency, currencyDigits }, 'created the cluster'))
+      .propose(createCluster, 'cluster.begin' as CommandId, {
+        ...shared,
+        member: describeSelf(this.#options),
+      })
+      .then(() => logger.info({ ...shared }, 'created the cluster'))
       .catch((error: unknown) =>
         logger.warn({ reason: String(error) }, 'could not create the cluster; retrying'),
       )

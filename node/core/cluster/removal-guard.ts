@@ -1,15 +1,11 @@
-import type { Environment } from '../../util/environment.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
-import type { RpcRouter } from '../network/rpc.ts'
 import type { MemberRecord } from './member.ts'
-import type { Members } from './members.ts'
 import { findPulling, formatReports, formatUnavailable } from './backlog.ts'
 import type { BacklogReport } from './backlog.ts'
-import type { FailureDetector } from './failure-detector.ts'
 import { backlogsRpc } from './messages.ts'
-import type { Replication } from './replication.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** Longer than failure detection takes. After this the caller gets the progress and must retry. */
 const waitMs = 5_000
@@ -17,12 +13,7 @@ const pollIntervalMs = 250
 const requestTimeoutMs = 2_500
 
 /** The dependencies of `waitUntilDispensable`. */
-export type RemovalGuardContext = Environment & {
-  readonly members: Pick<Members, 'list'>
-  readonly replication: Replication
-  readonly rpc: RpcRouter
-  readonly failureDetector: Pick<FailureDetector, 'alive'>
-}
+export type RemovalGuardContext = Dependencies<'failureDetector' | 'members' | 'replication' | 'rpc'>
 
 /** Fetches fresh backlogs, because heartbeats may be a second old. Returns nothing for a dead member. */
 async function requestReport(

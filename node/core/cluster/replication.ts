@@ -1,11 +1,8 @@
 import { assert } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
-import type { RpcRouter } from '../network/rpc.ts'
 import type { Backlog, DataKind } from './backlog.ts'
-import type { DrainTracker } from './draining.ts'
-import type { Members } from './members.ts'
-import type { FailureDetector } from './failure-detector.ts'
 import { backlogsRpc } from './messages.ts'
+import type { Dependencies } from './dependencies.ts'
 
 /** A module's report on one kind of data. */
 export type BacklogSource = {
@@ -18,13 +15,7 @@ export type BacklogSource = {
   compareWith?(member: MemberId): Promise<void>
 }
 
-type ReplicationOptions = {
-  readonly selfId: MemberId
-  readonly draining: Pick<DrainTracker, 'ownTrouble'>
-  readonly members: Pick<Members, 'isRemoved'>
-  readonly rpc: RpcRouter
-  readonly failureDetector: Pick<FailureDetector, 'report'>
-}
+type ReplicationOptions = Dependencies<'draining' | 'failureDetector' | 'members' | 'rpc'>
 
 function isEmpty({ pending, unavailable = 0, isBehind }: Backlog): boolean {
   return pending === 0 && unavailable === 0 && !isBehind

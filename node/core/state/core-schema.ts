@@ -15,8 +15,6 @@ export const coreStorage: StorageDefinition = {
   meta: {
     catalog: { scope: 'every-node', catalog: 'derived' },
     cluster_id: { scope: 'every-node', backup: false },
-    currency: 'every-node',
-    currency_digits: 'every-node',
     members_version: { scope: 'every-node', backup: false },
     placements: { scope: 'every-node', backup: false },
     timelines: 'every-node',

@@ -116,7 +116,7 @@ function rebindShop(
     // User data held only by the other members is lost, so no earlier placement needs to be consulted.
     tables.members.setPlacements([])
     tables.members.setVersion(logStart.index)
-    tables.versions.skipTo(skipAhead('catalogVersion', tables.versions.current().version, clusterId))
+    tables.versions.skipTo(skipAhead(tables.versions.current().version, clusterId))
     shop.setReplicationMode('log')
     shop.setApplied(logStart)
     setClusterId(connection, clusterId)

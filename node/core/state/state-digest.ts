@@ -9,8 +9,6 @@ import type { Digest } from '../../util/ids.ts'
 import { succeeded, effect } from '../log/outcome.ts'
 import { stateDigestSchema } from './messages.ts'
 import type { StateDigest } from './messages.ts'
-import { legacyCurrency } from '../../util/currencies.ts'
-import type { Currency } from '../../util/currencies.ts'
 import { command } from '../log/commands.ts'
 import type { ShopDatabase } from './shop.ts'
 
@@ -28,20 +26,12 @@ function toMemberTuple(member: MemberRecord): unknown[] {
   return [...text, ...[capacityShare, zone].filter((value) => value !== undefined)]
 }
 
-/** Release 0.5.0 hashes only the code, so the digits are added only where they differ from those that it assumes. */
-function currencyText(currency: Currency | null): string | null {
-  if (currency === null) return null
-  const { code, digits } = currency
-  return digits === legacyCurrency(code).digits ? code : `${code}/${digits}`
-}
-
 /** Computes a SHA-256 of the state that commands depend on. Cheap, because large tables keep running digests. */
 export function computeStateDigest(rows: ShopDatabase): Digest {
   const { modules, digestPrefix } = rows.application
   const { version, digest } = rows.versions.current()
   const { members } = rows
   const parts = new Map<string, unknown>([
-    ['currency', currencyText(members.currencyWithDigits())],
     ['catalogVersion', [version, digest]],
     ['clusterTime', rows.logTimeMs()],
     ['members', [members.version(), members.all().map(toMemberTuple), members.removed()]],

@@ -107,14 +107,14 @@ function startNewTimeline(
 ): void {
   const { shop, local } = stores
   const id = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
-  const beginning = skipAhead('logIndex', summary.index, id)
+  const beginning = skipAhead(summary.index, id)
   const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
   const users = erased.filter((one): one is UserId => !one.startsWith('o'))
   shop.transaction((tables) => {
     // Jump to the present: cluster time would need ten days to catch up on one day.
     tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
-    tables.versions.skipTo(skipAhead('catalogVersion', tables.versions.current().version, id))
+    tables.versions.skipTo(skipAhead(tables.versions.current().version, id))
     eraseRestored(tables, { users, orders }, beginning)
   })
   local.transaction(() => {

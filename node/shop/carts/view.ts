@@ -50,7 +50,7 @@ export class CartViewBuilder {
     const contents = document?.contents() ?? noContents
     const agreed = document === null ? noPrices : findRefusedPrices(document)
     const items = contents.lines.map((line) => withPreviousPrice(this.#item(line), agreed.get(line.sku)))
-    const currency = shop.members.currency() ?? initialCurrency(this.#context.nodeConfig.currency).code
+    const currency = shop.currency.code() ?? initialCurrency(this.#context.nodeConfig.currency).code
     return {
       user,
       items,

@@ -163,7 +163,7 @@ export function applyCatalogChange(
   body: CatalogChange,
   atMs: number,
 ): ApplyOutcome<CatalogChangeResult> {
-  const currency = tables.members.currency()
+  const currency = tables.currency.code()
   if (currency === null) return failed('conflict', 'the cluster does not exist yet')
   const own = tables.versions.current()
   const batch: Batch = {

@@ -1,5 +1,4 @@
 import { defineModule } from '../../core/module.ts'
-import { initialCurrency } from '../../util/currencies.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
 import { HistoryTable } from './history-table.ts'
@@ -18,11 +17,12 @@ import { ProductColumns } from './search/columns.ts'
 import { ProductFacetCounts } from './search/facets.ts'
 import { ProductLists } from './search/lists.ts'
 import { ProductRanking } from './search/ranking.ts'
+import { currencyModule } from '../currency/module.ts'
 
 /** Products and search. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
   name: 'catalog',
-  needs: [settingsModule],
+  needs: [currencyModule, settingsModule],
   rpcs: [catalogDigestRpc, catalogPullRpc, importJobsRpc, importPreviewedRpc],
   topics: [catalogTopic],
   commands: [changeCatalog],
@@ -55,13 +55,13 @@ export const catalogModule = defineModule({
     catalog_alarms_total:
       'Times that the catalog diverged again after a repair. An operator must investigate.',
   },
-  create: (core, { settings }) => {
+  create: (core, { currency, settings }) => {
     const catalogReplicator = new CatalogReplicator(core)
     const catalog = new CatalogService({
       ...core,
       settings,
       replicator: catalogReplicator,
-      currency: () => core.members.currency() ?? initialCurrency(core.nodeConfig.currency),
+      currency: currency.get,
     })
     const { scrubber } = catalogReplicator
     core.catalogHooks.attach({

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import type { Core } from '../../core/wiring.ts'
-import { findFork } from '../../core/cluster/timelines/timeline-rules.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
@@ -15,6 +14,8 @@ import type { FeedPage, FeedQuery, ShopEvent } from './event.ts'
 import type { EventRow } from './events-table.ts'
 import { startFeed } from './commands.ts'
 import { query } from '../../core/module.ts'
+import { findFork } from './timeline.ts'
+import type { ShopTimeline } from './timeline.ts'
 
 /** Rows scanned per page, including those that the filter skips. Takes a few milliseconds. */
 const rowsMax = 2_000
@@ -161,7 +162,8 @@ export class EventFeed {
       return isResetValid ? { ...accountEvent, sessionsSince } : accountEvent
     }
     if (type === 'shop.restored') {
-      const fork = timelines.all().find(({ firstEvent }) => firstEvent === number)?.forkEvent ?? 0
+      const fork =
+        timelines.all<ShopTimeline>().find(({ firstEvent }) => firstEvent === number)?.forkEvent ?? 0
       return fork === 0 ? event : { ...event, fork }
     }
     const product = type.startsWith('product.') ? products.text(subject as Handle) : null

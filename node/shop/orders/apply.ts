@@ -40,7 +40,7 @@ function checkAlreadySold(tables: OrderRows, intent: OrderIntent): Refusal | nul
 
 /** Refuses an intent with lines that are no longer for sale or whose price has changed. */
 function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
-  const sameCurrency = tables.members.currency() === intent.currency
+  const sameCurrency = tables.currency.code() === intent.currency
   const changes: PriceChange[] = []
   for (const line of intent.lines) {
     const sku = tables.products.sku(line.sku)
@@ -236,7 +236,7 @@ function cancelBeforePlacement(
     user,
     status: 'cancelled',
     bodyHash: '',
-    currency: tables.members.currency() ?? 'USD',
+    currency: tables.currency.code() ?? 'USD',
     lines: [],
     total: 0,
     catalogVersion: tables.versions.current().version,

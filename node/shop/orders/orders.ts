@@ -175,7 +175,7 @@ export class OrderService {
     }
 
     // 2. Compare the cart with what the shopper agreed to.
-    const currency = stores.shop.members.currency() ?? initialCurrency(nodeConfig.currency).code
+    const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
     const complete = this.#carts.isComplete(user)
     const input = { user, id, request, complete, catalog: stores.shop, currency, nowMs: clock.wallMs() }
     const proposal = createIntent(document, input)

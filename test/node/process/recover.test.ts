@@ -31,6 +31,7 @@ import type { CommandBody } from '../../fixtures/stores.ts'
 import { application } from '../../../node/shop/modules.ts'
 import type { RecoveryStores } from '../../../node/process/recover.ts'
 import type { OpenedStores } from '../../fixtures/stores.ts'
+import { skipOrderNumbers } from '../../../node/shop/backup/fork.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random
@@ -169,8 +170,8 @@ function readState(directory: string) {
   return state
 }
 
-const firstIndex = skipAhead('logIndex', 6, recovered)
-const newNumber = `S-${skipAhead('order', 1, recovered) + 1}`
+const firstIndex = skipAhead(6, recovered)
+const newNumber = `S-${skipOrderNumbers(1, recovered) + 1}`
 const whole = {
   clusters: [recovered, recovered, recovered],
   members: ['n1 true'],
@@ -178,7 +179,7 @@ const whole = {
   config: [true],
   applied: [true, 1, 'log'],
   orders: ['S-000001', newNumber, null],
-  catalog: skipAhead('catalogVersion', 1, recovered),
+  catalog: skipAhead(1, recovered),
   homes: [[5, true]],
   carts: [{}, {}],
   succeeds: [[clusterId, recovered, true, 2]],
@@ -237,7 +238,7 @@ describe('a voter that survived', () => {
     const directory = survivorDirectory({ heardIndex: 40 })
     const said = attempt(directory, confirmation)
     expect(said).toContain('certainly missing: order outcomes or account changes between entry 6 and 40')
-    const index = skipAhead('logIndex', 40, recovered)
+    const index = skipAhead(40, recovered)
     expect(readState(directory).begins).toMatchObject({ index, last: index })
   })
 })

@@ -33,7 +33,7 @@ const writes: [string, (stores: Stores) => unknown][] = [
   ],
   ['the feed', ({ shop }) => shop.setReplicationMode('log')],
   ['the log', ({ log }) => log.persist({ hardState: null, truncateFrom: 1, append: [] })],
-  ['a transaction', ({ shop }) => shop.transaction((tables) => tables.members.setCurrency('EUR'))],
+  ['a transaction', ({ shop }) => shop.transaction((tables) => tables.currency.set('EUR'))],
 ]
 
 describe.each(writes)('%s', (_name, write) => {
@@ -63,6 +63,6 @@ test('a transaction rolls back when the disk is full at commit', () => {
   const { disk } = faultyDisk()
   disk.fill(['shop'])
   const { shop } = disk.stores
-  expect(() => shop.transaction((tables) => tables.members.setCurrency('EUR'))).toThrow('full')
-  expect([shop.members.currency(), shop.clusterId()]).toEqual([null, clusterId])
+  expect(() => shop.transaction((tables) => tables.currency.set('EUR'))).toThrow('full')
+  expect([shop.currency.code(), shop.clusterId()]).toEqual([null, clusterId])
 })

@@ -21,7 +21,7 @@ export const timelineMutants: readonly Mutant[] = [
     name: 'every restore skips the same distance',
     scenario: secondRestore,
     violation: /P13: order number S-\d+ means/,
-    apply: () => mutate(timelineRules, 'skipAhead', (_skipAhead, _counter, newest) => newest + 1_000_000),
+    apply: () => mutate(timelineRules, 'skipAhead', (_skipAhead, newest) => newest + 1_000_000),
   },
   {
     name: 'the feed accepts a cursor from another timeline',

@@ -1,20 +1,13 @@
-import type { Environment } from '../../../util/environment.ts'
-import type { LogClient } from '../../log/client.ts'
-import type { Members } from '../members.ts'
-import type { FailureDetector } from '../failure-detector.ts'
 import { OverloadDetector } from './overload.ts'
 import type { WeightChange } from './overload.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import { weighMember } from '../commands.ts'
+import type { Dependencies } from '../dependencies.ts'
 
 /** Matches the heartbeat interval, since heartbeats carry the load. */
 const sampleIntervalMs = 1_000
 
-type WeightControllerOptions = Environment & {
-  members: Pick<Members, 'get' | 'list'>
-  failureDetector: Pick<FailureDetector, 'alive' | 'get'>
-  log: Pick<LogClient, 'freshCommandId' | 'propose'>
-}
+type WeightControllerOptions = Dependencies<'failureDetector' | 'log' | 'members'>
 
 /** Runs on the primary: watches the load that members report and proposes changes to their weights. */
 export class WeightController {

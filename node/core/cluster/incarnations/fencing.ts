@@ -1,16 +1,12 @@
-import type { Environment } from '../../../util/environment.ts'
-import type { ClusterStores } from '../members-table.ts'
-import type { Members } from '../members.ts'
 import type { ClusterId } from '../../../util/ids.ts'
 import type { Hello } from '../../network/handshake.ts'
 import type { PeerInfo } from '../../network/port.ts'
 import type { RecoveryRecord } from '../../log/incarnations.ts'
 import { mergeRecoveryRecords, toSignedText } from './recovery-record.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
+import type { Dependencies } from '../dependencies.ts'
 
-type RecoveryFenceOptions = Environment & {
-  readonly stores: ClusterStores
-  readonly members: Pick<Members, 'get'>
+type RecoveryFenceOptions = Dependencies<'members' | 'stores'> & {
   readonly isSignedBy: (member: RecoveryRecord['by'], text: string, signature: string) => boolean
   /**
    * Called when a recovered cluster has replaced this node's cluster. `record` is the proof to pass on to other members.

@@ -1,14 +1,13 @@
-import type { Environment } from '../../../util/environment.ts'
-import type { ClusterStores } from '../members-table.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { IncarnationId, MemberId } from '../../../util/ids.ts'
 import type { MessageOf } from '../../network/messages.ts'
 import type { Hello } from '../../network/handshake.ts'
-import type { PeerInfo, Transport } from '../../network/port.ts'
+import type { PeerInfo } from '../../network/port.ts'
 import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
 import { isRolledBack } from './rollback-detection.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
 import type { heartbeatTopic } from '../messages.ts'
+import type { Dependencies } from '../dependencies.ts'
 
 const remedy = 'empty it and let it join the cluster again as a new member'
 
@@ -17,16 +16,14 @@ const diskFullRetryDelayMs = 10_000
 /** The current incarnation of a connected peer, and the one known before it. */
 type PeerIncarnations = { readonly life: IncarnationId; readonly before: KnownIncarnation | null }
 
-type IncarnationTrackerOptions = Environment & {
-  readonly transport: Transport
-  readonly stores: ClusterStores
+type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
   /** Called when this node's data directory turns out to be stale and must not be used again. */
   readonly superseded: (reason: string) => void
 }
 
 /**
  * Rollback detection: keeps nodes with a stale data directory out of the cluster, because they have lost votes, log entries
- * and carts.
+ * and acknowledged writes.
  */
 export class IncarnationTracker {
   readonly #options: IncarnationTrackerOptions
@@ -54,7 +51,7 @@ export class IncarnationTracker {
 
   /**
    * Whether all other members have accepted this incarnation, or had the minimum election timeout to object. Until then
-   * this node grants no vote and serves no cart, because its directory may be stale.
+   * this node grants no vote and serves no user, because its directory may be stale.
    */
   get isVerified(): boolean {
     return this.#isVerified

@@ -1,20 +1,12 @@
-import { checkCurrencyFlag } from '../../../util/currencies.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { every, noPrimary } from '../../../util/timing.ts'
 import type { CommandId, MemberId } from '../../../util/ids.ts'
-import type { LogClient } from '../../log/client.ts'
-import type { ClusterClock } from '../../log/cluster-clock.ts'
-import type { RpcRouter } from '../../network/rpc.ts'
-import type { Transport } from '../../network/port.ts'
 import { findNameConflict, declareMember, updateMember } from '../commands.ts'
 import { describeSelf } from '../member.ts'
-import type { MemberJoin, MemberRecord, SelfOptions } from '../member.ts'
-import type { ClusterStores } from '../members-table.ts'
-import type { Members } from '../members.ts'
+import type { MemberJoin, MemberRecord } from '../member.ts'
 import type { MemberList } from '../messages.ts'
-import type { FailureDetector } from '../failure-detector.ts'
-import { memberListSchema, membersRpc } from '../messages.ts'
-import type { MessageFields } from '../fields.ts'
+import { memberListSchema, membersRpc, joinSchema } from '../messages.ts'
+import type { Dependencies } from '../dependencies.ts'
 
 const memberListTimeoutMs = 1_500
 /** How often a node compares its member record with its flags. */
@@ -22,16 +14,17 @@ const reconcileIntervalMs = 2_000
 /** Only the most recently removed ids are sent. The wire schema accepts ten times as many. */
 const removedSentMax = 1_000
 
-type AdmissionOptions = SelfOptions & {
-  readonly clusterTime: Pick<ClusterClock, 'nowMs'>
-  readonly stores: ClusterStores
-  readonly fields: MessageFields
-  readonly rpc: RpcRouter
-  readonly members: Members
-  readonly failureDetector: Pick<FailureDetector, 'alive'>
-  readonly log: LogClient
-  readonly transport: Pick<Transport, 'resolve'>
-}
+type AdmissionOptions = Dependencies<
+  | 'clusterTime'
+  | 'commands'
+  | 'failureDetector'
+  | 'fields'
+  | 'log'
+  | 'members'
+  | 'rpc'
+  | 'stores'
+  | 'transport'
+>
 
 /** Admits new members through the log, serves the member list, and keeps this node's member record up to date. */
 export class Admission {
@@ -49,7 +42,7 @@ export class Admission {
 
   /** Starts proposing updates whenever this node's addresses, zone or feature level differ from its member record. */
   start(): void {
-    // React at once: placement depends on zones, so a late correction moves more carts.
+    // React at once: placement depends on zones, so a late correction moves more users.
     this.#options.members.changed.on(() => this.#reconcile())
     every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
   }
@@ -102,13 +95,10 @@ export class Admission {
   #list(): MemberList {
     const { stores, members, log, clusterTime } = this.#options
     const { clusterId } = stores.log.identity()
-    const currency = members.currency()
-    if (clusterId === null || currency === null) throw notInCluster()
+    if (clusterId === null) throw notInCluster()
     const primary = log.primary()
     return {
       clusterId,
-      currency: currency.code,
-      currencyDigits: currency.digits,
       membersVersion: members.version(),
       members: [...members.list()],
       removed: members.removed().slice(-removedSentMax),
@@ -125,12 +115,13 @@ export class Admission {
    * Admits a node that has the cluster secret, and returns the new member list. The state machine decides, but requests
    * that are bound to fail are rejected here to keep them out of the log.
    */
-  async admit(from: MemberId, member: MemberJoin, currency: string | null): Promise<MemberList> {
-    const { members, log, random } = this.#options
+  async admit(from: MemberId, request: { readonly member: MemberJoin }): Promise<MemberList> {
+    const { members, log, random, fields } = this.#options
+    const { member } = request
     if (member.id !== from) throw new SoukError('forbidden', 'a node can request only its own membership')
     // The cluster must be created first: `cluster.create` is refused once any member exists.
     if (!members.selfIsMember()) throw notInCluster()
-    const refusal = checkCurrencyFlag(currency, members.currency()?.code ?? null)
+    const refusal = fields.check(joinSchema, request)
     if (refusal !== null) throw new SoukError('conflict', refusal)
     if (!matchesRecord(members.get(from), member)) {
       const nameOwner = members.byName(member.node)

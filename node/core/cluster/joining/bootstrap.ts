@@ -28,18 +28,13 @@ type BootstrapOptions = {
   readonly expect: number | null
   /** An ineligible node never bootstraps: its cluster would have no voter. */
   readonly eligible: boolean
-  /** The currency of the cluster to be created. */
-  readonly currency: string
 }
-
-/** What a node asks its peers to consent to before it creates a cluster. */
-export type BootstrapProposal = { readonly nodes: readonly MemberId[]; readonly currency: string }
 
 /** What an empty node should do next. */
 export type BootstrapStep =
   | { readonly kind: 'join'; readonly through: readonly MemberId[] }
   /** All expected nodes are present. Ask `others`, and create the cluster if all consent. */
-  | { readonly kind: 'ask'; readonly others: readonly MemberId[]; readonly proposal: BootstrapProposal }
+  | { readonly kind: 'ask'; readonly others: readonly MemberId[]; readonly nodes: readonly MemberId[] }
   /** `reason` is shown to operators. */
   | { readonly kind: 'wait'; readonly reason: string }
 
@@ -73,7 +68,7 @@ export class Bootstrap {
     if (reason !== null) return { kind: 'wait', reason }
     const nodes = this.#emptyNodes()
     const others = nodes.filter((id) => id !== this.#options.self)
-    return { kind: 'ask', others, proposal: { nodes, currency: this.#options.currency } }
+    return { kind: 'ask', others, nodes }
   }
 
   /** Returns why this node can't attempt a bootstrap yet, or null if it can. */
@@ -115,13 +110,12 @@ export class Bootstrap {
   }
 
   /**
-   * Handles a peer's proposal. Returns the reason for refusing, or null to consent, which abandons this node's own attempt.
+   * Handles the proposal of a peer that has met `nodes`. `objection` is a module's reason against it. Returns the reason for refusing, or null to consent, which abandons this node's own attempt.
    */
-  refusal(from: MemberId, { nodes, currency }: BootstrapProposal): string | null {
+  refusal(from: MemberId, nodes: readonly MemberId[], objection: string | null = null): string | null {
     const { self } = this.#options
     if (this.#hasData) return 'a peer is already in a cluster'
-    if (currency !== this.#options.currency)
-      return `--currency is ${currency} here and ${this.#options.currency} at another node; use the same value on all nodes`
+    if (objection !== null) return objection
     if ([...this.#dialResults.values()].some(({ kind }) => kind === 'silent' || kind === 'member'))
       return 'a peer has not reached all nodes yet'
     if (this.#emptyNodes().join() !== [...nodes].sort().join())

@@ -1,22 +1,15 @@
-import type { Announcer } from '../announcements.ts'
-import type { Readiness } from '../readiness.ts'
 import { Emitter } from '../../../util/emitter.ts'
-import type { LogClient } from '../../log/client.ts'
-import type { Members } from '../members.ts'
 import { describeSelf } from '../member.ts'
-import type { RpcRouter } from '../../network/rpc.ts'
-import type { PeerInfo, Transport } from '../../network/port.ts'
-import type { ClusterStores } from '../members-table.ts'
-import { initialCurrency } from '../../../util/currencies.ts'
+import type { PeerInfo } from '../../network/port.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { ClusterId, MemberId } from '../../../util/ids.ts'
 import { prepareStores } from './crash-recovery.ts'
 import { Bootstrap } from './bootstrap.ts'
-import type { DialResult, BootstrapProposal } from './bootstrap.ts'
+import type { DialResult } from './bootstrap.ts'
 import type { CancelTimer } from '../../../util/clock.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
-import { bootstrapRpc, joinRpc } from '../messages.ts'
-import type { SelfOptions } from '../member.ts'
+import { bootstrapRpc, joinRpc, bootstrapSchema, joinSchema } from '../messages.ts'
+import type { Dependencies } from '../dependencies.ts'
 
 /** Mean time between dial rounds of an empty node. Short, because an operator is waiting for it. */
 const searchIntervalMs = 400
@@ -35,15 +28,9 @@ const cutOffAfterMs = 3_000
 const clusterIdSizeBytes = 16
 const silent: DialResult = { kind: 'silent' }
 
-type DiscoveryOptions = SelfOptions & {
-  transport: Transport
-  rpc: RpcRouter
-  stores: ClusterStores
-  members: Members
-  log: Pick<LogClient, 'primary'>
-  announcer: Pick<Announcer, 'hint'>
-  readiness: Readiness
-}
+type DiscoveryOptions = Dependencies<
+  'announcer' | 'commands' | 'fields' | 'log' | 'members' | 'readiness' | 'rpc' | 'stores' | 'transport'
+>
 
 /** Dials the `--join` addresses to join a cluster, bootstrap a new one, or reconnect after losing contact. */
 export class Discovery {
@@ -65,16 +52,12 @@ export class Discovery {
   constructor(options: DiscoveryOptions) {
     this.#options = options
     const { nodeConfig, selfId: self } = options
-    this.#bootstrap = new Bootstrap({
-      ...nodeConfig,
-      self,
-      currency: initialCurrency(nodeConfig.currency).code,
-    })
+    this.#bootstrap = new Bootstrap({ ...nodeConfig, self })
     this.#addresses = new Map(nodeConfig.join.map((entry) => [entry, [entry]]))
     for (const address of nodeConfig.join)
       this.#dialResults.set(address, address === nodeConfig.p2p ? { kind: 'self' } : silent)
     options.rpc.handle(bootstrapRpc, async (from, proposal) => ({
-      refusal: this.#bootstrap.refusal(from, proposal),
+      refusal: this.#bootstrap.refusal(from, proposal.nodes, options.fields.check(bootstrapSchema, proposal)),
     }))
     const createdAtMs = options.clock.monotonicMs()
     options.readiness.add(() => this.#notReadyReason(options.clock.monotonicMs() - createdAtMs))
@@ -177,7 +160,7 @@ export class Discovery {
         this.#joinThrough(step.through)
         return
       case 'ask':
-        this.#requestConsent(step.others, step.proposal)
+        this.#requestConsent(step.others, step.nodes)
         return
       case 'wait':
         this.#reportWaiting(step.reason)
@@ -193,12 +176,12 @@ export class Discovery {
     this.#options.logger.warn({ reason }, 'this node is not in a cluster yet; retrying')
   }
 
-  #requestConsent(others: readonly MemberId[], proposal: BootstrapProposal): void {
+  #requestConsent(others: readonly MemberId[], nodes: readonly MemberId[]): void {
     const attempt = this.#bootstrap.attempt()
     if (attempt === null) return
     const { rpc } = this.#options
     const consents = others.map(async (id) => {
-      const request = { ...proposal, nodes: [...proposal.nodes] }
+      const request = { nodes: [...nodes], ...this.#options.fields.collect(bootstrapSchema) }
       const { refusal } = await rpc.request(id, bootstrapRpc, request, { timeoutMs: proposalTimeoutMs })
       if (refusal !== null) throw new Error(refusal)
     })
@@ -251,10 +234,9 @@ export class Discovery {
   }
 
   async #join(through: MemberId): Promise<void> {
-    const { rpc, members, logger, stores, nodeConfig } = this.#options
-    const member = describeSelf(this.#options)
-    const currency = nodeConfig.currency ?? undefined
-    const list = await rpc.request(through, joinRpc, { member, currency }, { timeoutMs: joinTimeoutMs })
+    const { rpc, members, logger, stores, fields } = this.#options
+    const request = { member: describeSelf(this.#options), ...fields.collect(joinSchema) }
+    const list = await rpc.request(through, joinRpc, request, { timeoutMs: joinTimeoutMs })
     if (this.#options.clock.isStopped || this.#hasData) return
     stores.log.setClusterId(list.clusterId)
     this.#bootstrap.end()

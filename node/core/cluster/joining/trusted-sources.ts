@@ -1,13 +1,11 @@
 import type { MemberId } from '../../../util/ids.ts'
-import type { Transport } from '../../network/port.ts'
-import type { CancelTimer, Clock } from '../../../util/clock.ts'
+import type { CancelTimer } from '../../../util/clock.ts'
+import type { Dependencies } from '../dependencies.ts'
 
 /** How often a node without a trusted peer checks again for one. */
 const retryIntervalMs = 2_000
 
-type TrustedSourcesOptions = {
-  readonly clock: Clock
-  readonly transport: Transport
+type TrustedSourcesOptions = Dependencies<'transport'> & {
   /** The known members. Empty before this node has a list. */
   readonly members: () => readonly { readonly id: MemberId }[]
   /** Whether the peer is at a `--join` address. Needed because all known members may have been replaced during downtime. */

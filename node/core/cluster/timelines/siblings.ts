@@ -1,11 +1,8 @@
-import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import { every } from '../../../util/timing.ts'
-import type { PeerInfo, Transport } from '../../network/port.ts'
-import type { ClusterStores } from '../members-table.ts'
-import type { Members } from '../members.ts'
+import type { PeerInfo } from '../../network/port.ts'
 import { siblingNodesMax } from '../messages.ts'
-import type { FailureDetector } from '../failure-detector.ts'
+import type { Dependencies } from '../dependencies.ts'
 
 /** How often a node searches for sibling clusters. */
 export const siblingPollIntervalMs = 5_000
@@ -20,12 +17,7 @@ const sightingsMax = 100
 
 type Sighting = { readonly description: string; readonly firstAtMs: number; readonly lastAtMs: number }
 
-type SiblingDetectorOptions = Environment & {
-  readonly transport: Pick<Transport, 'dial' | 'refusals'>
-  readonly stores: ClusterStores
-  readonly members: Pick<Members, 'get' | 'list'>
-  readonly failureDetector: Pick<FailureDetector, 'alive' | 'lastSaid' | 'report'>
-}
+type SiblingDetectorOptions = Dependencies<'failureDetector' | 'members' | 'stores' | 'transport'>
 
 /**
  * Detects split brain between siblings: live clusters that descend from the same origin by restore or recovery. Dials the

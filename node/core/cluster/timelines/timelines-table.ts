@@ -23,13 +23,13 @@ export class TimelineTable {
   }
 
   /** Returns all timelines, oldest first. Empty for a shop that was never restored or recovered. */
-  all(): readonly Timeline[] {
-    return this.#meta.get<readonly Timeline[]>('timelines', [])
+  all<Stored extends Timeline = Timeline>(): readonly Stored[] {
+    return this.#meta.get<readonly Stored[]>('timelines', [])
   }
 
   /** Returns the current timeline, or null for a shop that was never restored or recovered. */
-  current(): Timeline | null {
-    return this.all().at(-1) ?? null
+  current<Stored extends Timeline = Timeline>(): Stored | null {
+    return this.all<Stored>().at(-1) ?? null
   }
 
   /** Returns the id of the shop's first cluster, which all its timelines share. Null before the node is in a cluster. */

@@ -27,10 +27,10 @@ describe('members', () => {
     const shop = new TestStateMachine(memoryStores().shop)
     expect(join(shop, 'n9').result).toMatchObject({ ok: false, code: 'conflict' })
     shop.begin()
-    expect(shop.shop.members.currency()).toBe('USD')
+    expect(shop.shop.currency.code()).toBe('USD')
     expect(shop.shop.members.all()).toEqual([{ ...memberJoin('n1'), draining: false, joinedIndex: 2 }])
     const again = shop.run({ kind: 'cluster.begin', currency: 'EUR', member: memberJoin('n2') })
-    expect([again.result.ok, again.membersChanged, shop.shop.members.currency()]).toEqual([
+    expect([again.result.ok, again.membersChanged, shop.shop.currency.code()]).toEqual([
       false,
       undefined,
       'USD',

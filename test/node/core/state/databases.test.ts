@@ -286,12 +286,12 @@ describe('a crash', () => {
     const image = join(temporaryDirectory(), 'image')
     const before = stores.shop.versions.current()
     stores.shop.transaction((tables) => {
-      tables.members.setCurrency('EUR')
+      tables.currency.set('EUR')
       tables.versions.setCurrent({ ...before, version: 99 })
       cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })
     })
     const copy = openStores(image, options())
-    expect([copy.shop.members.currency(), copy.shop.versions.current()]).toEqual(['USD', before])
+    expect([copy.shop.currency.code(), copy.shop.versions.current()]).toEqual(['USD', before])
     copy.close()
     stores.close()
   })
@@ -327,12 +327,12 @@ describe('a crash', () => {
     for (let n = 0; n < 50; n += 1) applying.change(replace(`new-${n}`))
     const directory = usedDirectory(40)
     const stores = openStores(directory, options())
-    stores.shop.transaction((tables) => tables.members.setCurrency('EUR'))
+    stores.shop.transaction((tables) => tables.currency.set('EUR'))
     await copySnapshot(source.shop, stores.shop, 'full')
     const image = join(temporaryDirectory(), 'image')
     cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })
     const copy = openStores(image, options())
-    expect([copy.shop.versions.current(), copy.shop.members.currency()]).toEqual([
+    expect([copy.shop.versions.current(), copy.shop.currency.code()]).toEqual([
       source.shop.versions.current(),
       'USD',
     ])

@@ -100,7 +100,7 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
       to.shop.applied().index,
       to.shop.orders.page({ limit: 5 }).items,
     ]).toEqual(['broadcast', 0, []])
-    expect([to.shop.members.currency(), to.shop.orders.state().count]).toEqual(['USD', 0])
+    expect([to.shop.currency.code(), to.shop.orders.state().count]).toEqual(['USD', 0])
     expect(to.shop.lists.page({ category: 'lights', sort: 'title', limit: 5 }).total).toBe(1)
   })
 
@@ -177,7 +177,7 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
     let swapped = 0
     const installing = sink.install(() => {
       expect(to.shop.versions.current()).toEqual(from.stores.shop.versions.current())
-      expect(to.shop.members.currency()).toBe('USD')
+      expect(to.shop.currency.code()).toBe('USD')
       swapped += 1
     })
     // In memory the swap has happened by now; with files the thread has just been started.

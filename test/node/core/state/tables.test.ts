@@ -274,7 +274,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
         tables.members.put(member(id, index))
       tables.members.remove('m3' as MemberId)
       tables.members.setVersion(4)
-      tables.members.setCurrency('EUR')
+      tables.currency.set('EUR')
       tables.results.put('c1' as CommandId, 1, { ok: true, value: 1 })
       tables.results.put('c2' as CommandId, 200_000, { ok: false, code: 'conflict', message: 'no', data: {} })
     })
@@ -283,11 +283,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     const { shop } = world.reopen(stores)
     expect(shop.accounts.byEmail('ADA@example.COM ')).toEqual(account)
     expect(shop.members.all().map((one) => one.id)).toEqual(['m1', 'm2'])
-    expect([shop.members.removed(), shop.members.version(), shop.members.currency()]).toEqual([
-      ['m3'],
-      4,
-      'EUR',
-    ])
+    expect([shop.members.removed(), shop.members.version(), shop.currency.code()]).toEqual([['m3'], 4, 'EUR'])
     expect(shop.results.get('c1' as CommandId)).toEqual({ ok: true, value: 1 })
     expect([shop.replicationMode(), shop.applied().index, shop.applied().config.voters]).toEqual([
       'log',
@@ -382,7 +378,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     const world = makeWorld()
     const stores = world.open()
     stores.shop.transaction((tables) => {
-      tables.members.setCurrency('EUR')
+      tables.currency.set('EUR')
       tables.members.setVersion(4)
       tables.members.remove('m3' as MemberId)
     })
@@ -390,7 +386,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     stores.shop.startFromLog()
     const { shop } = world.reopen(stores)
     const { members } = shop
-    const state = [shop.replicationMode(), members.currency(), members.version(), members.removed()]
+    const state = [shop.replicationMode(), shop.currency.code(), members.version(), members.removed()]
     expect(state).toEqual(['log', null, 0, []])
     const before = shop.diverged()
     shop.setDiverged('rows differ')

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { MemberId } from '../../../../../node/util/ids.ts'
 import { Bootstrap } from '../../../../../node/core/cluster/joining/bootstrap.ts'
-import type { DialResult, BootstrapProposal } from '../../../../../node/core/cluster/joining/bootstrap.ts'
+import type { DialResult } from '../../../../../node/core/cluster/joining/bootstrap.ts'
 import { cases } from '../../../../harness/settings.ts'
 
 const id = (text: string): MemberId => text as MemberId
@@ -14,7 +14,7 @@ function createBootstrap(
   answers: { readonly [address: string]: DialResult },
   more = {},
 ): Bootstrap {
-  const made = new Bootstrap({ self: id(self), expect: 3, eligible: true, currency: 'USD', ...more })
+  const made = new Bootstrap({ self: id(self), expect: 3, eligible: true, ...more })
   made.observe(new Map(Object.entries(answers)))
   return made
 }
@@ -60,15 +60,14 @@ describe('an empty node', () => {
     expect(createBootstrap('a', { 'b:1': silent }, { expect: 1 }).next().kind).toBe('wait')
   })
 
-  test('consents to a node that has met the same nodes and has the same currency', () => {
-    const proposal = { nodes: ['a', 'b', 'c'].map(id), currency: 'USD' }
+  test('consents to a node that has met the same nodes unless a module objects', () => {
+    const proposal = ['a', 'b', 'c'].map(id)
     const asked = (answers: { readonly [address: string]: DialResult }): string | null =>
       createBootstrap('a', answers).refusal(id('b'), proposal)
     expect(asked(all)).toBeNull()
     expect(asked({ ...all, 'c:1': silent })).toContain('has not reached all nodes')
     expect(asked({ ...all, 'd:1': empty('d') })).toContain('the same --join')
-    const euros = createBootstrap('a', all).refusal(id('b'), { ...proposal, currency: 'EUR' })
-    expect(euros).toContain('--currency is EUR here and USD at another node')
+    expect(createBootstrap('a', all).refusal(id('b'), proposal, 'other flags')).toBe('other flags')
   })
 })
 
@@ -79,7 +78,7 @@ type Message = {
   /** The target process. A restarted process does not receive the message. */
   readonly life: Bootstrap
   readonly attempt: object
-  readonly proposal: BootstrapProposal
+  readonly proposal: readonly MemberId[]
   answer?: string | null
 }
 
@@ -101,7 +100,7 @@ class Machine {
   }
 
   start(): void {
-    this.life = new Bootstrap({ self: this.id, expect: 3, eligible: true, currency: 'USD' })
+    this.life = new Bootstrap({ self: this.id, expect: 3, eligible: true })
     if (this.cluster !== null) this.life.end()
   }
 }
@@ -153,7 +152,7 @@ class Simulation {
     from.agreed = new Set()
     for (const to of this.machines.filter((machine) => step.others.includes(machine.id))) {
       const { life } = to
-      if (life !== null) this.#messages.push({ from, to, life, attempt, proposal: step.proposal })
+      if (life !== null) this.#messages.push({ from, to, life, attempt, proposal: step.nodes })
     }
   }
 
@@ -179,7 +178,7 @@ class Simulation {
     if (answer !== null) return from.life?.abandon(attempt)
     if (from.life?.isCurrent(attempt) !== true) return
     from.agreed.add(to)
-    if (from.agreed.size < proposal.nodes.length - 1) return
+    if (from.agreed.size < proposal.length - 1) return
     this.begun += 1
     from.cluster = `cluster ${this.begun}`
     from.life.end()

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
 import { prepareStores } from '../../../../../node/core/cluster/joining/crash-recovery.ts'
-import type { Stores } from '../../../../../node/core/state/databases.ts'
 import {
   TestStateMachine,
   clusterId,
@@ -8,6 +7,7 @@ import {
   memoryStores,
   memoryBackend,
 } from '../../../../fixtures/stores.ts'
+import type { ShopStores } from '../../../../../node/shop/modules.ts'
 
 describe('the initial Raft configuration', () => {
   test('counts as applied, so announcements, snapshots and a compacted log name the first voter', () => {
@@ -59,9 +59,9 @@ describe('a snapshot that was installed before the log was reset', () => {
 
 describe('a shop.db that follows the log again', () => {
   const member = { ...memberJoin('n7'), draining: false, joinedIndex: 30 }
-  const gossip = (stores: Stores): void =>
+  const gossip = (stores: ShopStores): void =>
     stores.shop.transaction((tables) => {
-      tables.members.setCurrency('USD')
+      tables.currency.set('USD')
       tables.members.put(member)
       tables.members.setVersion(30)
     })
@@ -71,7 +71,7 @@ describe('a shop.db that follows the log again', () => {
     gossip(stores)
     stores.shop.startFromLog()
     const { shop } = stores
-    expect([shop.members.all(), shop.members.version(), shop.members.currency()]).toEqual([[], 0, null])
+    expect([shop.members.all(), shop.members.version(), shop.currency.code()]).toEqual([[], 0, null])
     expect([stores.shop.replicationMode(), stores.shop.applied().index]).toEqual(['log', 0])
     const begun = new TestStateMachine(stores.shop).begin()
     expect([shop.members.version(), begun.index]).toEqual([1, 1])

@@ -125,7 +125,7 @@ test('a thousand forks in a row stay within 15 digits, and each skips more than 
   let newest = 0
   for (let count = 0; count < 1_000; count += 1) {
     const id = createHash('md5').update(String(count)).digest('hex') as ClusterId
-    const next = skipAhead('event', newest, id)
+    const next = skipAhead(newest, id)
     expect(next - newest).toBeGreaterThan(1e9)
     newest = next
   }

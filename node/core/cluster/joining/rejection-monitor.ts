@@ -1,7 +1,6 @@
-import type { Environment } from '../../../util/environment.ts'
 import { every } from '../../../util/timing.ts'
 import type { MemberId } from '../../../util/ids.ts'
-import type { Transport } from '../../network/port.ts'
+import type { Dependencies } from '../dependencies.ts'
 
 /**
  * How long a node stays accepted without a connection, in case its only accepting peer is restarting. Longer than a
@@ -10,8 +9,7 @@ import type { Transport } from '../../network/port.ts'
 const gracePeriodMs = 15_000
 const pollIntervalMs = 1_000
 
-type RejectionMonitorOptions = Environment & {
-  readonly transport: Transport
+type RejectionMonitorOptions = Dependencies<'transport'> & {
   readonly members: () => readonly { readonly id: MemberId }[]
 }
 

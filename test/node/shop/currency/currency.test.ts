@@ -1,10 +1,10 @@
 /** A shop's currency and its digits are fixed when the cluster is created. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { checkCurrencyFlag, findIsoCurrency, legacyCurrency } from '../../../../node/util/currencies.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { newCluster, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const listCurrencies = ({ up }: SimulatedCluster) => up.map(({ api }) => api.catalog.currency())
@@ -41,7 +41,7 @@ test('voters, non-voters and a restored cluster use the digits that the shop was
   const cluster = await startCluster({ nodes: 3, eligible: 2, nodeConfig: { currency: 'HUF' } })
   const [voter, , nonVoter] = cluster.hosts as [Host, Host, Host]
   expect(listCurrencies(cluster)).toEqual(forints(2, 3))
-  expect(nonVoter.running.stores.shop.members.currencyWithDigits()).toEqual({ code: 'HUF', digits: 2 })
+  expect(nonVoter.running.stores.shop.currency.get()).toEqual({ code: 'HUF', digits: 2 })
   const restored = await restoredCluster(await cluster.run(takeBackup(voter)))
   expect(listCurrencies(restored)).toEqual(forints(2, 3))
 })
@@ -52,7 +52,7 @@ test('a shop without stored digits keeps those of release 0.5.0, also when resto
   const [host] = cluster.hosts as [Host]
   const { shop } = host.running.stores
   const digestWithIsoDigits = computeStateDigest(shop)
-  shop.transaction((tables) => tables.members.setCurrency('HUF', 0))
+  shop.transaction((tables) => tables.currency.set('HUF', 0))
   const digestWithLegacyDigits = computeStateDigest(shop)
   shop.transaction((tables) => tables['meta'].delete('currency_digits'))
   expect(computeStateDigest(shop)).toBe(digestWithLegacyDigits)
@@ -71,4 +71,16 @@ test('a node with another --currency is not admitted', async () => {
     /--currency is EUR, but the shop's currency is USD/.test(newcomer.parts.readiness.reason() ?? ''),
   )
   expect(member.parts.members.list()).toHaveLength(1)
+})
+
+test('nodes with different --currency flags do not bootstrap a cluster', async () => {
+  const cluster = newCluster({ nodes: 2 })
+  onTestFinished(() => cluster.close())
+  const [dollars, euros] = cluster.hosts as [Host, Host]
+  Object.assign(euros.nodeConfig, { currency: 'EUR' })
+  for (const host of cluster.hosts) host.start()
+  await cluster.waitFor('the node says why it waits', () =>
+    /--currency is USD here and EUR at another node/.test(dollars.parts.readiness.reason() ?? ''),
+  )
+  expect(cluster.hosts.map(({ stores }) => stores.log.identity().clusterId)).toEqual([null, null])
 })

@@ -1,0 +1,92 @@
+/**
+ * The shop's currency is fixed by the first log entry, and travels with the member list. Its digits are stored with it, so
+ * that no update of a currency table can change what an amount means.
+ */
+import { z } from 'zod'
+import { createCluster, createClusterSchema } from '../../core/cluster/commands.ts'
+import { fields } from '../../core/cluster/fields.ts'
+import { memberJoinSchema } from '../../core/cluster/member.ts'
+import { bootstrapSchema, joinSchema, memberListSchema } from '../../core/cluster/messages.ts'
+import { command } from '../../core/log/commands.ts'
+import { defineModule } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
+import { checkCurrencyFlag, initialCurrency, legacyCurrency } from '../../util/currencies.ts'
+import type { Currency } from '../../util/currencies.ts'
+import { currencyDigitsSchema as digits, currencySchema as code } from '../../util/money.ts'
+import { noPrimary } from '../../util/timing.ts'
+import { CurrencyTable } from './currency-table.ts'
+import type { CurrencyRows } from './currency-table.ts'
+
+const inBootstrap = fields(bootstrapSchema, { currency: code })
+const inCreate = fields(createClusterSchema, { currency: code, currencyDigits: digits })
+/** The joining node's `--currency`. */
+const inJoin = fields(joinSchema, { currency: code.optional() })
+const inMemberList = fields(memberListSchema, { currency: code, currencyDigits: digits.optional() })
+
+/** The first command of a cluster created before release 0.6.0. */
+export const legacyCreateCluster = command('cluster.begin', {
+  level: 1,
+  body: z.object({ currency: code, member: memberJoinSchema.omit({ zone: true }) }),
+  apply: createCluster.apply,
+})
+
+function toFields(currency: Currency) {
+  return { currency: currency.code, currencyDigits: currency.digits }
+}
+
+function createCurrencyService({ fields: messages, members, nodeConfig, stores }: Core<CurrencyRows>) {
+  const initial = initialCurrency(nodeConfig.currency)
+  // Cached, because a new voter clears its rows before it replays the log.
+  let known = stores.shop.currency.get()
+  members.changed.on((list) => {
+    known = stores.shop.currency.get() ?? known
+    const { currency, currencyDigits }: Partial<ReturnType<typeof inMemberList.read>> = list
+    if (currency !== undefined)
+      known ??= { code: currency, digits: currencyDigits ?? legacyCurrency(currency).digits }
+  })
+  const checkBootstrap = ({ currency }: { currency: string }): string | null =>
+    currency === initial.code
+      ? null
+      : `--currency is ${currency} here and ${initial.code} at another node; use the same value on all nodes`
+  messages.provide(inBootstrap, () => ({ currency: initial.code }), checkBootstrap)
+  messages.provide(inCreate, () => toFields(known ?? initial))
+  messages.provide(
+    inJoin,
+    () => ({ currency: nodeConfig.currency ?? undefined }),
+    ({ currency = null }) => checkCurrencyFlag(currency, known?.code ?? null),
+  )
+  messages.provide(inMemberList, () => {
+    if (known === null) throw noPrimary('this node is not in a cluster yet')
+    return toFields(known)
+  })
+  return {
+    /** Returns the shop's currency, or that of `--currency` while this node is in no cluster. */
+    get: (): Currency => known ?? initial,
+  }
+}
+
+/** The shop's currency. */
+export const currencyModule = defineModule({
+  name: 'currency',
+  commands: [legacyCreateCluster],
+  fields: [inBootstrap, inCreate, inJoin, inMemberList],
+  tables: {},
+  meta: { currency: 'every-node', currency_digits: 'every-node' },
+  rows: ({ meta }, { members }): CurrencyRows => {
+    const table = new CurrencyTable(meta)
+    members.storing.on((message) => {
+      const { currency, currencyDigits } = inMemberList.read(message)
+      // A restored shop keeps the currency of its backup.
+      if (table.code() === null) table.set(currency, currencyDigits)
+    })
+    return { currency: table }
+  },
+  digest: (rows) => {
+    const currency = rows.currency.get()
+    if (currency === null) return null
+    // Digests of old shops contain only the code.
+    const isLegacy = currency.digits === legacyCurrency(currency.code).digits
+    return isLegacy ? currency.code : `${currency.code}/${currency.digits}`
+  },
+  create: (core) => ({ currency: createCurrencyService(core) }),
+})

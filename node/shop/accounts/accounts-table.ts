@@ -7,6 +7,11 @@ import type { Meta } from '../../core/sqlite/meta.ts'
 import type { AccountRecord, RevokedToken } from './account.ts'
 import type { AddressTable } from './addresses-table.ts'
 import type { ErasureTable } from './erasures-table.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { RevocationTable } from './revocations-table.ts'
+
+/** What this module's services depend on. */
+export type AccountContext = Core<AccountRows, { readonly revocations: RevocationTable }>
 
 /** The tables of `shop.db` that account commands read and write. */
 export type AccountRows = CatalogRows & {

@@ -5,7 +5,7 @@ import type { UserId } from '../../util/ids.ts'
 import { isGuest } from '../../util/ids.ts'
 import { addressesMax, savedAddressSchema } from './account.ts'
 import type { SavedAddress } from './account.ts'
-import type { AccountContext } from './module.ts'
+import type { AccountContext } from './accounts-table.ts'
 import { saveAddress, deleteAddress } from './commands.ts'
 import { query } from '../../core/module.ts'
 

@@ -8,11 +8,6 @@ import { ErasureTable } from './erasures-table.ts'
 import { RevocationTable } from './revocations-table.ts'
 import { accountsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
 import { accountCommands } from './commands.ts'
-import type { Core } from '../../core/wiring.ts'
-import type { AccountRows } from './accounts-table.ts'
-
-/** What this module's services depend on. */
-export type AccountContext = Core<AccountRows, { readonly revocations: RevocationTable }>
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({

@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../core/network/messages.ts'
-import type { AccountContext } from './module.ts'
+import type { AccountContext } from './accounts-table.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { pageEnd } from '../../core/log/change-puller.ts'

@@ -1,6 +1,6 @@
 import type { UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import type { CartContext } from './module.ts'
+import type { CartContext } from './carts-table.ts'
 
 /** An evicted cart is activated again at its next use. */
 const activeCartsMax = 20_000

@@ -1,6 +1,11 @@
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { CatalogRows } from '../catalog/rows.ts'
+
+/** What this module's services depend on. */
+export type CartContext = Core<CatalogRows, { readonly carts: CartTable }>
 
 /** A cart's metadata, which can be read without its document. */
 export type CartHead = {

@@ -13,11 +13,6 @@ import {
   cartsHeartbeat,
   guestMergeRpc,
 } from './messages.ts'
-import type { Core } from '../../core/wiring.ts'
-import type { CatalogRows } from '../catalog/rows.ts'
-
-/** What this module's services depend on. */
-export type CartContext = Core<CatalogRows, { readonly carts: CartTable }>
 
 /** Shopping carts: one CRDT per shopper, served by the home server and replicated to its server set. */
 export const cartsModule = defineModule({

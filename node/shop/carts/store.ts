@@ -4,7 +4,7 @@ import type { UserId } from '../../util/ids.ts'
 import type { CartContent, CartHead, CartRow } from './carts-table.ts'
 import { StoredCart, hasPersonalData } from './stored-cart.ts'
 import type { CartSources } from './stored-cart.ts'
-import type { CartContext } from './module.ts'
+import type { CartContext } from './carts-table.ts'
 import { SoukError } from '../../util/errors.ts'
 import { KeyedMutex } from '../../util/keyed-mutex.ts'
 import type { Lock } from '../../util/keyed-mutex.ts'
@@ -19,10 +19,6 @@ const openDocumentsMax = 2_000
 /** Content hash of a cart that never had an entry. */
 const emptyHash = CartDocument.create({ clientId: 0, lineage: newLineage(new Uint8Array(12)) }).contentHash()
 const hourMs = 3_600_000
-/**
- * About forty deltas, after which the cart is rewritten in full. Loading replays them all; a rewrite costs as much as ten.
- */
-const editsSizeBytesMax = 4_096
 /** Carts whose acks are stored per transaction. A membership change can affect every cart. */
 const deliveredPerWriteMax = 500
 
@@ -270,7 +266,7 @@ export class CartStore {
       return { user, state: document.encode(), hash: after, delivered, isUnfinished }
     }
     const isAppend =
-      options.isWriteBehind !== true && before !== '' && delta !== null && this.#hasRoom(cart, delta)
+      options.isWriteBehind !== true && before !== '' && delta !== null && cart.hasRoomFor(delta)
     if (options.isWriteBehind === true) this.#storeLater(toRow())
     else {
       const row = isAppend ? null : toRow()
@@ -306,10 +302,6 @@ export class CartStore {
     if (this.#writeBehind.has(user)) await this.#commit.write(() => undefined)
   }
 
-  #hasRoom(cart: StoredCart, edit: Uint8Array): boolean {
-    return cart.editsSizeBytes + edit.byteLength <= editsSizeBytesMax
-  }
-
   /**
    * Appends a delta without loading the document. Returns false unless it is a plain edit of exactly the stored content and
    * fits the delta limit. Throws like `CartDocument.merge`.
@@ -317,7 +309,7 @@ export class CartStore {
   async append(user: UserId, { before, after, delta }: Change & { delta: Uint8Array }): Promise<boolean> {
     using _lock = await this.lock(user)
     const cart = this.get(user)
-    if (cart?.hash !== before || !this.#hasRoom(cart, delta)) return false
+    if (cart?.hash !== before || !cart.hasRoomFor(delta)) return false
     if (computeHashAfterEdit(before, delta) !== after) return false
     try {
       const { carts } = this.#context.stores.local

@@ -6,6 +6,8 @@ import type { CartHead } from './carts-table.ts'
 
 /** A replica at most this many changes behind can adopt a compacted document without merging. */
 const recentHashesMax = 8
+/** About forty deltas. Loading replays them all, and rewriting the whole cart costs as much as ten. */
+const editsSizeBytesMax = 4_096
 
 /** Returns whether an intent has any of the details that the shopper entered. */
 export function hasPersonalData(intent: OrderIntent): boolean {
@@ -62,6 +64,11 @@ export class StoredCart {
 
   get isLoaded(): boolean {
     return this.#sources.documents.peek(this) !== undefined
+  }
+
+  /** Returns whether a delta may still be appended, instead of rewriting the whole cart. */
+  hasRoomFor(delta: Uint8Array): boolean {
+    return this.editsSizeBytes + delta.byteLength <= editsSizeBytesMax
   }
 
   unload(): void {

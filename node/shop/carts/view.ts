@@ -4,7 +4,7 @@ import { cartTotal, encodeCartToken } from './pricing.ts'
 import type { Sku, UserId } from '../../util/ids.ts'
 import type { CartItemView, CartView } from './cart.ts'
 import type { NodeAddress } from '../../core/cluster/member.ts'
-import type { CartContext } from './module.ts'
+import type { CartContext } from './carts-table.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 
 const noContents: CartContents = { lines: [], ordering: [] }

@@ -1,7 +1,7 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { noPrimary, overloaded } from '../../util/timing.ts'
-import type { ImageContext } from './module.ts'
+import type { ImageContext } from './inventory.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import type { ImageInventory } from './inventory.ts'
 import { imageSizeBytesMax } from './image.ts'

@@ -1,6 +1,6 @@
 import { dayMs } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
-import type { ImageContext } from './module.ts'
+import type { ImageContext } from './inventory.ts'
 import type { ImageInventory } from './inventory.ts'
 import type { ImageName } from './image.ts'
 import type { ImageService } from './images.ts'

@@ -6,15 +6,6 @@ import { ImageMaintenance } from './maintenance.ts'
 import type { ImageStorage } from './storage.ts'
 import { ImageSync } from './sync.ts'
 import { imageGetRpc, imageListRpc, imageStoreRpc, imagesHeartbeat } from './messages.ts'
-import type { Core } from '../../core/wiring.ts'
-import type { CatalogRows } from '../catalog/rows.ts'
-import type { CatalogReplicator } from '../catalog/replicator.ts'
-
-/** What this module's services depend on. */
-export type ImageContext = Core<CatalogRows> & {
-  readonly imageStorage: ImageStorage
-  readonly catalogReplicator: CatalogReplicator
-}
 
 /** Content-addressed image files, replicated to every member. */
 export const imagesModule = defineModule({

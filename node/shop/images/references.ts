@@ -1,4 +1,4 @@
-import type { ImageContext } from './module.ts'
+import type { ImageContext } from './inventory.ts'
 import { findImageNames } from './image.ts'
 import type { ImageName } from './image.ts'
 

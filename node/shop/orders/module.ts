@@ -6,12 +6,6 @@ import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
 import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
 import { orderCommands } from './commands.ts'
-import type { Core } from '../../core/wiring.ts'
-import type { OrderRows } from './orders-table.ts'
-import type { CartTable } from '../carts/carts-table.ts'
-
-/** What this module's services depend on. */
-export type OrderContext = Core<OrderRows, { readonly carts: CartTable; readonly outbox: OutboxTable }>
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({

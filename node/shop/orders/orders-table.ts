@@ -8,6 +8,12 @@ import type { Meta } from '../../core/sqlite/meta.ts'
 import { countOrders, readPage, toOrder } from './order-pages.ts'
 import type { OrderRow } from './order-pages.ts'
 import type { OrderPageQuery, OrderPayment, OrderRecord, OrderSummary, OrderUpdate } from './order.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { CartTable } from '../carts/carts-table.ts'
+import type { OutboxTable } from './outbox-table.ts'
+
+/** What this module's services depend on. */
+export type OrderContext = Core<OrderRows, { readonly carts: CartTable; readonly outbox: OutboxTable }>
 
 /** The tables of `shop.db` that order commands read and write. */
 export type OrderRows = AccountRows & { readonly orders: OrderTable }

@@ -12,7 +12,7 @@ import type {
   OrderPageQuery,
   OrderSummary,
 } from './order.ts'
-import type { OrderContext } from './module.ts'
+import type { OrderContext } from './orders-table.ts'
 import { SoukError, rethrowAfterSideEffect, isSoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'

@@ -1,6 +1,6 @@
 import type { CartService } from '../carts/carts.ts'
 import type { OrderRecord } from './order.ts'
-import type { OrderContext } from './module.ts'
+import type { OrderContext } from './orders-table.ts'
 import { planOutbox } from './outbox-plan.ts'
 import type { OutboxEntry } from './outbox-plan.ts'
 import { SoukError, assert, isSoukError } from '../../util/errors.ts'

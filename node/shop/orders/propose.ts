@@ -1,6 +1,6 @@
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
-import type { OrderContext } from './module.ts'
+import type { OrderContext } from './orders-table.ts'
 import type { OrderRecord } from './order.ts'
 import { placeOrder, refuseOrder } from './commands.ts'
 

@@ -9,7 +9,7 @@ import { orderIdSchema, userIdSchema, omitUndefined, text } from '../../util/id-
 import { z } from 'zod'
 import type { OrderRecord, OrderReadResult, OrderPage, OrderPageQuery, OrderSummary } from './order.ts'
 import type { QueryDefinition } from '../../core/log/reads.ts'
-import type { OrderContext } from './module.ts'
+import type { OrderContext } from './orders-table.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
 import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'

@@ -1,7 +1,7 @@
 import { isSoukError } from '../../util/errors.ts'
 import type { OrderId } from '../../util/ids.ts'
 import type { OrderRecord, OrderUpdate } from './order.ts'
-import type { OrderContext } from './module.ts'
+import type { OrderContext } from './orders-table.ts'
 import type { OrderReads } from './reads.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'

@@ -1,6 +1,6 @@
 import { hasReadQuorum } from '../../../core/homes/selection.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
-import type { CartContext } from '../module.ts'
+import type { CartContext } from '../carts-table.ts'
 
 /** Fetches and merges a member's replica. Returns whether the response counts toward the read quorum. */
 type Pull = (user: UserId, member: MemberId, timeoutMs: number) => Promise<boolean>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { CartContext } from '../../../../node/shop/carts/module.ts'
+import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { GuestMerger } from '../../../../node/shop/carts/guests.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
@@ -50,7 +50,7 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
         return { bytes: null }
       },
     },
-    stores: { local: { carts: { guestsBefore: () => [] }, revocations: { isErased: () => false } } },
+    stores: { local: { carts: { guestsBefore: () => [] }, isErased: () => false } },
     clusterTime: { persistedMs: () => 0 },
     nodeConfig: { guestCartDays: 30 },
     metrics: { add: () => undefined },

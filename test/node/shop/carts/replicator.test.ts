@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { CartContext } from '../../../../node/shop/carts/module.ts'
+import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
 import type { CartItem } from '../../../../node/shop/carts/messages.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { CartContext } from '../../../../node/shop/carts/module.ts'
+import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
 import type { OrderId, Sku, Tag, UserId } from '../../../../node/util/ids.ts'

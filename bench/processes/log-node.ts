@@ -62,7 +62,8 @@ function emptyShop(voters: readonly MemberId[]): ShopDatabase {
     diverged: () => null,
     logTimeMs: () => 0,
     results: { get: () => null, put: () => undefined },
-    accounts: { get: () => null, erasedIndex: () => 0 },
+    accounts: { get: () => null },
+    erasedIndex: () => 0,
     transaction: (work: (rows: ShopDatabase) => unknown) => work(shop),
   } as unknown as ShopDatabase
   return shop

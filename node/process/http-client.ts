@@ -38,16 +38,10 @@ type ResolveHost = (host: string) => Promise<readonly Address[]>
  */
 function createSystemResolver(): ResolveHost {
   const resolver = new Resolver({ timeout: dnsTimeoutMs, tries: 1 })
-  const none = (): string[] => []
   return async (host) => {
-    const [four, six] = await Promise.all([
-      resolver.resolve4(host).catch(none),
-      resolver.resolve6(host).catch(none),
-    ])
-    const found = [
-      ...four.map((address) => ({ address, family: 4 })),
-      ...six.map((address) => ({ address, family: 6 })),
-    ]
+    const queries = [resolver.resolve4(host), resolver.resolve6(host)]
+    const addresses = await Promise.all(queries.map((query) => query.catch(() => [])))
+    const found = addresses.flat().map((address) => ({ address, family: isIP(address) }))
     return found.length > 0 ? found : await systemLookup(host, { all: true })
   }
 }
@@ -55,15 +49,13 @@ function createSystemResolver(): ResolveHost {
 /** Caches successful lookups. The cache's size is bounded by the number of webhooks. */
 function withDnsCache(findHost: ResolveHost): ResolveHost {
   const cache = new Map<string, ReturnType<ResolveHost>>()
-  return async (host) => {
-    const found = cache.get(host) ?? findHost(host)
-    if (!cache.has(host)) {
-      cache.set(host, found)
+  return (host) =>
+    cache.getOrInsertComputed(host, () => {
+      const found = findHost(host)
       const forget = (): void => void cache.delete(host)
       found.then(() => setTimeout(forget, dnsCacheTtlMs).unref(), forget)
-    }
-    return await found
-  }
+      return found
+    })
 }
 
 async function findAddresses(url: URL, findHost: ResolveHost): ReturnType<ResolveHost> {
@@ -93,11 +85,8 @@ export function createUrlCheck(
   return async (text) => {
     const url = new URL(text)
     const found = findAddresses(url, findHost).catch(() => [])
-    return findPolicyViolation(
-      url,
-      await Promise.race([found, sleep(2 * dnsTimeoutMs, [], { ref: false })]),
-      toPrivate,
-    )
+    const addresses = await Promise.race([found, sleep(2 * dnsTimeoutMs, [], { ref: false })])
+    return findPolicyViolation(url, addresses, toPrivate)
   }
 }
 

@@ -17,7 +17,7 @@ import type { OpenedStores } from '../core/state/databases.ts'
 import { storeNames } from '../core/state/storage.ts'
 import { findDamage } from '../core/state/scrubber/integrity.ts'
 import type { Scrubber } from '../core/state/scrubber/scrubber.ts'
-import { DamagedShop } from '../core/state/storage-monitor.ts'
+import { CorruptShopError } from '../core/state/storage-monitor.ts'
 import type { StorageMonitor } from '../core/state/storage-monitor.ts'
 
 const verifyIntervalMs = 1_000
@@ -107,7 +107,7 @@ export class StorageGuard {
 
   /** Handles the first storage failure. Either fences the node and returns, or exits or restarts the process. */
   onFailure(failure: StorageError): void {
-    if (failure instanceof DamagedShop) this.#restart(failure)
+    if (failure instanceof CorruptShopError) this.#restart(failure)
     const isLost = failure instanceof UnlinkedFileError
     if (this.#watched === null || !(isLost || failure instanceof CorruptDatabaseError))
       this.#exit(failure, 'a database of this node can’t be trusted any more')
@@ -175,7 +175,7 @@ export class StorageGuard {
   }
 
   /** Restarts with `execve`, which keeps the process id, so the repair needs no supervisor. */
-  #restart(failure: DamagedShop): never {
+  #restart(failure: CorruptShopError): never {
     const isAgain = this.#clock.monotonicMs() - this.#rebuiltAtMs < rebuildCooldownMs
     if (isAgain || this.#isStopping || process.execve === undefined)
       this.#exit(failure, 'shop.db is damaged; the next start rebuilds it')

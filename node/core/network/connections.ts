@@ -1,5 +1,4 @@
 import type { Connection, Stream } from '@libp2p/interface'
-import type { Clock, Logger } from '../../util/clock.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
@@ -25,8 +24,6 @@ type ConnectionTrackerOptions = {
   readonly table: PeerTable
   readonly gossipPeers: GossipPeerFilter
   readonly traffic: GossipTrafficCounter
-  readonly clock: Clock
-  readonly logger: Logger
 }
 
 /** Mirrors libp2p connections into the `PeerTable` and opens one stream per lane on each. */
@@ -110,7 +107,7 @@ export class ConnectionTracker {
   /** Removes an unauthenticated peer from libp2p's peer store, which would otherwise keep it for hours. */
   #deleteFromPeerStore(peer: MemberId): void {
     this.#node?.peerStore.delete(toPeerId(peer)).catch((error: unknown) => {
-      this.#options.logger.debug(
+      this.#options.table.logger.debug(
         { peer: peer, reason: String(error) },
         'could not delete an unauthenticated peer from the peer store',
       )
@@ -125,13 +122,13 @@ export class ConnectionTracker {
 
   /** Aborts on the next tick, because libp2p throws if it is in the middle of closing the connection. */
   #abort(connection: Connection, reason: string): void {
-    this.#options.clock.defer(() => {
+    this.#options.table.clock.defer(() => {
       try {
         if (connection.status === 'open' || connection.status === 'closing')
           connection.abort(new Error(reason))
       } catch (error) {
         const data = { peer: connection.remotePeer.toString(), reason: String(error) }
-        this.#options.logger.debug(data, 'a connection was closed while it was being aborted')
+        this.#options.table.logger.debug(data, 'a connection was closed while it was being aborted')
       }
       // An already closed connection emits no further close event.
       if (connection.status !== 'open') this.#onClose(connection)
@@ -149,7 +146,7 @@ export class ConnectionTracker {
 
   #ping(connection: Connection): void {
     const giveUp = (): void => this.#abort(connection, 'the ping timed out')
-    const cancel = this.#options.clock.timer(pingTimeoutMs, giveUp)
+    const cancel = this.#options.table.clock.timer(pingTimeoutMs, giveUp)
     ping(connection).catch(giveUp).finally(cancel)
   }
 
@@ -158,7 +155,7 @@ export class ConnectionTracker {
     connection.newStream(toProtocolId(lane)).then(
       (stream) => this.#attach(stream, connection, entry, lane),
       (error: unknown) => {
-        this.#options.logger.debug(
+        this.#options.table.logger.debug(
           { peer: entry.peer, lane, reason: String(error) },
           'a lane could not be opened',
         )
@@ -175,14 +172,12 @@ export class ConnectionTracker {
   }
 
   #attach(stream: Stream, connection: Connection, entry: PeerConnection, lane: Lane): void {
-    const { clock, logger, table, traffic } = this.#options
+    const { table, traffic } = this.#options
     const pipe = new StreamPipe({
       stream,
       peer: entry.peer,
       lane,
-      clock,
-      logger,
-      throttled: table.throttled,
+      table,
       traffic,
       close: (reason) => this.#close(connection, reason),
       abort: (reason) => this.#abort(connection, reason),

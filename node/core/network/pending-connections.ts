@@ -28,14 +28,10 @@ export class PendingConnections {
   }
 
   #evict(): void {
-    const counts = new Map<string, number>()
-    for (const { host } of this.#connections.values()) counts.set(host, (counts.get(host) ?? 0) + 1)
-    const most = Math.max(...counts.values())
-    for (const [address, { host, abort }] of this.#connections) {
-      if (counts.get(host) !== most) continue
-      this.#connections.delete(address)
-      abort()
-      return
-    }
+    const byHost = Map.groupBy(this.#connections, ([, { host }]) => host)
+    const [oldest] = [...byHost.values()].reduce((most, other) => (other.length > most.length ? other : most))
+    if (oldest === undefined) return
+    this.#connections.delete(oldest[0])
+    oldest[1].abort()
   }
 }

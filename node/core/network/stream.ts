@@ -5,8 +5,7 @@ import type { Lane } from './port.ts'
 import type { Frame } from './frames.ts'
 import type { Link, Pipe, PipeResult } from './link.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
-import type { Clock, Logger } from '../../util/clock.ts'
-import type { ThrottledLog } from '../../util/throttled-log.ts'
+import type { PeerTable } from './peer-table.ts'
 
 /** How many full frames may be queued before a further frame of each kind is dropped. */
 const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
@@ -33,9 +32,7 @@ type StreamPipeOptions = {
   stream: Stream
   peer: MemberId
   lane: Lane
-  clock: Clock
-  logger: Logger
-  throttled: ThrottledLog
+  table: PeerTable
   traffic: GossipTrafficCounter
   /** Closes the connection after flushing. `abort` closes it immediately. */
   close: (reason: string) => void
@@ -94,7 +91,7 @@ export class StreamPipe implements Pipe {
     try {
       while (this.#queue.length > 0 && !this.#stream.writableNeedsDrain) this.#stream.send(this.#nextBatch())
     } catch (error) {
-      this.#options.logger.debug(
+      this.#options.table.logger.debug(
         { peer: this.#options.peer, reason: String(error) },
         'a write to a peer failed',
       )
@@ -118,9 +115,9 @@ export class StreamPipe implements Pipe {
         link.receive(parsed)
       }
     } catch (error) {
-      const { peer, lane, throttled } = this.#options
+      const { peer, lane, table } = this.#options
       // Unauthenticated peers share one throttle key, because they can invent any number of ids.
-      throttled.log(
+      table.throttled.log(
         'warn',
         { peer, lane, reason: String(error) },
         'closing a peer’s unreadable stream',
@@ -133,7 +130,7 @@ export class StreamPipe implements Pipe {
   #scheduleFlush(): void {
     if (this.#flushScheduled || this.#closing) return
     this.#flushScheduled = true
-    this.#options.clock.defer(() => {
+    this.#options.table.clock.defer(() => {
       this.#flushScheduled = false
       this.flush()
     })

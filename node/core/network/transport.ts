@@ -118,8 +118,6 @@ class Libp2pTransport implements Transport {
       table: this.#table,
       gossipPeers: this.#gossipPeers,
       traffic: this.#traffic,
-      clock,
-      logger,
     })
     this.#reconnector = new Reconnector({
       selfId: this.#selfId,

@@ -18,8 +18,6 @@ export type OpenOptions<Modules extends readonly Module[] = readonly Module[]> =
   readonly createIdentity: () => { readonly memberId: MemberId; readonly privateKey: Uint8Array }
   /** Called at every start to generate the new incarnation id. */
   readonly createIncarnationId: () => IncarnationId
-  /** If set, opening fails for data of any other cluster. */
-  readonly clusterIdExpected?: ClusterId
   /** Called once when a database becomes unusable or untrustworthy. The node must stop before sending anything else. */
   readonly onFailure?: (failure: StorageError) => void
 }
@@ -143,14 +141,12 @@ function openShop(storage: StorageBackend): Connection | null {
 }
 
 /** Throws if the files belong to different clusters. A missing id is fine: a crash while joining can cause that. */
-function checkClusterIds(title: string, connections: Connections, expected: ClusterId | undefined): void {
+function checkClusterIds(title: string, connections: Connections): void {
   const ids = storeNames.map((name) => readClusterId(connections, name))
   const known = new Set(ids.filter((id) => id !== null))
   const list = storeNames.map((name, index) => `${name}.db: ${ids[index] ?? 'none'}`).join(', ')
   if (known.size > 1)
     throw new StorageError(title, `its databases are of different clusters (${list}); ${remedy}`)
-  if (expected !== undefined && known.size === 1 && !known.has(expected))
-    throw new StorageError(title, `holds data of cluster ${[...known].join()}, not of ${expected}`)
 }
 
 /**
@@ -182,7 +178,7 @@ export function openStores<Modules extends readonly Module[]>(
       storage.endCreation?.()
     }
     const monitor = new StorageMonitor(storage, connections, options.onFailure)
-    checkClusterIds(storage.title, connections, options.clusterIdExpected)
+    checkClusterIds(storage.title, connections)
     const staleReason = readStaleReason(connections)
     if (staleReason !== null) throw new StaleDataError(storage.title, staleReason)
     const stores = createStores(application, storage, connections, options.createIncarnationId())

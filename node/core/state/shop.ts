@@ -5,16 +5,17 @@ import { RowRanges } from './scrubber/ranges.ts'
 import { addRows, CoreRows } from './rows.ts'
 import { readShopState } from './snapshots/copy.ts'
 import type { CopyKind, ShopState, SnapshotKind } from './snapshots/copy.ts'
-import { FileSink, MemorySink } from './snapshots/sink.ts'
-import type { SinkOptions, SnapshotSink } from './snapshots/sink.ts'
+import { FileSink, createMemorySink } from './snapshots/sink.ts'
+import type { SnapshotSink } from './snapshots/sink.ts'
 import { fileSnapshot, memorySnapshot } from './snapshots/source.ts'
 import type { SnapshotSource } from './snapshots/source.ts'
 import { SnapshotThreads } from './snapshots/thread.ts'
 import type { Application } from '../application.ts'
 import type { LogIndex } from '../../util/ids.ts'
 
-/** Prefixes of temporary snapshot files next to `shop.db`. Leftovers are deleted at startup. */
+/** The prefix of a snapshot that is being created, next to `shop.db`. Leftovers are deleted at startup. */
 export const snapshotFilePrefix = 'shop.db.snapshot-'
+/** The prefix of a snapshot that is being received. */
 export const incomingFilePrefix = 'shop.db.incoming-'
 const setAsidePattern = /\.db\.(damaged-\d+|replaced-\d+|rescued-new)/
 
@@ -48,22 +49,15 @@ export class ShopDatabase extends CoreRows {
   async snapshot(kind: CopyKind): Promise<SnapshotSource> {
     if (this.#directory === null) return memorySnapshot(this.connection, this.layout, kind)
     const path = this.#temporaryFile(snapshotFilePrefix)
-    return fileSnapshot(
-      { kind: 'make', snapshot: kind, shopFile: this.connection.file, path, layout: this.layout },
-      this.#threads,
-    )
+    const files = { shopFile: this.connection.file, path, layout: this.layout }
+    return fileSnapshot({ kind: 'make', snapshot: kind, ...files }, this.#threads)
   }
 
   /** Returns a sink that receives a snapshot and installs it in place of this database. */
   receive(kind: SnapshotKind): SnapshotSink {
-    const options: SinkOptions = {
-      kind,
-      connection: this.connection,
-      rows: this,
-      own: () => this.#minimumState(),
-    }
+    const options = { kind, connection: this.connection, rows: this, own: () => this.#minimumState() }
     return this.#directory === null
-      ? new MemorySink(options)
+      ? createMemorySink(options)
       : new FileSink(options, this.#temporaryFile(incomingFilePrefix), this.#threads)
   }
 

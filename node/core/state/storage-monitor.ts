@@ -3,7 +3,7 @@ import { storeNames } from './storage.ts'
 import type { StorageBackend, StoreName, Connections } from './storage.ts'
 
 /** Only `shop.db` is corrupt. It has been marked, and the next start rebuilds it. */
-export class DamagedShop extends CorruptDatabaseError {}
+export class CorruptShopError extends CorruptDatabaseError {}
 
 /**
  * Watches a node's three databases. After the first failure all of them reject writes, and corruption is recorded on disk
@@ -40,7 +40,7 @@ export class StorageMonitor {
     // An I/O error may be the symptom of a lost file, and the other databases may have been hit too.
     const failures = this.#findFailures(first)
     const marked = [...failures].map(([name, failure]) => this.#mark(name, failure))
-    const others = marked.filter((failure) => !(failure instanceof DamagedShop))
+    const others = marked.filter((failure) => !(failure instanceof CorruptShopError))
     this.#onFailure?.(others[0] ?? marked[0] ?? first)
   }
 
@@ -75,6 +75,6 @@ export class StorageMonitor {
     } catch (error) {
       return new StorageError(failure.file, `${failure.reason}, and that can't be recorded`, error)
     }
-    return name === 'shop' ? new DamagedShop(failure.file, failure.reason, failure) : failure
+    return name === 'shop' ? new CorruptShopError(failure.file, failure.reason, failure) : failure
   }
 }

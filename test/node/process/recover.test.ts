@@ -132,6 +132,13 @@ function catchMessage(work: () => unknown): string {
   throw new Error('it was not refused')
 }
 
+function readClusterId(directory: string): ClusterId | null {
+  const stores = openStores(directory, options())
+  const id = stores.log.identity().clusterId
+  stores.close()
+  return id
+}
+
 /** Reads everything that the tests check in a recovered directory. */
 function readState(directory: string) {
   const stores = openStores(directory, options())
@@ -199,7 +206,8 @@ describe('a voter that survived', () => {
         'may be missing: catalog changes, orders and accounts that the others accepted after entry 6',
       )
       expect(said).toContain('given up: n2, n3')
-      const stores = openStores(directory, options({ clusterIdExpected: clusterId }))
+      const stores = openStores(directory, options())
+      expect(stores.log.identity().clusterId).toBe(clusterId)
       expect([stores.shop.applied().index, stores.log.lastIndex(), stores.shop.members.all().length]).toEqual(
         [5, 6, 3],
       )
@@ -212,9 +220,7 @@ describe('a voter that survived', () => {
     expect(attempt(directory, confirmation)).toContain(`recovered as cluster ${recovered}`)
     expect(readState(directory)).toEqual(whole)
     expect(readdirSync(directory)).not.toContain('recovering')
-    expect(catchMessage(() => openStores(directory, options({ clusterIdExpected: clusterId })))).toContain(
-      recovered,
-    )
+    expect(readClusterId(directory)).toBe(recovered)
   })
 
   test('keeps a product change whose If-Match names the version of another entry that was not applied', () => {
@@ -280,7 +286,7 @@ describe('an interrupted recovery', () => {
   test('changes nothing before its first step, and is complete after its last', () => {
     const directory = survivorDirectory()
     expect(attempt(directory, confirmation, crashAt('begin', 'before'))).toContain('killed')
-    openStores(directory, options({ clusterIdExpected: clusterId })).close()
+    expect(readClusterId(directory)).toBe(clusterId)
     expect(attempt(directory, confirmation, crashAt('finish', 'after'))).toContain('killed')
     expect(readState(directory)).toEqual(whole)
   })

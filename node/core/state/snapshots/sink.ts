@@ -1,7 +1,6 @@
-import { appendFile, close, existsSync, linkSync, openSync, renameSync, rmSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { existsSync, linkSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { promisify } from 'node:util'
 import Database from 'better-sqlite3'
 import { SoukError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
@@ -37,55 +36,33 @@ export type SinkOptions = {
   readonly own: () => ShopState
 }
 
-const appendAsync = promisify(appendFile)
-const closeAsync = promisify(close)
-
 /** Converts an error before the swap into a rejection. The node is unchanged, so the error is not fatal. */
 function toRejection(error: unknown): SoukError {
   if (isSoukError(error)) return error
   return snapshotRejected(error instanceof Error ? error.message : String(error))
 }
 
-/** Installs a snapshot into an in-memory database. */
-export class MemorySink implements SnapshotSink {
-  readonly #options: SinkOptions
-  #chunks: Uint8Array[] | null = []
-
-  constructor(options: SinkOptions) {
-    this.#options = options
-  }
-
-  async write(bytes: Uint8Array): Promise<void> {
-    assert(this.#chunks !== null, 'a finished snapshot accepts no more bytes')
-    this.#chunks.push(bytes.slice())
-  }
-
-  async install(swapped?: () => void): Promise<void> {
-    assert(this.#chunks !== null, 'a snapshot is installed once')
-    const chunks = this.#chunks
-    this.#chunks = null
-    const bytes = Buffer.concat([...decompressBlocks(createChunkReader(chunks))])
-    let database: Database.Database
-    try {
-      database = openMemory('snapshot', this.#options.rows.layout.schemas.shop, bytes)
-    } catch (error) {
-      throw toRejection(error)
-    }
-    try {
-      validateSnapshot(database, this.#options.rows.layout, this.#options.own(), this.#options.kind)
-      if (this.#options.kind === 'catalog') keepNewerMembers(database, this.#options.rows)
-    } catch (error) {
-      database.close()
-      throw error
-    }
-    const { connection } = this.#options
-    connection.database.close()
-    connection.replace(database)
-    swapped?.()
-  }
-
-  async abandon(): Promise<void> {
-    this.#chunks = null
+/** Returns a sink that installs a snapshot into an in-memory database. */
+export function createMemorySink({ kind, connection, rows, own }: SinkOptions): SnapshotSink {
+  const chunks: Uint8Array[] = []
+  return {
+    write: async (bytes) => void chunks.push(bytes.slice()),
+    install: async (swapped) => {
+      const bytes = Buffer.concat([...decompressBlocks(createChunkReader(chunks.splice(0)))])
+      let database: Database.Database | undefined
+      try {
+        database = openMemory('snapshot', rows.layout.schemas.shop, bytes)
+        validateSnapshot(database, rows.layout, own(), kind)
+        if (kind === 'catalog') keepNewerMembers(database, rows)
+      } catch (error) {
+        database?.close()
+        throw toRejection(error)
+      }
+      connection.database.close()
+      connection.replace(database)
+      swapped?.()
+    },
+    abandon: async () => void chunks.splice(0),
   }
 }
 
@@ -94,7 +71,6 @@ export class FileSink implements SnapshotSink {
   readonly #options: SinkOptions
   readonly #path: string
   readonly #threads: SnapshotThreads
-  #descriptor: number | null
   #ended = false
 
   /** `path` is a temporary file in the database's directory. */
@@ -103,36 +79,27 @@ export class FileSink implements SnapshotSink {
     this.#path = path
     this.#threads = threads
     try {
-      this.#descriptor = openSync(path, 'ax', ownerOnly)
+      writeFileSync(path, '', { flag: 'wx', mode: ownerOnly })
     } catch (error) {
       throw translateError(path, error)
     }
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    const descriptor = this.#descriptor
-    assert(descriptor !== null, 'a finished snapshot accepts no more bytes')
+    assert(!this.#ended, 'a finished snapshot accepts no more bytes')
     try {
-      await appendAsync(descriptor, bytes)
+      await appendFile(this.#path, bytes, { mode: ownerOnly })
     } catch (error) {
       throw translateError(this.#path, error)
     }
   }
 
   async install(swapped?: () => void): Promise<void> {
-    assert(this.#descriptor !== null && !this.#ended, 'a snapshot is installed once')
+    assert(!this.#ended, 'a snapshot is installed once')
     const { kind, connection, rows, own } = this.#options
     try {
-      await this.#closeDescriptor()
-      const job = {
-        kind: 'prepare',
-        snapshot: kind,
-        shopFile: connection.file,
-        path: this.#path,
-        layout: rows.layout,
-        own: own(),
-      } as const
-      const copy = await this.#threads.prepare(job)
+      const files = { shopFile: connection.file, path: this.#path, layout: rows.layout }
+      const copy = await this.#threads.prepare({ kind: 'prepare', snapshot: kind, own: own(), ...files })
       // Wait for threads that still have the old file open.
       await this.#threads.waitForReaders()
       // The node's state may have advanced during validation.
@@ -153,7 +120,6 @@ export class FileSink implements SnapshotSink {
   async abandon(): Promise<void> {
     if (this.#ended) return
     this.#ended = true
-    await this.#closeDescriptor()
     await Promise.all(listSnapshotFiles(this.#path).map((file) => rm(file, { force: true })))
   }
 
@@ -201,12 +167,5 @@ export class FileSink implements SnapshotSink {
         ? translated
         : new StorageError(file, "a snapshot can't be swapped in", error)
     }
-  }
-
-  async #closeDescriptor(): Promise<void> {
-    const descriptor = this.#descriptor
-    if (descriptor === null) return
-    this.#descriptor = null
-    await closeAsync(descriptor)
   }
 }

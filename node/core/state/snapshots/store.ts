@@ -82,24 +82,24 @@ export class SnapshotStore {
       (reader) => reader.member === member && reader.snapshot.kind === kind,
     )
     if (existing !== undefined) {
-      const { snapshot: copy } = existing
-      const source = await copy.creation
-      const isRecent = this.#options.clock.monotonicMs() - copy.createdAtMs < shareableMs
+      const { snapshot } = existing
+      const source = await snapshot.creation
+      const isRecent = this.#options.clock.monotonicMs() - snapshot.createdAtMs < shareableMs
       if (kind === 'catalog' ? isRecent && !existing.hasRead : source.applied.index >= index)
-        return { id: existing.id, source, makingMs: copy.createdAtMs - copy.startedAtMs }
+        return { id: existing.id, source, makingMs: snapshot.createdAtMs - snapshot.startedAtMs }
       this.close(existing.id)
     }
     if (this.#readers.size >= readersMax) throw tooMany()
-    const copy = (kind === 'backup' ? undefined : this.#findShareable(kind)) ?? this.#create(kind)
+    const snapshot = (kind === 'backup' ? undefined : this.#findShareable(kind)) ?? this.#create(kind)
     const id = Buffer.from(this.#options.random.bytes(12)).toString('hex')
-    const reader: Reader = { id, member, snapshot: copy, hasRead: false, cancel: () => undefined }
-    copy.readers += 1
+    const reader: Reader = { id, member, snapshot, hasRead: false, cancel: () => undefined }
+    snapshot.readers += 1
     this.#readers.set(id, reader)
     try {
-      const source = await copy.creation
+      const source = await snapshot.creation
       // Start the idle timer only now, because creating a large snapshot can take longer than `readerIdleMs`.
       if (this.#readers.has(id)) reader.cancel = this.#scheduleExpiry(id)
-      return { id, source, makingMs: copy.createdAtMs - copy.startedAtMs }
+      return { id, source, makingMs: snapshot.createdAtMs - snapshot.startedAtMs }
     } catch (error) {
       this.close(id)
       throw error
@@ -140,22 +140,22 @@ export class SnapshotStore {
 
   /** Closes a reader that rejected its snapshot, so that the next reader gets a newer one. */
   reject(id: string): void {
-    const copy = this.#readers.get(id)?.snapshot
-    if (copy !== undefined) copy.isStale = true
+    const snapshot = this.#readers.get(id)?.snapshot
+    if (snapshot !== undefined) snapshot.isStale = true
     this.close(id)
   }
 
   #findShareable(kind: CopyKind): StoredSnapshot | undefined {
     const nowMs = this.#options.clock.monotonicMs()
     return [...this.#snapshots].find(
-      (copy) => copy.kind === kind && !copy.isStale && nowMs - copy.startedAtMs < shareableMs,
+      (snapshot) => snapshot.kind === kind && !snapshot.isStale && nowMs - snapshot.startedAtMs < shareableMs,
     )
   }
 
   #create(kind: CopyKind): StoredSnapshot {
     if (this.#snapshots.size >= snapshotsMax) throw tooMany()
     const { shop, clock } = this.#options
-    const copy: StoredSnapshot = {
+    const snapshot: StoredSnapshot = {
       kind,
       base: { applied: shop.applied(), catalog: shop.versions.current() },
       creation: shop.snapshot(kind),
@@ -165,21 +165,21 @@ export class SnapshotStore {
       readers: 0,
       isStale: false,
     }
-    this.#snapshots.add(copy)
-    copy.creation.then(
+    this.#snapshots.add(snapshot)
+    snapshot.creation.then(
       (source) => {
-        copy.source = source
-        copy.createdAtMs = clock.monotonicMs()
-        this.#discardUnread(copy)
+        snapshot.source = source
+        snapshot.createdAtMs = clock.monotonicMs()
+        this.#discardUnread(snapshot)
       },
-      () => this.#snapshots.delete(copy),
+      () => this.#snapshots.delete(snapshot),
     )
-    return copy
+    return snapshot
   }
 
-  #discardUnread(copy: StoredSnapshot): void {
-    if (copy.readers > 0 || copy.source === null || !this.#snapshots.delete(copy)) return
-    copy.source.close().catch((error: unknown) => {
+  #discardUnread(snapshot: StoredSnapshot): void {
+    if (snapshot.readers > 0 || snapshot.source === null || !this.#snapshots.delete(snapshot)) return
+    snapshot.source.close().catch((error: unknown) => {
       this.#options.logger.warn(
         { reason: String(error) },
         'the file of a snapshot could not be removed; the next start removes it',

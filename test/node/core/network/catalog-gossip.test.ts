@@ -9,16 +9,16 @@ import { mesh } from './transport-fixture.ts'
 import type { TestNode } from './transport-fixture.ts'
 
 test('on libp2p, a small version arrives through gossipsub', async () => {
-  const world = new Libp2pFixture()
+  const fixture = new Libp2pFixture()
   const laneSends = vi.spyOn(Link.prototype, 'send')
   onTestFinished(async () => {
     laneSends.mockRestore()
-    await world.close()
+    await fixture.close()
   })
-  const [author, other] = (await mesh(world, 2)) as [TestNode, TestNode]
+  const [author, other] = (await mesh(fixture, 2)) as [TestNode, TestNode]
   const version = createStateMachine().change(replace('lamp')).version as CatalogVersionRecord
   // Gossipsub drops messages published before it knows of the subscription.
-  await world.until(() => {
+  await fixture.until(() => {
     author.transport.publish('catalog', version)
     return other.handlers.gossiped.length > 0
   }, 'the version arrives')

@@ -19,26 +19,26 @@ vi.mock(import('../../../../node/core/network/patches/yamux.ts'), { spy: true })
 /** Yamux's initial receive window. */
 const windowSizeBytes = 256 * 1024
 
-let world: Libp2pFixture
+let fixture: Libp2pFixture
 let peer: RawPeer | null = null
 beforeEach(() => {
-  world = new Libp2pFixture()
+  fixture = new Libp2pFixture()
 })
 afterEach(async () => {
   vi.unstubAllGlobals()
   vi.restoreAllMocks()
   await peer?.stop()
   peer = null
-  await world.close()
+  await fixture.close()
 })
 
 /** Returns a raw peer that records the yamux window updates on its main lane. */
 async function connectRecordingPeer(): Promise<{ node: TestNode; lane: RawLane; updates: number[] }> {
-  const node = await world.node()
+  const node = await fixture.node()
   node.handlers.answer = async () => ({ bytes: 'AAAA' })
-  peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, world.secretText)
+  peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, fixture.secretText)
   const { main: lane } = await peer.greet(node)
-  await world.until(() => node.transport.connected().length === 1, 'greeted')
+  await fixture.until(() => node.transport.connected().length === 1, 'greeted')
   const { stream } = lane
   if (!(stream instanceof YamuxStream)) throw new Error('the lane must be a stream of yamux')
   const updates: number[] = []
@@ -58,7 +58,7 @@ async function sendRequests(lane: RawLane, count: number, sizeBytes: number): Pr
     const padding = 'p'.repeat(sizeBytes)
     const request = { kind: 'snapshot-read', snapshot: 's', offset: id, sizeBytesMax: 10, padding } as const
     lane.send({ kind: 'request', id, request })
-    await world.until(() => answers() >= answered, 'answered')
+    await fixture.until(() => answers() >= answered, 'answered')
   }
 }
 
@@ -79,7 +79,7 @@ test('a message larger than the window gets through', async () => {
 })
 
 test('a message is sent in a single write', async () => {
-  const [one, other] = await mesh(world, 2)
+  const [one, other] = await mesh(fixture, 2)
   if (one === undefined || other === undefined) throw new Error('two nodes')
   other.handlers.answer = async () => ({ index: 1 })
   const writes = vi.spyOn(Socket.prototype, 'write')
@@ -92,7 +92,7 @@ test('a message is sent in a single write', async () => {
 })
 
 test('decoding an incomplete message throws no exception', async () => {
-  const [one, other] = await mesh(world, 2)
+  const [one, other] = await mesh(fixture, 2)
   if (one === undefined || other === undefined) throw new Error('two nodes')
   other.handlers.answer = async () => ({ index: 1 })
   let errors = 0
@@ -128,12 +128,12 @@ describe('a ping', () => {
 
   async function two(): Promise<[TestNode, TestNode]> {
     const nodes = [
-      await world.node({ clock: fastClock() }),
-      await world.node({ clock: fastClock() }),
+      await fixture.node({ clock: fastClock() }),
+      await fixture.node({ clock: fastClock() }),
     ] as const
     const [one, other] = nodes
     one.transport.setPeers([{ id: other.id, p2p: other.p2p }])
-    await world.until(() => nodes.every(({ transport }) => transport.connected().length === 1), 'connected')
+    await fixture.until(() => nodes.every(({ transport }) => transport.connected().length === 1), 'connected')
     for (const { handlers } of nodes) handlers.answer = async () => ({ index: 1 })
     return [one, other]
   }
@@ -144,7 +144,7 @@ describe('a ping', () => {
     const asked = async (): Promise<unknown> =>
       await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: minuteMs })
     pings.mockClear()
-    await world.until(() => pings.mock.calls.length > 4, 'silent peers are pinged')
+    await fixture.until(() => pings.mock.calls.length > 4, 'silent peers are pinged')
     expect(one.handlers.disconnectedFrom).toEqual([])
     await asked()
     pings.mockClear()
@@ -157,7 +157,7 @@ describe('a ping', () => {
   test('that times out closes the connection', async () => {
     const [one] = await two()
     vi.spyOn(Socket.prototype, 'write').mockImplementation(() => true)
-    await world.until(() => one.transport.connected().length === 0, 'the peer is gone')
+    await fixture.until(() => one.transport.connected().length === 0, 'the peer is gone')
     expect(one.transport.connected()).toEqual([])
   })
 })
@@ -183,15 +183,15 @@ describe('gossip', () => {
       const author = nodes[count % nodes.length] as TestNode
       const word = say(author)
       const heard = (): boolean => nodes.every((node) => node === author || hasHeard(node, word))
-      await world.until(heard, `word ${word} is heard`)
+      await fixture.until(heard, `word ${word} is heard`)
     }
   }
 
   /** Starts nodes and waits until their subscriptions have propagated. */
   async function listening(count: number): Promise<TestNode[]> {
-    const nodes = await mesh(world, count)
+    const nodes = await mesh(fixture, count)
     let round = 0
-    await world.until(() => {
+    await fixture.until(() => {
       round += 1
       if (round % 50 === 1) for (const node of nodes) say(node)
       const heardFrom = (node: TestNode): number =>
@@ -209,10 +209,10 @@ describe('gossip', () => {
   })
 
   test('on the lanes is counted', async () => {
-    const [one, other] = (await mesh(world, 2)) as [TestNode, TestNode]
+    const [one, other] = (await mesh(fixture, 2)) as [TestNode, TestNode]
     const message = { tokens: Array.from({ length: 20 }, (_, at) => ({ id: `token-${at}`, expiresAtMs: 1 })) }
     for (let count = 0; count < words; count += 1) one.transport.publish('revocations', message)
-    await world.until(() => other.handlers.gossiped.length === words, 'all is heard')
+    await fixture.until(() => other.handlers.gossiped.length === words, 'all is heard')
     const sizeBytes = words * JSON.stringify(message).length
     expect(one.transport.gossipTraffic().sentBytes).toBeGreaterThan(sizeBytes)
     expect(other.transport.gossipTraffic().receivedBytes).toBeGreaterThan(sizeBytes)

@@ -22,11 +22,11 @@ const hasIPv6 = Object.values(networkInterfaces()).some((list) =>
   list?.some(({ address }) => address === '::1'),
 )
 
-let world: Libp2pFixture
+let fixture: Libp2pFixture
 beforeEach(() => {
-  world = new Libp2pFixture()
+  fixture = new Libp2pFixture()
 })
-afterEach(() => world.close())
+afterEach(() => fixture.close())
 
 describe('with IPv6', needs({ name: 'IPv6', isMet: hasIPv6, remedy: null }), () => {
   test.each([
@@ -38,8 +38,8 @@ describe('with IPv6', needs({ name: 'IPv6', isMet: hasIPv6, remedy: null }), () 
     ['[::]', '[::1]', ['[::]']],
   ])('a node that listens at %s is reached at %s', async (listenHost, dialHost, boundHosts) => {
     const port = await freePort('::')
-    const node = await world.node({ listen: `${listenHost}:${port}`, lookUp })
-    const { transport } = await world.node({ lookUp })
+    const node = await fixture.node({ listen: `${listenHost}:${port}`, lookUp })
+    const { transport } = await fixture.node({ lookUp })
     const address = `${dialHost}:${port}`
     expect(node.log.find(({ message }) => message === 'accepting peers')?.data).toEqual({
       bound: boundHosts.map((host) => `${host}:${port}`),
@@ -53,15 +53,15 @@ describe('with IPv6', needs({ name: 'IPv6', isMet: hasIPv6, remedy: null }), () 
     const silent = createServer((socket) => socket.on('error', () => undefined).resume())
     onTestFinished(() => void silent.close())
     await once(silent.listen(port, '127.0.0.1'), 'listening')
-    const { id } = await world.node({ listen: `[::1]:${port}` })
-    const { transport } = await world.node({ lookUp })
+    const { id } = await fixture.node({ listen: `[::1]:${port}` })
+    const { transport } = await fixture.node({ lookUp })
     transport.setPeers([{ id, p2p: `dual.test:${port}` }])
-    await world.until(() => transport.connected().length === 1, 'it is connected')
+    await fixture.until(() => transport.connected().length === 1, 'it is connected')
     expect(transport.connected()[0]?.id).toBe(id)
   })
 
   test('a node recognizes itself behind a name with two addresses', async () => {
-    const { transport, p2p } = await world.node({ listen: `dual.test:${await freePort('::')}`, lookUp })
+    const { transport, p2p } = await fixture.node({ listen: `dual.test:${await freePort('::')}`, lookUp })
     await expect(transport.dial(p2p, 30_000)).rejects.toMatchObject({ data: { self: true } })
   })
 })

@@ -11,42 +11,42 @@ import { clusterA, introduce } from './transport-fixture.ts'
 import type { TestNode } from './transport-fixture.ts'
 import { Libp2pFixture, freePort, secret } from './libp2p-fixture.ts'
 
-let world: Libp2pFixture
+let fixture: Libp2pFixture
 let raw: RawPeer | null = null
 beforeEach(() => {
-  world = new Libp2pFixture()
+  fixture = new Libp2pFixture()
 })
 afterEach(async () => {
   await raw?.stop()
   raw = null
-  await world.close()
+  await fixture.close()
 })
 
 async function rawPeer(): Promise<RawPeer> {
-  raw = await RawPeer.start(`127.0.0.1:${await freePort()}`, world.secretText)
+  raw = await RawPeer.start(`127.0.0.1:${await freePort()}`, fixture.secretText)
   return raw
 }
 
 /** Returns whether the node still serves an honest peer. */
 async function isAlive(node: TestNode): Promise<boolean> {
   node.handlers.answer = async () => ({ index: 1 })
-  const honest = await world.node()
+  const honest = await fixture.node()
   await honest.transport.dial(node.p2p, 5_000)
-  await world.until(() => honest.transport.connected().length > 0, 'an honest peer gets in')
+  await fixture.until(() => honest.transport.connected().length > 0, 'an honest peer gets in')
   const answer = await honest.transport.request(node.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
   return (answer as { index: number }).index === 1
 }
 
 test('a port in use is reported in one line', async () => {
-  const node = await world.node()
-  const other = world.node({ like: node })
+  const node = await fixture.node()
+  const other = fixture.node({ like: node })
   await expect(other).rejects.toMatchObject({
     message: `can't listen for peers at ${node.p2p}: EADDRINUSE: address already in use ${node.p2p}`,
   })
 })
 
 test('a message sent right after connecting arrives, even before the other lane’s handshake completes', async () => {
-  const nodes = [await world.node(), await world.node(), await world.node(), await world.node()]
+  const nodes = [await fixture.node(), await fixture.node(), await fixture.node(), await fixture.node()]
   for (const { handlers, transport } of nodes)
     handlers.greet = (peer) => {
       transport.send(peer, { kind: 'heartbeat', term: 3, commitIndex: 7, round: 1 })
@@ -55,14 +55,14 @@ test('a message sent right after connecting arrives, even before the other lane�
   introduce(nodes)
   const heard = (): number[] =>
     nodes.flatMap(({ handlers }) => [handlers.raftMessages.length, handlers.gossiped.length])
-  await world.until(() => heard().every((count) => count >= 3), 'everybody has heard the three others')
+  await fixture.until(() => heard().every((count) => count >= 3), 'everybody has heard the three others')
   expect(new Set(heard())).toEqual(new Set([3]))
 })
 
 describe('secrets', () => {
   test('a node with a different secret is rejected, and both sides log one line', async () => {
-    const member = await world.node()
-    const stranger = await world.node({ secret: secret(), cluster: null })
+    const member = await fixture.node()
+    const stranger = await fixture.node({ secret: secret(), cluster: null })
     const lines = (node: TestNode): number =>
       node.log.filter(
         ({ level, data }) => level === 'warn' && String(data['reason']).includes("this cluster's secret"),
@@ -70,7 +70,7 @@ describe('secrets', () => {
     const beganAtMs = performance.now()
     for (let attempt = 0; attempt < 4; attempt += 1)
       await expect(stranger.transport.dial(member.p2p, 5_000)).rejects.toMatchObject({ code: 'forbidden' })
-    await world.until(() => lines(member) === 1 && lines(stranger) === 1, 'one line each')
+    await fixture.until(() => lines(member) === 1 && lines(stranger) === 1, 'one line each')
     expect(performance.now() - beganAtMs).toBeLessThan(3_000)
     expect(member.handlers.connectedTo).toEqual([])
     expect(await isAlive(member)).toBe(true)
@@ -78,15 +78,15 @@ describe('secrets', () => {
 
   test('nodes with one key in common connect, whatever its position in the file', async () => {
     const [old, next] = [secret(), secret()]
-    const before = await world.node({ secret: old })
-    const first = await world.node({ secret: `${next}\n${old}` })
-    const last = await world.node({ secret: `${old}\n${next}` })
-    const after = await world.node({ secret: next })
+    const before = await fixture.node({ secret: old })
+    const first = await fixture.node({ secret: `${next}\n${old}` })
+    const last = await fixture.node({ secret: `${old}\n${next}` })
+    const after = await fixture.node({ secret: next })
     introduce([before, first, last, after])
     const names = (node: TestNode): string[] => node.transport.connected().map(({ hello }) => hello.node)
     const both = [first.name, last.name]
     const know = (node: TestNode, count: number): boolean => names(node).length >= count
-    await world.until(() => know(first, 3) && know(last, 3) && know(before, 2) && know(after, 2), 'peers')
+    await fixture.until(() => know(first, 3) && know(last, 3) && know(before, 2) && know(after, 2), 'peers')
     expect(names(before).sort()).toEqual(both)
     expect(names(after).sort()).toEqual(both)
   })
@@ -94,31 +94,31 @@ describe('secrets', () => {
 
 describe('malicious input', () => {
   test('a request before the proof is refused', async () => {
-    const member = await world.node()
+    const member = await fixture.node()
     const peer = await rawPeer()
     const lane = await peer.open(member, 'main')
     lane.send({ kind: 'request', id: 1, request: { kind: 'members' } })
-    await world.until(() => lane.frames.some(({ kind }) => kind === 'refused'), 'refused')
-    await world.until(() => peer.connection?.status !== 'open', 'closed')
+    await fixture.until(() => lane.frames.some(({ kind }) => kind === 'refused'), 'refused')
+    await fixture.until(() => peer.connection?.status !== 'open', 'closed')
     expect(member.handlers.asked).toEqual([])
     expect(await isAlive(member)).toBe(true)
   })
 
   test('an unauthenticated peer can’t make a node buffer a large frame', async () => {
-    const member = await world.node()
+    const member = await fixture.node()
     const peer = await rawPeer()
     const lane = await peer.open(member, 'main')
     lane.stream.send(Buffer.from([0, 0x10, 0, 0, 0x7b]))
-    await world.until(() => peer.connection?.status !== 'open', 'closed')
+    await fixture.until(() => peer.connection?.status !== 'open', 'closed')
     expect(await isAlive(member)).toBe(true)
   })
 
   test('malformed frames are dropped, malformed requests get an error, and the link survives', async () => {
-    const member = await world.node()
+    const member = await fixture.node()
     member.handlers.answer = async () => ({ index: 5 })
     const peer = await rawPeer()
     const { main } = await peer.greet(member)
-    await world.until(() => member.transport.connected().length === 1, 'the raw peer is in')
+    await fixture.until(() => member.transport.connected().length === 1, 'the raw peer is in')
     main.sendText('{')
     main.sendText('null')
     main.sendText('{"kind":"toString"}')
@@ -127,7 +127,7 @@ describe('malicious input', () => {
     main.sendText('{"kind":"request","id":2,"request":{"kind":"snapshot-read","offset":-1}}')
     main.sendText('{"kind":"answer","id":77,"value":{}}')
     main.send({ kind: 'request', id: 3, request: { kind: 'read-index' } })
-    await world.until(
+    await fixture.until(
       () => main.frames.some((frame) => frame.kind === 'answer' && frame.id === 3),
       'answered',
     )
@@ -143,10 +143,10 @@ describe('malicious input', () => {
   test('mutated frames, 2,000 of them, neither crash the node nor reach its handlers unparsed', async () => {
     const seed = 4711
     const random = seededRandom(seed)
-    const member = await world.node()
+    const member = await fixture.node()
     const peer = await rawPeer()
     const { main } = await peer.greet(member)
-    await world.until(() => member.transport.connected().length === 1, 'the raw peer is in')
+    await fixture.until(() => member.transport.connected().length === 1, 'the raw peer is in')
     const texts = [
       '{"kind":"raft","message":{"kind":"heartbeat","term":1,"commitIndex":2,"round":3}}',
       '{"kind":"request","id":9,"request":{"kind":"read-index"}}',
@@ -154,7 +154,7 @@ describe('malicious input', () => {
     ]
     for (let round = 0; round < 2_000; round += 1) main.sendText(mutate(random.pick(texts), random))
     main.send({ kind: 'raft', message: { kind: 'timeout-now', term: 4 } })
-    await world.until(
+    await fixture.until(
       () => member.handlers.raftMessages.some(({ message }) => message.kind === 'timeout-now'),
       `the last frame arrived (seed ${seed})`,
     )
@@ -163,13 +163,13 @@ describe('malicious input', () => {
 
   test('random bytes on a lane close the connection and nothing else', async () => {
     const random = seededRandom(4712)
-    const member = await world.node()
+    const member = await fixture.node()
     const peer = await rawPeer()
     const { main } = await peer.greet(member)
-    await world.until(() => member.transport.connected().length === 1, 'the raw peer is in')
+    await fixture.until(() => member.transport.connected().length === 1, 'the raw peer is in')
     for (let round = 0; round < 50 && main.stream.status === 'open'; round += 1)
       sendNoise(main, random.bytes(5_000))
-    await world.until(() => member.transport.connected().length === 0, 'closed')
+    await fixture.until(() => member.transport.connected().length === 0, 'closed')
     expect(await isAlive(member)).toBe(true)
   })
 })
@@ -191,10 +191,10 @@ function mutate(text: string, random: ReturnType<typeof seededRandom>): string {
 
 describe('slow peers', () => {
   test('backpressure drops Raft messages and rejects requests, and the link survives', async () => {
-    const member = await world.node()
+    const member = await fixture.node()
     const peer = await rawPeer()
     const { main } = await peer.greet(member)
-    await world.until(() => member.transport.connected().length === 1, 'the raw peer is in')
+    await fixture.until(() => member.transport.connected().length === 1, 'the raw peer is in')
     main.stream.pause()
     const data = 'x'.repeat(1_000_000)
     const rssBefore = process.memoryUsage().rss
@@ -214,12 +214,12 @@ describe('slow peers', () => {
     expect(process.memoryUsage().rss - rssBefore).toBeLessThan(150 * 1024 * 1024)
     expect(member.log.some(({ message }) => message.includes('dropping Raft messages'))).toBe(true)
     main.stream.resume()
-    await world.until(
+    await fixture.until(
       () => main.frames.filter(({ kind }) => kind === 'raft').length >= 10,
       'what was queued comes',
     )
     member.transport.send(peer.id, { kind: 'timeout-now', term: 9 })
-    await world.until(
+    await fixture.until(
       () => main.frames.some((frame) => frame.kind === 'raft' && frame.message.kind === 'timeout-now'),
       'the link goes on',
     )
@@ -228,46 +228,46 @@ describe('slow peers', () => {
 })
 
 test('a broken gossip stream is reopened', async () => {
-  const member = await world.node()
+  const member = await fixture.node()
   const peer = await rawPeer()
   await peer.greet(member)
   const gossip = (): Stream | undefined =>
     peer.connection?.streams.find(({ protocol }) => protocol.startsWith('/meshsub/'))
-  await world.until(() => gossip() !== undefined, 'gossip has begun')
+  await fixture.until(() => gossip() !== undefined, 'gossip has begun')
   const broken = gossip()
   broken?.abort(new Error('only this one'))
-  await world.until(() => gossip() !== undefined && gossip() !== broken, 'it goes on')
+  await fixture.until(() => gossip() !== undefined && gossip() !== broken, 'it goes on')
   expect(member.handlers.disconnectedFrom).toEqual([])
 })
 
 describe('processes', () => {
   test('a killed process is noticed at once', async () => {
-    const member = await world.node()
+    const member = await fixture.node()
     const p2p = `127.0.0.1:${await freePort()}`
     const script = fileURLToPath(new URL('./transport-child.ts', import.meta.url))
-    const child = spawn(process.execPath, [script, p2p, world.secretText, member.id, member.p2p], {
+    const child = spawn(process.execPath, [script, p2p, fixture.secretText, member.id, member.p2p], {
       stdio: 'inherit',
     })
     const exit = once(child, 'exit')
     onTestFinished(() => void child.kill('SIGKILL'))
-    await world.until(() => member.transport.connected().length === 1, 'the child connects')
+    await fixture.until(() => member.transport.connected().length === 1, 'the child connects')
     const killedAtMs = performance.now()
     child.kill('SIGKILL')
-    await world.until(() => member.handlers.disconnectedFrom.length === 1, 'noticed')
+    await fixture.until(() => member.handlers.disconnectedFrom.length === 1, 'noticed')
     expect(performance.now() - killedAtMs).toBeLessThan(500)
     expect(await exit).toEqual([null, 'SIGKILL'])
     expect(await member.transport.probe(p2p)).toBe('refused')
   })
 
   test('a taken port is a clear error', async () => {
-    const member = await world.node()
-    await expect(world.node({ like: { ...member, privateKey: member.privateKey } as never })).rejects.toThrow(
-      `can't listen for peers at ${member.p2p}`,
-    )
+    const member = await fixture.node()
+    await expect(
+      fixture.node({ like: { ...member, privateKey: member.privateKey } as never }),
+    ).rejects.toThrow(`can't listen for peers at ${member.p2p}`)
   })
 
   test('probes tell open, refused and unknown apart', async () => {
-    const member = await world.node()
+    const member = await fixture.node()
     expect(await member.transport.probe(member.p2p)).toBe('open')
     expect(await member.transport.probe(`127.0.0.1:${await freePort()}`)).toBe('refused')
     expect(await member.transport.probe('no-such-host.invalid:9')).toBe('unknown')
@@ -278,11 +278,11 @@ describe('many nodes on one host', () => {
   // Exceeds libp2p's default limits per host: 10 pending connections, 5 per second.
   test('12 nodes connect to each other and receive each other’s gossip', async () => {
     const nodes: TestNode[] = []
-    while (nodes.length < 12) nodes.push(await world.node())
+    while (nodes.length < 12) nodes.push(await fixture.node())
     introduce(nodes)
-    await world.until(() => nodes.every((node) => node.transport.connected().length === 11), 'all connect')
+    await fixture.until(() => nodes.every((node) => node.transport.connected().length === 11), 'all connect')
     let round = 0
-    await world.until(() => {
+    await fixture.until(() => {
       round += 1
       if (round % 50 === 1)
         for (const node of nodes)

@@ -22,13 +22,13 @@ const lanes = ['/souk/main/1', '/souk/bulk/1']
 const gossip = ['/meshsub/1.2.0', '/meshsub/1.1.0', '/meshsub/1.0.0']
 const others = ['/ipfs/id/1.0.0', '/ipfs/id/push/1.0.0', '/ipfs/ping/1.0.0', '/floodsub/1.0.0']
 
-let world: Libp2pFixture
+let fixture: Libp2pFixture
 let stranger: Libp2p
 let member: TestNode
 const sockets = new Set<Socket>()
 beforeEach(async () => {
-  world = new Libp2pFixture()
-  member = await world.node()
+  fixture = new Libp2pFixture()
+  member = await fixture.node()
   stranger = await createLibp2p({
     transports: [tcp()],
     connectionEncrypters: [noise()],
@@ -41,7 +41,7 @@ afterEach(async () => {
   for (const socket of sockets) socket.destroy()
   sockets.clear()
   await stranger.stop()
-  await world.close()
+  await fixture.close()
 })
 
 /** Opens a stream from the unauthenticated peer and records what it receives. */
@@ -64,7 +64,7 @@ describe('a libp2p peer without the secret', () => {
       { kind: 'raft', message: { kind: 'heartbeat', term: 9, commitIndex: 0, round: 1 } },
     ]
     for (const frame of frames) lane.stream.send(encodeFrame(frame) as Buffer)
-    await world.until(() => connection.status !== 'open', 'the node ends the connection')
+    await fixture.until(() => connection.status !== 'open', 'the node ends the connection')
     expect(lane.frames.map(({ kind }) => kind)).toEqual(['proof', 'refused'])
     const heard = JSON.stringify(lane.frames)
     for (const word of [clusterA, `"${member.name}"`]) expect(heard).not.toContain(word)
@@ -74,7 +74,7 @@ describe('a libp2p peer without the secret', () => {
 
   test.each(gossip)('is not served %s', async (protocol) => {
     const { stream, heard } = await open(protocol)
-    await world.until(() => stream.status !== 'open', 'the stream is ended')
+    await fixture.until(() => stream.status !== 'open', 'the stream is ended')
     expect(heard()).toBe('')
   })
 
@@ -86,13 +86,13 @@ describe('a libp2p peer without the secret', () => {
     const greeted: string[] = []
     for (const protocol of gossip) await stranger.handle(protocol, () => void greeted.push(protocol))
     const connection = await stranger.dial(toMultiaddr(member.p2p))
-    await world.until(() => connection.status !== 'open', 'the node ends the connection')
+    await fixture.until(() => connection.status !== 'open', 'the node ends the connection')
     expect(greeted).toEqual([])
   })
 })
 
 test('a node serves lanes and gossip, and no other protocol', async () => {
-  const peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, world.secretText)
+  const peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, fixture.secretText)
   expect([...peer.protocols].sort()).toEqual([...gossip].sort())
   await peer.stop()
 })
@@ -107,14 +107,14 @@ describe('unauthenticated connections', () => {
 
   test('are limited in number and duration, and lock out no member', async () => {
     for (let count = 0; count < unauthenticatedConnectionsMax * 3; count += 1) knock()
-    await world.until(() => sockets.size <= unauthenticatedConnectionsMax, 'the first give way')
-    const other = await world.node()
+    await fixture.until(() => sockets.size <= unauthenticatedConnectionsMax, 'the first give way')
+    const other = await fixture.node()
     introduce([member, other])
-    await world.until(() => {
+    await fixture.until(() => {
       knock()
       return other.transport.connected().length === 1
     }, 'a member gets in while they go on')
-    await world.until(() => sockets.size === 0, 'all are sent away')
+    await fixture.until(() => sockets.size === 0, 'all are sent away')
     expect(member.transport.connected()).toHaveLength(1)
   })
 

@@ -126,11 +126,11 @@ export interface TransportFixture {
  * Only the later node of a pair dials. If both dialed, the second connection could finish its handshake after the first has
  * closed, and a test would see a peer connect and disconnect twice.
  */
-export async function mesh(world: TransportFixture, count: number): Promise<TestNode[]> {
+export async function mesh(fixture: TransportFixture, count: number): Promise<TestNode[]> {
   const nodes: TestNode[] = []
-  for (let index = 0; index < count; index += 1) nodes.push(await world.node())
+  for (let index = 0; index < count; index += 1) nodes.push(await fixture.node())
   for (const [index, node] of nodes.entries()) node.transport.setPeers(nodes.slice(0, index).map(toPeer))
-  await world.until(
+  await fixture.until(
     () => nodes.every((node) => node.transport.connected().length === count - 1),
     `${count} nodes are connected`,
   )

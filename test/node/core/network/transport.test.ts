@@ -20,8 +20,8 @@ const joinRequest = {
   },
 }
 
-async function catchError(world: TransportFixture, promise: Promise<unknown>): Promise<SoukError> {
-  const error: unknown = await world.settle(
+async function catchError(fixture: TransportFixture, promise: Promise<unknown>): Promise<SoukError> {
+  const error: unknown = await fixture.settle(
     promise.then(
       () => new Error('it was answered'),
       (reason: unknown) => reason,
@@ -31,26 +31,26 @@ async function catchError(world: TransportFixture, promise: Promise<unknown>): P
   return error
 }
 
-async function catchErrorCode(world: TransportFixture, promise: Promise<unknown>): Promise<ErrorCode> {
-  return (await catchError(world, promise)).code
+async function catchErrorCode(fixture: TransportFixture, promise: Promise<unknown>): Promise<ErrorCode> {
+  return (await catchError(fixture, promise)).code
 }
 
-const worlds: { name: string; make: () => TransportFixture }[] = [
+const fixtures: { name: string; make: () => TransportFixture }[] = [
   { name: 'libp2p on loopback', make: () => new Libp2pFixture() },
   { name: 'the simulated network', make: () => new SimulatedFixture(20_260_101) },
 ]
 
-describe.each(worlds)('transport over $name', ({ make }) => {
-  let world: TransportFixture = make()
+describe.each(fixtures)('transport over $name', ({ make }) => {
+  let fixture: TransportFixture = make()
   const fresh = (): TransportFixture => {
-    world = make()
-    return world
+    fixture = make()
+    return fixture
   }
   const pair = async (): Promise<[TestNode, TestNode]> => {
     const [one, other] = await mesh(fresh(), 2)
     return [one as TestNode, other as TestNode]
   }
-  afterEach(() => world.close())
+  afterEach(() => fixture.close())
 
   test('members connect and exchange hellos', async () => {
     const [one, other] = await pair()
@@ -76,7 +76,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     } as const
     one.transport.send(other.id, append)
     one.transport.send(other.id, heartbeat)
-    await world.until(() => other.handlers.raftMessages.length === 2, 'both messages')
+    await fixture.until(() => other.handlers.raftMessages.length === 2, 'both messages')
     expect(other.handlers.raftMessages).toEqual([
       { from: one.id, message: append },
       { from: one.id, message: heartbeat },
@@ -92,7 +92,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
       one.transport.send(other.id, heartbeat)
       one.transport.flush(other.id)
     }
-    await world.until(() => other.handlers.raftMessages.length === 3, 'all three')
+    await fixture.until(() => other.handlers.raftMessages.length === 3, 'all three')
     expect(other.handlers.raftMessages.map(({ message }) => message)).toEqual(heartbeats)
     one.transport.flush(one.id)
   })
@@ -102,10 +102,10 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     other.handlers.answer = async (_from, request) => ({ index: request.kind === 'read-index' ? 42 : 0 })
     one.handlers.answer = async () => ({ bytes: 'AAAA' })
     const asked = one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await world.settle(asked)).toEqual({ index: 42 })
+    expect(await fixture.settle(asked)).toEqual({ index: 42 })
     const chunk = { kind: 'snapshot-read', snapshot: 's', offset: 0, sizeBytesMax: 10 } as const
     const read = other.transport.request(one.id, chunk, { timeoutMs: 5_000, lane: 'bulk' })
-    expect(await world.settle(read)).toEqual({ bytes: 'AAAA' })
+    expect(await fixture.settle(read)).toEqual({ bytes: 'AAAA' })
     expect(one.handlers.asked).toEqual([{ from: other.id, request: chunk }])
   })
 
@@ -121,7 +121,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
         { timeoutMs: 10_000 },
       ),
     )
-    const answers = await world.settle(Promise.all(asked))
+    const answers = await fixture.settle(Promise.all(asked))
     expect(answers).toEqual(asked.map((_, number) => ({ bytes: `${number}` })))
   })
 
@@ -131,7 +131,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
       throw new SoukError('no-primary', 'ask n3', { primary: 'n3' }, { retryAfterSeconds: 2 })
     }
     const fault = await catchError(
-      world,
+      fixture,
       one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 }),
     )
     expect(fault).toMatchObject({
@@ -144,7 +144,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
       throw new TypeError('secret insides')
     }
     const bug = await catchError(
-      world,
+      fixture,
       one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 }),
     )
     expect(bug.code).toBe('internal')
@@ -157,9 +157,9 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     other.handlers.answer = () => new Promise(() => undefined)
     const ask = (): Promise<unknown> =>
       one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 50 })
-    expect(await catchErrorCode(world, ask())).toBe('outcome-unknown')
+    expect(await catchErrorCode(fixture, ask())).toBe('outcome-unknown')
     other.handlers.answer = async () => ({ index: 'many' })
-    expect(await catchErrorCode(world, ask())).toBe('outcome-unknown')
+    expect(await catchErrorCode(fixture, ask())).toBe('outcome-unknown')
   })
 
   test('an invalid request is rejected, and unknown fields are stripped', async () => {
@@ -167,20 +167,20 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     other.handlers.answer = async () => ({ index: 1 })
     const ask = (request: object): Promise<unknown> =>
       one.transport.request(other.id, request as never, { timeoutMs: 5_000 })
-    const unknown = await catchError(world, ask({ kind: 'constructor' }))
+    const unknown = await catchError(fixture, ask({ kind: 'constructor' }))
     expect([unknown.code, unknown.message]).toEqual(['invalid-request', expect.stringContaining('know')])
-    const wrong = await catchError(world, ask({ kind: 'snapshot-read', snapshot: 's', offset: 'x' }))
+    const wrong = await catchError(fixture, ask({ kind: 'snapshot-read', snapshot: 's', offset: 'x' }))
     expect([wrong.code, wrong.message]).toEqual(['invalid-request', expect.stringContaining('offset')])
     expect(other.handlers.asked).toEqual([])
-    await world.settle(ask({ kind: 'read-index', extra: 1 }))
+    await fixture.settle(ask({ kind: 'read-index', extra: 1 }))
     expect(other.handlers.asked).toEqual([{ from: one.id, request: { kind: 'read-index' } }])
   })
 
   test('a request to a disconnected peer fails as not sent', async () => {
     const [one] = await pair()
-    const stranger = await world.node()
+    const stranger = await fixture.node()
     const fault = await catchError(
-      world,
+      fixture,
       one.transport.request(stranger.id, { kind: 'read-index' }, { timeoutMs: 5_000 }),
     )
     expect(fault).toMatchObject({ code: 'internal', data: { notSent: true } })
@@ -190,30 +190,30 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     const [one, other] = await pair()
     other.handlers.answer = () => new Promise(() => undefined)
     const asked = catchErrorCode(
-      world,
+      fixture,
       one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 50_000 }),
     )
-    await world.until(() => other.handlers.asked.length === 1, 'the request arrived')
-    expect(await world.settle(one.transport.probe(other.p2p))).toBe('open')
-    expect(await world.settle(one.transport.resolve(other.p2p))).toEqual([other.p2p])
-    await world.kill(other)
+    await fixture.until(() => other.handlers.asked.length === 1, 'the request arrived')
+    expect(await fixture.settle(one.transport.probe(other.p2p))).toBe('open')
+    expect(await fixture.settle(one.transport.resolve(other.p2p))).toEqual([other.p2p])
+    await fixture.kill(other)
     expect(await asked).toBe('outcome-unknown')
-    await world.until(() => one.handlers.disconnectedFrom.length === 1, 'the end was noticed')
+    await fixture.until(() => one.handlers.disconnectedFrom.length === 1, 'the end was noticed')
     expect(one.transport.connected()).toEqual([])
-    expect(await world.settle(one.transport.probe(other.p2p))).toBe('refused')
+    expect(await fixture.settle(one.transport.probe(other.p2p))).toBe('refused')
   })
 
   test('a restarted peer reconnects with its new incarnation', async () => {
     const [one, other] = await pair()
-    await world.kill(other)
-    await world.until(() => one.handlers.disconnectedFrom.length === 1, 'the end was noticed')
-    const again = await world.node({ like: other, starts: 2 })
+    await fixture.kill(other)
+    await fixture.until(() => one.handlers.disconnectedFrom.length === 1, 'the end was noticed')
+    const again = await fixture.node({ like: other, starts: 2 })
     introduce([one, again])
-    await world.until(() => one.handlers.connectedTo.length === 2, 'connected again')
+    await fixture.until(() => one.handlers.connectedTo.length === 2, 'connected again')
     expect(one.handlers.connectedTo[1]).toMatchObject({ id: other.id, hello: { starts: 2 } })
     again.handlers.answer = async () => ({ index: 1 })
     const asked = one.transport.request(again.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await world.settle(asked)).toEqual({ index: 1 })
+    expect(await fixture.settle(asked)).toEqual({ index: 1 })
   })
 
   test('gossip reaches all members and names its author', async () => {
@@ -221,7 +221,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     const [author, ...others] = nodes as [TestNode, ...TestNode[]]
     const small = { tokens: [{ id: 'small', expiresAtMs: 1 }] }
     author.transport.publish('revocations', small)
-    await world.until(
+    await fixture.until(
       () => others.every((node) => node.handlers.gossiped.length > 0),
       'small gossip everywhere',
     )
@@ -230,7 +230,7 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     const large = largeGossip('t', 1)
     let round = 0
     // Messages published before the subscriptions have propagated are lost.
-    await world.until(() => {
+    await fixture.until(() => {
       round += 1
       if (round % 20 === 1) author.transport.publish('revocations', large)
       return others.every((node) => node.handlers.gossiped.length > 0)
@@ -249,112 +249,112 @@ describe.each(worlds)('transport over $name', ({ make }) => {
 
   test('a node of another cluster is rejected, and both nodes log the reason once', async () => {
     fresh()
-    const one = await world.node({ cluster: clusterA })
-    const other = await world.node({ cluster: clusterB })
+    const one = await fixture.node({ cluster: clusterA })
+    const other = await fixture.node({ cluster: clusterB })
     introduce([one, other])
     const line = (node: TestNode): number =>
       node.log.filter(({ level, data }) => level === 'warn' && String(data['reason']).includes(clusterB))
         .length
-    await world.until(() => line(one) === 1 && line(other) === 1, 'both say why')
+    await fixture.until(() => line(one) === 1 && line(other) === 1, 'both say why')
     expect(one.handlers.connectedTo).toEqual([])
     expect(other.handlers.connectedTo).toEqual([])
   })
 
   test('a peer that `admit` rejects is told the reason', async () => {
     fresh()
-    const one = await world.node()
-    const other = await world.node()
+    const one = await fixture.node()
+    const other = await fixture.node()
     one.handlers.refuse = () => new SoukError('forbidden', 'went back in time')
-    const fault = await catchError(world, other.transport.dial(one.p2p, 5_000))
+    const fault = await catchError(fixture, other.transport.dial(one.p2p, 5_000))
     expect(fault.message).toContain('went back in time')
     expect(one.handlers.connectedTo).toEqual([])
     // The dialer remembers the rejection until a handshake succeeds.
     expect(other.transport.refusals().get(one.id)?.message).toContain('went back in time')
     expect(one.transport.refusals().size).toBe(0)
     one.handlers.refuse = () => null
-    await world.settle(other.transport.dial(one.p2p, 5_000))
+    await fixture.settle(other.transport.dial(one.p2p, 5_000))
     expect(other.transport.refusals().size).toBe(0)
   })
 
   test('a peer that is shutting down does not count as a rejection', async () => {
     fresh()
-    const one = await world.node()
-    const other = await world.node()
+    const one = await fixture.node()
+    const other = await fixture.node()
     one.handlers.refuse = () => new SoukError('no-primary', 'stopping')
-    await catchError(world, other.transport.dial(one.p2p, 5_000))
+    await catchError(fixture, other.transport.dial(one.p2p, 5_000))
     expect(other.transport.refusals().size).toBe(0)
   })
 
   test('a node without a cluster may only request to join, and becomes a peer once it has joined', async () => {
     fresh()
-    const member = await world.node()
-    const joiner = await world.node({ cluster: null })
+    const member = await fixture.node()
+    const joiner = await fixture.node({ cluster: null })
     member.handlers.answer = async (_from, request) => {
       if (request.kind === 'join') throw new SoukError('conflict', 'heard you')
       return { index: 1 }
     }
-    const peer = await world.settle(joiner.transport.dial(member.p2p, 5_000))
+    const peer = await fixture.settle(joiner.transport.dial(member.p2p, 5_000))
     expect(peer).toMatchObject({ id: member.id, hello: { clusterId: clusterA } })
     expect(joiner.transport.connected()).toEqual([])
     expect(member.transport.connected()).toEqual([])
     const join = { ...joinRequest, member: { ...joinRequest.member, id: joiner.id } } as never
     expect(
-      (await catchError(world, joiner.transport.request(member.id, join, { timeoutMs: 5_000 }))).message,
+      (await catchError(fixture, joiner.transport.request(member.id, join, { timeoutMs: 5_000 }))).message,
     ).toBe('heard you')
     const other = joiner.transport.request(member.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await catchErrorCode(world, other)).toBe('internal')
+    expect(await catchErrorCode(fixture, other)).toBe('internal')
     joiner.transport.setHello(buildHello(joiner.name))
-    await world.until(
+    await fixture.until(
       () => joiner.transport.connected().length === 1 && member.transport.connected().length === 1,
       'both are peers',
     )
     expect(member.handlers.connectedTo[0]).toMatchObject({ id: joiner.id, hello: { clusterId: clusterA } })
     const asked = joiner.transport.request(member.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await world.settle(asked)).toEqual({ index: 1 })
-    expect(await world.settle(joiner.transport.dial(member.p2p, 5_000))).toMatchObject({ id: member.id })
+    expect(await fixture.settle(asked)).toEqual({ index: 1 })
+    expect(await fixture.settle(joiner.transport.dial(member.p2p, 5_000))).toMatchObject({ id: member.id })
   })
 
   test('two nodes without a cluster may exchange bootstrap requests; a self-dial is detected', async () => {
     fresh()
-    const one = await world.node({ cluster: null })
-    const other = await world.node({ cluster: null })
+    const one = await fixture.node({ cluster: null })
+    const other = await fixture.node({ cluster: null })
     other.handlers.answer = async () => ({ refusal: 'not yet' })
-    await world.settle(one.transport.dial(other.p2p, 5_000))
+    await fixture.settle(one.transport.dial(other.p2p, 5_000))
     const question = { kind: 'may-begin', nodes: [one.id, other.id], currency: 'USD' } as const
     const asked = one.transport.request(
       other.id,
       { ...question, nodes: [...question.nodes] },
       { timeoutMs: 5_000 },
     )
-    expect(await world.settle(asked)).toEqual({ refusal: 'not yet' })
-    expect((await catchError(world, one.transport.dial(one.p2p, 5_000))).data['self']).toBe(true)
+    expect(await fixture.settle(asked)).toEqual({ refusal: 'not yet' })
+    expect((await catchError(fixture, one.transport.dial(one.p2p, 5_000))).data['self']).toBe(true)
   })
 
   test('a removed member is disconnected; it may dial in to send requests, but is not a peer', async () => {
     // Only one side dials, because a second, pending connection would look like a reconnect.
-    const [one, other] = [await fresh().node(), await world.node()]
-    await world.settle(other.transport.dial(one.p2p, 3_000))
-    await world.until(() => one.transport.connected().length === 1, 'they have met')
+    const [one, other] = [await fresh().node(), await fixture.node()]
+    await fixture.settle(other.transport.dial(one.p2p, 3_000))
+    await fixture.until(() => one.transport.connected().length === 1, 'they have met')
     one.handlers.answer = async () => ({ index: 1 })
     one.transport.setRemoved([other.id])
     const isCutOff = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
-    await world.until(() => isCutOff(one) && isCutOff(other), 'cut off')
-    await world.settle(other.transport.dial(one.p2p, 3_000))
+    await fixture.until(() => isCutOff(one) && isCutOff(other), 'cut off')
+    await fixture.settle(other.transport.dial(one.p2p, 3_000))
     const question = { kind: 'read-index' } as const
-    await world.until(() => other.transport.connected().length === 1, 'it has come back')
+    await fixture.until(() => other.transport.connected().length === 1, 'it has come back')
     other.transport.send(one.id, heartbeat)
     other.transport.publish('revocations', { tokens: [] })
-    expect(await world.settle(other.transport.request(one.id, question, { timeoutMs: 3_000 }))).toEqual({
+    expect(await fixture.settle(other.transport.request(one.id, question, { timeoutMs: 3_000 }))).toEqual({
       index: 1,
     })
     expect([one.handlers.raftMessages, one.handlers.gossiped]).toEqual([[], []])
     expect(one.transport.connected()).toEqual([])
     expect(one.handlers.connectedTo).toHaveLength(1)
     const asked = one.transport.request(other.id, question, { timeoutMs: 3_000 })
-    expect(await catchErrorCode(world, asked)).toBe('internal')
+    expect(await catchErrorCode(fixture, asked)).toBe('internal')
     // Removing another member does not interrupt this one's requests.
     one.transport.setRemoved([other.id, 'somebody else' as MemberId])
-    await world.settle(other.transport.request(one.id, question, { timeoutMs: 3_000 }))
+    await fixture.settle(other.transport.request(one.id, question, { timeoutMs: 3_000 }))
     expect(other.handlers.disconnectedFrom).toHaveLength(1)
   })
 
@@ -363,11 +363,11 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     for (const { handlers } of [one, other]) handlers.answer = async () => ({ index: 1 })
     // A response on a lane shows that the new proof has arrived there.
     const change = async (node: TestNode, keys: readonly ('first' | 'next')[]): Promise<void> => {
-      world.changeKeys(node, keys)
+      fixture.changeKeys(node, keys)
       const peer = node === one ? other : one
       for (const lane of ['main', 'bulk'] as const) {
         const asked = node.transport.request(peer.id, { kind: 'read-index' }, { timeoutMs: 5_000, lane })
-        expect(await world.settle(asked)).toEqual({ index: 1 })
+        expect(await fixture.settle(asked)).toEqual({ index: 1 })
       }
     }
     await change(one, ['next', 'first'])
@@ -375,11 +375,11 @@ describe.each(worlds)('transport over $name', ({ make }) => {
     await change(one, ['next'])
     await change(other, ['next'])
     expect([one.handlers.disconnectedFrom, other.handlers.disconnectedFrom]).toEqual([[], []])
-    world.changeKeys(one, ['first'])
+    fixture.changeKeys(one, ['first'])
     const late = one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await catchErrorCode(world, late)).toBe('internal')
+    expect(await catchErrorCode(fixture, late)).toBe('internal')
     const hasParted = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
-    await world.until(() => hasParted(one) && hasParted(other), 'they part')
+    await fixture.until(() => hasParted(one) && hasParted(other), 'they part')
     expect([one.transport.refusals().size, other.transport.refusals().size]).toEqual([0, 0])
     const why = "does not hold this cluster's secret"
     expect(one.log.filter(({ data }) => String(data['reason']).includes(why))).toHaveLength(1)
@@ -388,13 +388,13 @@ describe.each(worlds)('transport over $name', ({ make }) => {
   test('after stop, no handler is called and nothing is sent', async () => {
     const [one, other] = await pair()
     await one.transport.stop()
-    await world.until(() => other.handlers.disconnectedFrom.length === 1, 'the other notices')
+    await fixture.until(() => other.handlers.disconnectedFrom.length === 1, 'the other notices')
     expect(one.handlers.disconnectedFrom).toEqual([])
     one.transport.send(other.id, heartbeat)
     one.transport.publish('revocations', { tokens: [] })
     expect(
       await catchErrorCode(
-        world,
+        fixture,
         one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 100 }),
       ),
     ).toBe('internal')

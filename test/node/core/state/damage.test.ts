@@ -8,7 +8,7 @@ import type { UserId } from '../../../../node/util/ids.ts'
 import { findDamage } from '../../../../node/core/state/scrubber/integrity.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { storeNames } from '../../../../node/core/state/storage.ts'
-import { DamagedShop } from '../../../../node/core/state/storage-monitor.ts'
+import { CorruptShopError } from '../../../../node/core/state/storage-monitor.ts'
 import {
   TestStateMachine,
   options,
@@ -46,7 +46,7 @@ test.for(storeNames)('a zeroed page in a large %s.db fails once, not at every st
   expect(() => second.connections[name].run("INSERT INTO notes VALUES ('another')")).toThrow(
     CorruptDatabaseError,
   )
-  expect(failures.map((failure) => failure instanceof DamagedShop)).toEqual([name === 'shop'])
+  expect(failures.map((failure) => failure instanceof CorruptShopError)).toEqual([name === 'shop'])
   second.close()
 
   const start = (): string => {

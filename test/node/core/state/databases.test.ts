@@ -190,10 +190,8 @@ describe('a damaged or missing', () => {
       copyFileSync(join(other, name), join(mixed, name))
       expect(catchOpenFailure(mixed).message, `${name}`).toContain('different clusters')
     }
-    expect(catchOpenFailure(directory, { clusterIdExpected: otherClusterId }).message).toContain(
-      otherClusterId,
-    )
-    const fine = openStores(directory, options({ clusterIdExpected: clusterId }))
+    const fine = openStores(directory, options())
+    expect(fine.log.identity().clusterId).toBe(clusterId)
     fine.close()
   })
 

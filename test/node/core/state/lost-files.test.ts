@@ -24,7 +24,7 @@ import type { StorageError } from '../../../../node/util/errors.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { storeNames } from '../../../../node/core/state/storage.ts'
 import type { StoreName } from '../../../../node/core/state/storage.ts'
-import { DamagedShop } from '../../../../node/core/state/storage-monitor.ts'
+import { CorruptShopError } from '../../../../node/core/state/storage-monitor.ts'
 import { options, setCluster, temporaryDirectory } from '../../../fixtures/stores.ts'
 import type { OpenedStores } from '../../../fixtures/stores.ts'
 
@@ -99,7 +99,7 @@ describe.for(files)('$file', ({ name, file }) => {
     const node = await startNode()
     truncateSync(join(node.directory, file), 0)
     await expect(write(node, name)).rejects.toThrow(CorruptDatabaseError)
-    expect(node.failures.map((failure) => failure instanceof DamagedShop)).toEqual([name === 'shop'])
+    expect(node.failures.map((failure) => failure instanceof CorruptShopError)).toEqual([name === 'shop'])
     const start = (): string => (restart(node).stores.shopWasRebuilt ? 'rebuilt' : 'used')
     expect(await Promise.try(start).catch(String)).toMatch(name === 'shop' ? /^rebuilt$/ : /truncated.*wipe/)
   })

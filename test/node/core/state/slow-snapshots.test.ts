@@ -1,7 +1,6 @@
 /** A snapshot that is slow to create, send or install is not restarted. */
 import { afterEach, expect, test, vi } from 'vitest'
 import { pause } from '../../../../node/util/timing.ts'
-import { MemorySink } from '../../../../node/core/state/snapshots/sink.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -40,7 +39,9 @@ test('a catalog snapshot that takes longer than the request timeout is created o
 test('the versions after a catalog snapshot are retained while it is made and installed', async () => {
   const { cluster, from, to } = await startVoterAndNonVoter()
   delaySnapshots(from, 2_000)
-  vi.spyOn(MemorySink.prototype, 'install').mockImplementation(() => pause(to.parts.clock, 45_000))
+  const receive = to.parts.shop.receive.bind(to.parts.shop)
+  const install = (): Promise<void> => pause(to.parts.clock, 45_000)
+  vi.spyOn(to.parts.shop, 'receive').mockImplementation((kind) => ({ ...receive(kind), install }))
   const pulled = to.parts.snapshots.pullCatalog(from.id)
   for (const delayMs of [1_000, 42_000]) {
     await cluster.runFor(delayMs)

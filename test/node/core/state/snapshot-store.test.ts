@@ -47,7 +47,7 @@ function setUp() {
   const ignore = (): void => undefined
   const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
   const options = { clock, random, logger, shop: counting }
-  const shelf = new SnapshotStore(options)
+  const snapshotStore = new SnapshotStore(options)
   const pass = (ms: number): void => {
     nowMs += ms
     for (const timer of timers) {
@@ -56,91 +56,96 @@ function setUp() {
       timer.callback()
     }
   }
-  return { shelf, options, applying, made, closed, pass }
+  return { snapshotStore, options, applying, made, closed, pass }
 }
 
 test('concurrent readers share one snapshot, which is deleted with its last reader', async () => {
-  const { shelf, made, closed } = setUp()
-  const [first, second] = await Promise.all([shelf.open('full', a), shelf.open('full', b)])
-  const third = await shelf.open('full', c)
+  const { snapshotStore, made, closed } = setUp()
+  const [first, second] = await Promise.all([snapshotStore.open('full', a), snapshotStore.open('full', b)])
+  const third = await snapshotStore.open('full', c)
   expect([made.length, new Set([first.id, second.id, third.id]).size]).toEqual([1, 3])
-  await shelf.open('catalog', a)
+  await snapshotStore.open('catalog', a)
   expect(made).toHaveLength(2)
-  for (const { id } of [first, second]) shelf.close(id)
+  for (const { id } of [first, second]) snapshotStore.close(id)
   expect(closed).toEqual([])
-  shelf.close(third.id)
+  snapshotStore.close(third.id)
   expect(closed).toEqual([first.source])
 })
 
 test('a snapshot can be read only by the member it was opened for', async () => {
-  const { shelf } = setUp()
-  const { id, source } = await shelf.open('full', a)
-  expect(await shelf.read(a, id, 0, 8)).toEqual(await source.read(0, 8))
-  await expect(shelf.read(b, id, 0, 8)).rejects.toThrow(SoukError)
-  shelf.close(id)
-  await expect(shelf.read(a, id, 0, 8)).rejects.toThrow('no such snapshot')
+  const { snapshotStore } = setUp()
+  const { id, source } = await snapshotStore.open('full', a)
+  expect(await snapshotStore.read(a, id, 0, 8)).toEqual(await source.read(0, 8))
+  await expect(snapshotStore.read(b, id, 0, 8)).rejects.toThrow(SoukError)
+  snapshotStore.close(id)
+  await expect(snapshotStore.read(a, id, 0, 8)).rejects.toThrow('no such snapshot')
 })
 
 test('entries after a snapshot are pinned while it is read, and until its reader expires', async () => {
-  const { shelf, applying, pass } = setUp()
-  const { id } = await shelf.open('full', a)
+  const { snapshotStore, applying, pass } = setUp()
+  const { id } = await snapshotStore.open('full', a)
   const index = applying.index
   applying.change(replace('chair'))
   pass(10_000)
-  await shelf.open('catalog', b)
-  expect([shelf.pinnedIndex(), shelf.pinnedVersion()]).toEqual([index, 1])
+  await snapshotStore.open('catalog', b)
+  expect([snapshotStore.pinnedIndex(), snapshotStore.pinnedVersion()]).toEqual([index, 1])
   pass(25_000)
-  expect([shelf.pinnedIndex(), shelf.pinnedVersion()]).toEqual([null, 2])
-  await expect(shelf.read(a, id, 0, 8)).rejects.toThrow('no such snapshot')
+  expect([snapshotStore.pinnedIndex(), snapshotStore.pinnedVersion()]).toEqual([null, 2])
+  await expect(snapshotStore.read(a, id, 0, 8)).rejects.toThrow('no such snapshot')
   pass(10_000)
-  expect(shelf.pinnedVersion()).toBeNull()
+  expect(snapshotStore.pinnedVersion()).toBeNull()
 })
 
 test('entries after a snapshot stay pinned however long the receiver takes to install it', async () => {
-  const { shelf, options, applying, pass } = setUp()
+  const { snapshotStore, options, applying, pass } = setUp()
   // The member has read the whole snapshot, and responds once it is installed.
-  const ask = (_to: MemberId, _request: unknown, { timeoutMs }: { timeoutMs: number }): Promise<never> =>
+  const request = (
+    _to: MemberId,
+    _rpc: unknown,
+    _body: unknown,
+    { timeoutMs }: { timeoutMs: number },
+  ): Promise<never> =>
     new Promise((_resolve, reject) => {
       options.clock.timer(timeoutMs, () => reject(new SoukError('outcome-unknown', 'no answer')))
     })
-  const rpc = { ask, answer: () => undefined }
+  const rpc = { request, handle: () => undefined }
   const snapshots = new SnapshotTransfer({
     ...options,
-    shelf,
+    snapshotStore,
     rpc,
     failureDetector: { alive: () => true },
   } as unknown as ConstructorParameters<typeof SnapshotTransfer>[0])
-  const { id } = await shelf.open('full', a)
-  await shelf.read(a, id, 0, 8)
+  const { id } = await snapshotStore.open('full', a)
+  await snapshotStore.read(a, id, 0, 8)
   snapshots.send(a).catch(() => undefined)
   for (let passedMs = 0; passedMs < 50_000; passedMs += 10_000) {
     await new Promise(setImmediate)
     pass(10_000)
   }
-  expect(shelf.pinnedIndex()).toBe(applying.index)
+  expect(snapshotStore.pinnedIndex()).toBe(applying.index)
 })
 
 test('a returning reader resumes its full snapshot; a rejected snapshot is not shared', async () => {
-  const { shelf, applying, made, pass } = setUp()
-  const first = await shelf.open('full', a)
+  const { snapshotStore, applying, made, pass } = setUp()
+  const first = await snapshotStore.open('full', a)
   pass(20_000)
-  expect((await shelf.open('full', a)).id).toBe(first.id)
+  expect((await snapshotStore.open('full', a)).id).toBe(first.id)
   applying.change(replace('chair'))
-  shelf.reject(first.id)
-  const second = await shelf.open('full', a)
+  snapshotStore.reject(first.id)
+  const second = await snapshotStore.open('full', a)
   expect([made.length, second.source.catalog.version]).toEqual([2, 2])
 })
 
 test('an old snapshot is not shared, and the number of snapshots is limited', async () => {
-  const { shelf, made, pass } = setUp()
+  const { snapshotStore, made, pass } = setUp()
   const ids: string[] = []
   for (const member of ['1', '2', '3', '4'] as MemberId[]) {
-    ids.push((await shelf.open('full', member)).id)
+    ids.push((await snapshotStore.open('full', member)).id)
     pass(11_000)
-    for (const id of ids) shelf.keepAlive(id)
+    for (const id of ids) snapshotStore.keepAlive(id)
   }
-  await expect(shelf.open('full', a)).rejects.toMatchObject({ code: 'overloaded' })
+  await expect(snapshotStore.open('full', a)).rejects.toMatchObject({ code: 'overloaded' })
   expect(made).toHaveLength(4)
-  shelf.stop()
-  expect(shelf.pinnedIndex()).toBeNull()
+  snapshotStore.stop()
+  expect(snapshotStore.pinnedIndex()).toBeNull()
 })

@@ -61,7 +61,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#rpc = new RpcRouter(selfId, transport, options.logger)
     this.#incarnations = new IncarnationTracker({
       ...options,
-      superseded: (reason) => this.#onRollbackDetected(reason),
+      onRollback: (reason) => this.#onRollbackDetected(reason),
     })
     const { core, background } = wireCore({
       limits: productionLimits,
@@ -85,8 +85,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#fencing = new RecoveryFence({
       ...options,
       members: this.parts.members,
-      superseded: (reason, heard) => this.#retireStaleData(reason, [heard]),
-      learnt: () => this.#setHello(),
+      onFenced: (reason, record) => this.#retireStaleData(reason, [record]),
+      onRecordsChanged: () => this.#setHello(),
     })
   }
 

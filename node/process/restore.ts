@@ -65,15 +65,15 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
 export function runRestore(
   path: string,
   directory: string | null,
-  ports: Omit<RestorePorts, 'erased' | 'keepPicture'>,
+  ports: Omit<RestorePorts, 'erased' | 'storeImage'>,
 ): string[] {
   return withFile(path, (open) => {
     const backup = verifyBackup(open)
     const facts = describeBackup(backup.summary, ports.nowMs)
     if (directory === null) return facts
     const erased = readErasedIds(dirname(path))
-    const keepPicture = createImageWriter(getImageDirectory(directory))
-    const stores = restore(backup, directory, { ...ports, erased, keepPicture })
+    const storeImage = createImageWriter(getImageDirectory(directory))
+    const stores = restore(backup, directory, { ...ports, erased, storeImage })
     const clusterId = stores.log.identity().clusterId
     const next = stores.shop.orders.newestNumber()
     stores.close(true)

@@ -90,6 +90,7 @@ const knownToCli = nodeFiles('main', 'util/.+', 'process/(command-line|flag-valu
 const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[] = [
   { files: /^http\/context\.ts$/, scope: 'http/' },
   { files: nodeFiles('core/(module|application|catalog-hooks)'), scope: 'node/core/' },
+  { files: nodeFiles('core/cluster/dependencies'), scope: 'node/core/cluster/' },
 ]
 
 /** Implementations that the simulator replaces. Modules reach them through ports, and only `usedBy` may import them. */

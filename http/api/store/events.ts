@@ -3,8 +3,8 @@ import { shopper } from '../endpoint.ts'
 import type { ServerSentEvent } from '../../common/event-streams.ts'
 import { serializeCart, serializeOrderForShopper } from '../../common/serializers.ts'
 import { streamEndpoint, eventStreamResponse } from '../streams.ts'
-import { cartEvent } from '../../../node/shop/carts/subscriptions.ts'
-import { orderEvent } from '../../../node/shop/orders/subscriptions.ts'
+import { cartEvent } from '../../../node/shop/carts/cart.ts'
+import { orderEvent } from '../../../node/shop/orders/order.ts'
 
 function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
   return { event, data: JSON.stringify(data) }

@@ -1,7 +1,7 @@
 import { every } from '../../util/timing.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { isFarAhead } from '../raft/types.ts'
-import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
+import type { MemberId } from '../../util/ids.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
 import { announcementSchema, announcementTopic } from './messages.ts'
 import type { Dependencies } from './dependencies.ts'
@@ -13,15 +13,8 @@ const announceSoonDelayMs = 30
 /** The primary counts as unknown when its last announcement is older than this. */
 const hintTtlMs = 4_000
 
-type LeaseHint = {
-  readonly primary: MemberId
-  readonly term: Term
-  readonly voters: readonly MemberId[]
-  readonly learners: readonly MemberId[]
-  readonly configIndex: LogIndex
-  readonly configTerm: Term | undefined
-  readonly heardAtMs: number
-}
+/** An announcement, and the monotonic time of its arrival. */
+type LeaseHint = MessageOf<typeof announcementTopic> & { readonly receivedAtMs: number }
 
 /** The dependencies of `Announcer`. */
 export type AnnouncerOptions = Dependencies<
@@ -34,7 +27,7 @@ export type AnnouncerOptions = Dependencies<
  */
 export class Announcer {
   /** Emitted when an announcement from another member is accepted. */
-  readonly heard = new Emitter<[message: MessageOf<typeof announcementTopic>]>()
+  readonly received = new Emitter<[message: MessageOf<typeof announcementTopic>]>()
   /** Emitted when this node announces itself as primary. */
   readonly announced = new Emitter<[message: MessageOf<typeof announcementTopic>]>()
   readonly #options: AnnouncerOptions
@@ -45,9 +38,9 @@ export class Announcer {
     this.#options = options
     options.rpc.subscribe(announcementTopic, (message, from) => this.#receive(message, from))
     options.raftDriver.changed.on(() => {
-      if (options.raftDriver.raft.role === 'primary') this.soon()
+      if (options.raftDriver.raft.role === 'primary') this.announceSoon()
     })
-    options.members.changed.on(() => this.soon())
+    options.members.changed.on(() => this.announceSoon())
   }
 
   start(): void {
@@ -57,25 +50,22 @@ export class Announcer {
   /** Returns the newest announcement, or null if it has expired. */
   hint(): LeaseHint | null {
     const hint = this.#hint
-    if (hint === null || this.#options.clock.monotonicMs() - hint.heardAtMs > hintTtlMs) return null
+    if (hint === null || this.#options.clock.monotonicMs() - hint.receivedAtMs > hintTtlMs) return null
     return hint
   }
 
   /** Returns the newest announcement, however old. Its voter list stays valid until a newer one replaces it. */
-  lastHeard(): LeaseHint | null {
+  lastReceived(): LeaseHint | null {
     return this.#hint
   }
 
   /** Expires the current announcement if it came from `member`, which is dead. */
   died(member: MemberId): void {
-    if (this.#hint?.primary === member) this.#hint = { ...this.#hint, heardAtMs: Number.NEGATIVE_INFINITY }
+    if (this.#hint?.primary === member) this.#hint = { ...this.#hint, receivedAtMs: Number.NEGATIVE_INFINITY }
   }
 
-  /**
-   * Schedules an announcement. Leadership is checked when the timer fires, because a new primary gets its lease slightly
-   * later.
-   */
-  soon(): void {
+  /** Schedules an announcement. Leadership is checked later, because a new primary does not have its lease yet. */
+  announceSoon(): void {
     if (this.#isDue) return
     this.#isDue = true
     this.#options.clock.timer(announceSoonDelayMs, () => {
@@ -114,19 +104,17 @@ export class Announcer {
     if (message.primary !== from || isFarAhead(message.term, knownTerm)) return 'reject'
     if (this.#isStale(message)) return 'ignore'
     this.#accept(message)
-    this.heard.emit(message)
+    this.received.emit(message)
     return 'accept'
   }
 
-  /** Gossip takes several routes, so announcements can arrive out of order. */
+  /** Gossip takes several routes, so an older announcement can arrive after a newer one. */
   #isStale({ term, configIndex }: MessageOf<typeof announcementTopic>): boolean {
     const hint = this.#hint
     return hint !== null && (term < hint.term || (term === hint.term && configIndex < hint.configIndex))
   }
 
   #accept(message: MessageOf<typeof announcementTopic>): void {
-    const { primary, term, voters, learners, configIndex, configTerm } = message
-    const heardAtMs = this.#options.clock.monotonicMs()
-    this.#hint = { primary, term, voters, learners, configIndex, configTerm, heardAtMs }
+    this.#hint = { ...message, receivedAtMs: this.#options.clock.monotonicMs() }
   }
 }

@@ -93,7 +93,7 @@ type Options = ChangePullerContext & {
   readonly rpc: RpcRouter
   readonly fields: MessageFields
   readonly raftDriver: Pick<RaftDriver, 'applied'>
-  readonly announcer: Pick<Announcer, 'heard' | 'soon'>
+  readonly announcer: Pick<Announcer, 'received' | 'announceSoon'>
   readonly replication: Pick<Replication, 'register'>
 }
 
@@ -129,12 +129,12 @@ export class ChangeStreams {
     router.handle(stream.rpc, async (_from, request) => follower.since(request))
     replication.register({ kind, label, handOff: 'log' }, puller)
     this.#options.fields.provide(announcement, () => ({ [field]: follower.newestIndex() }))
-    announcer.heard.on((message) => puller.pullThrough(announcement.read(message)[field] ?? 0))
+    announcer.received.on((message) => puller.pullThrough(announcement.read(message)[field] ?? 0))
     raftDriver.applied.on(([first]) => {
       const newest = follower.newestIndex()
       if (first === undefined || newest < first.index) return
       puller.pullThrough(newest)
-      announcer.soon()
+      announcer.announceSoon()
     })
     stores.shop.replaced.on(() => puller.pullThrough(0))
     this.#catchUps.push(() => puller.pullThrough(follower.newestIndex()))

@@ -9,6 +9,7 @@ import { waitUntilDispensable } from './removal-guard.ts'
 import { joinRpc, logLevelRpc, membersRpc, transferPrimaryRpc } from './messages.ts'
 import { removeMember, retireMember, updateMember } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
+import type { Primary } from './primary-tracker.ts'
 
 /** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
 const transferTimeoutMs = 4_000
@@ -85,10 +86,10 @@ export class ClusterControlService {
     deadlineMs: number,
   ): Promise<ResponseOf<typeof transferPrimaryRpc>> {
     const { clock, rpc } = this.#options
-    let refusedBy: { id: MemberId; term: Term } | null = null
+    let refusedBy: Primary | null = null
     for (;;) {
-      const before: { id: MemberId; term: Term } | null = refusedBy
-      const isDifferent = (primary: { id: MemberId; term: Term }): boolean =>
+      const before: Primary | null = refusedBy
+      const isDifferent = (primary: Primary): boolean =>
         before === null || primary.id !== before.id || primary.term !== before.term
       const primary = await this.#waitForPrimary(isDifferent, deadlineMs)
       if (primary === null) throw noPrimary('there is no primary to transfer the role from')
@@ -103,10 +104,7 @@ export class ClusterControlService {
   }
 
   /** Waits until the known primary satisfies `test` and returns it, or null at the deadline. */
-  async #waitForPrimary(
-    test: (primary: { id: MemberId; term: Term }) => boolean,
-    deadlineMs: number,
-  ): Promise<{ id: MemberId; term: Term } | null> {
+  async #waitForPrimary(test: (primary: Primary) => boolean, deadlineMs: number): Promise<Primary | null> {
     const { clock, log } = this.#options
     for (;;) {
       const primary = log.primary()
@@ -236,7 +234,7 @@ export class ClusterControlService {
     const primary = log.primary()
     if (members.version() > version || primary === null || primary.id === selfId) return
     const list = await rpc.request(primary.id, membersRpc, {}, { timeoutMs: transferTimeoutMs })
-    members.take(list)
+    members.adopt(list)
   }
 
   async #handleTransfer(to: MemberId | null): Promise<{ primary: MemberId; term: Term }> {

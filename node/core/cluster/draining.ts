@@ -28,10 +28,7 @@ const spaceMinBytes = 1024 * 1024
 
 type DrainTrackerOptions = Dependencies<'failureDetector' | 'members' | 'raftDriver' | 'readiness' | 'stores'>
 
-/**
- * Tracks which members are draining. A draining member gives up its users and the primary role where another member can
- * take them.
- */
+/** Tracks which members are draining, that is, giving their users and the primary role to other members. */
 export class DrainTracker {
   readonly #options: DrainTrackerOptions
   #hasBeenReady = false
@@ -48,18 +45,18 @@ export class DrainTracker {
   }
 
   /** Registers a check that returns a reason for this node to drain, or null. */
-  because(trouble: () => DrainReason | null): void {
+  addReason(trouble: () => DrainReason | null): void {
     this.#reasonChecks.push(trouble)
   }
 
   isDraining(member: MemberId): boolean {
     const { selfId, members, failureDetector } = this.#options
     if (members.get(member)?.draining === true) return true
-    return member === selfId ? this.ownTrouble() !== null : (failureDetector.get(member)?.draining ?? false)
+    return member === selfId ? this.ownReason() !== null : (failureDetector.get(member)?.draining ?? false)
   }
 
   /** Returns whether the member is alive and not draining, so that it can take over users. */
-  isTaking(member: MemberId): boolean {
+  acceptsUsers(member: MemberId): boolean {
     const { selfId, failureDetector } = this.#options
     const isHeard =
       member === selfId || (failureDetector.alive(member) && failureDetector.get(member) !== null)
@@ -68,12 +65,14 @@ export class DrainTracker {
 
   /** Returns whether the member `draining` is draining and another of `members` can take over its users. */
   shouldYield(draining: MemberId, members: readonly MemberId[]): boolean {
-    return this.isDraining(draining) && members.some((other) => other !== draining && this.isTaking(other))
+    return (
+      this.isDraining(draining) && members.some((other) => other !== draining && this.acceptsUsers(other))
+    )
   }
 
   beforeStop(): void {
     this.#isStopping = true
-    this.ownTrouble()
+    this.ownReason()
   }
 
   /** Records that this node's files are lost or corrupt, so that its last heartbeat reports it. */
@@ -82,7 +81,7 @@ export class DrainTracker {
   }
 
   /** Records that a write failed on a full disk. The node drains until space is available again. */
-  foundNoSpace(): void {
+  reportDiskFull(): void {
     if (this.#isLocalFull) return
     this.#isLocalFull = true
     this.#retryLater()
@@ -102,7 +101,7 @@ export class DrainTracker {
   }
 
   /** Returns why this node drains on its own initiative, or null. Logs and announces each change. */
-  ownTrouble(): DrainReason | null {
+  ownReason(): DrainReason | null {
     const { clock, logger, failureDetector, raftDriver } = this.#options
     const trouble = this.#findReason()
     if (trouble === this.#trouble) return trouble

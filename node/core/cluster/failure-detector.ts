@@ -27,17 +27,15 @@ type OwnHeartbeat = Omit<
 >
 
 /** A member's last heartbeat, and the monotonic time of its arrival. */
-export type Heartbeat = OwnHeartbeat & { readonly heardAtMs: number }
+export type Heartbeat = OwnHeartbeat & { readonly receivedAtMs: number }
 
-/**
- * Why a member is down: it shut down gracefully (`stopped`), its port refuses (`dead`), or it is unresponsive (`silent`).
- */
+/** Why a member is down: a graceful shutdown (`stopped`), a refused port (`dead`), or no response (`silent`). */
 export type Absence = 'stopped' | 'dead' | 'silent'
 
 type PeerState = {
   info: Heartbeat | null
   alive: boolean
-  heardAtMs: number
+  receivedAtMs: number
   starts: number
   sequence: number
   /** The member announced its shutdown, so later messages of this incarnation don't mark it alive. */
@@ -46,7 +44,7 @@ type PeerState = {
   isGone: boolean
 }
 
-const defaultHeartbeat: Omit<Heartbeat, 'heardAtMs'> = {
+const defaultHeartbeat: Omit<Heartbeat, 'receivedAtMs'> = {
   draining: false,
   users: 0,
   placedVersion: 0,
@@ -65,7 +63,7 @@ export type FailureDetectorOptions = Dependencies<
 export class FailureDetector {
   readonly #options: FailureDetectorOptions
   /** Emitted when a member's new heartbeat arrives. */
-  readonly heard = new Emitter<[message: MessageOf<typeof heartbeatTopic>, from: MemberId]>()
+  readonly received = new Emitter<[message: MessageOf<typeof heartbeatTopic>, from: MemberId]>()
   readonly #reporters: (() => Partial<OwnHeartbeat>)[] = []
   readonly #peers = new Map<MemberId, PeerState>()
   /** Emitted when a member is marked alive or dead. */
@@ -91,7 +89,7 @@ export class FailureDetector {
   #collect(): Heartbeat {
     const { clock, fields } = this.#options
     const parts = [...this.#reporters.map((reporter) => reporter()), fields.collect(heartbeatSchema)]
-    return Object.assign({ heardAtMs: clock.monotonicMs() }, defaultHeartbeat, ...parts)
+    return Object.assign({ receivedAtMs: clock.monotonicMs() }, defaultHeartbeat, ...parts)
   }
 
   start(): void {
@@ -115,11 +113,11 @@ export class FailureDetector {
     const seen = this.#peers.get(id)
     if (seen?.stopping === true) return 'stopped'
     if (seen?.isGone === true) return 'dead'
-    return (seen?.starts ?? 0) > 0 || this.hasHeardAll() ? 'silent' : null
+    return (seen?.starts ?? 0) > 0 || this.isWarmedUp() ? 'silent' : null
   }
 
   /** Returns whether this node has been up long enough to have a heartbeat from every live member. */
-  hasHeardAll(): boolean {
+  isWarmedUp(): boolean {
     return this.#options.clock.monotonicMs() - this.#startedAtMs > warmUpMs
   }
 
@@ -130,7 +128,7 @@ export class FailureDetector {
   }
 
   /** Like `get`, but returns the last heartbeat sent for this node too, which is cheaper. */
-  lastSaid(id: MemberId): Heartbeat | null {
+  lastHeartbeat(id: MemberId): Heartbeat | null {
     return id === this.#options.selfId ? this.#lastOwn : (this.#peers.get(id)?.info ?? null)
   }
 
@@ -138,7 +136,7 @@ export class FailureDetector {
   lastSeenMs(id: MemberId): number | null {
     if (id === this.#options.selfId) return 0
     const seen = this.#peers.get(id)
-    return seen === undefined ? null : Math.max(0, this.#options.clock.monotonicMs() - seen.heardAtMs)
+    return seen === undefined ? null : Math.max(0, this.#options.clock.monotonicMs() - seen.receivedAtMs)
   }
 
   /** Sends a heartbeat now. */
@@ -168,7 +166,7 @@ export class FailureDetector {
     const { starts, id: life, age } = stores.log.incarnation()
     this.#sequence += 1
     this.#lastOwn = this.#collect()
-    const { heardAtMs: _, ...own } = this.#lastOwn
+    const { receivedAtMs: _, ...own } = this.#lastOwn
     const message = {
       member: selfId,
       starts,
@@ -193,7 +191,7 @@ export class FailureDetector {
       seen.sequence = -1
     }
     seen.stopping = false
-    seen.heardAtMs = this.#options.clock.monotonicMs()
+    seen.receivedAtMs = this.#options.clock.monotonicMs()
     this.#setAlive(peer.id, seen, true)
     // Only to the new peer: broadcasts would dominate the traffic while a large cluster starts.
     this.#send({ to: peer.id })
@@ -203,7 +201,7 @@ export class FailureDetector {
   touch(from: MemberId): void {
     const seen = this.#peers.get(from)
     if (seen === undefined || seen.stopping) return
-    seen.heardAtMs = this.#options.clock.monotonicMs()
+    seen.receivedAtMs = this.#options.clock.monotonicMs()
     this.#setAlive(from, seen, true)
   }
 
@@ -218,17 +216,17 @@ export class FailureDetector {
     seen.starts = message.starts
     seen.sequence = message.sequence
     seen.stopping = message.stopping
-    seen.heardAtMs = this.#options.clock.monotonicMs()
+    seen.receivedAtMs = this.#options.clock.monotonicMs()
     seen.info = {
       ...message,
       // Hand-off progress survives a restart, but the new incarnation reports 0 until it has checked.
       placedVersion: Math.max(message.placedVersion, seen.info?.placedVersion ?? 0),
       settledVersion: Math.max(message.settledVersion, seen.info?.settledVersion ?? 0),
-      heardAtMs: seen.heardAtMs,
+      receivedAtMs: seen.receivedAtMs,
     }
     this.#setAlive(from, seen, !message.stopping)
     this.#options.incarnations.onHeartbeat(from, message)
-    this.heard.emit(message, from)
+    this.received.emit(message, from)
     return 'accept'
   }
 
@@ -238,7 +236,7 @@ export class FailureDetector {
     const fresh: PeerState = {
       info: null,
       alive: false,
-      heardAtMs: Number.NEGATIVE_INFINITY,
+      receivedAtMs: Number.NEGATIVE_INFINITY,
       starts: 0,
       sequence: -1,
       stopping: false,
@@ -298,9 +296,9 @@ export class FailureDetector {
     const stalledMs = Math.max(0, nowMs - this.#heartbeatDueMs - intervalMs)
     this.#heartbeatDueMs = nowMs + intervalMs
     for (const [id, seen] of this.#peers) {
-      if (stalledMs > 0) seen.heardAtMs += stalledMs
+      if (stalledMs > 0) seen.receivedAtMs += stalledMs
       if (this.#options.members.get(id) === null) this.#peers.delete(id)
-      else if (seen.alive && nowMs - seen.heardAtMs > missedHeartbeatsMax * intervalMs)
+      else if (seen.alive && nowMs - seen.receivedAtMs > missedHeartbeatsMax * intervalMs)
         this.#setAlive(id, seen, false)
     }
     this.#options.clock.timer(alignedDelayMs(this.#options.clock, intervalMs), () => this.#tick())

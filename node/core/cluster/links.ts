@@ -15,10 +15,7 @@ type LinkMonitorOptions = Dependencies<
   'draining' | 'failureDetector' | 'members' | 'primaryTracker' | 'readiness' | 'transport'
 >
 
-/**
- * Exchanges the state of direct links in heartbeats, and takes this node out of service while it has no route to the
- * primary.
- */
+/** Exchanges link states in heartbeats, and takes this node out of service while it has no route to the primary. */
 export class LinkMonitor {
   readonly #options: LinkMonitorOptions
   #noRoutePolls = 0
@@ -32,13 +29,13 @@ export class LinkMonitor {
       const unreachable = transport.routing.unreachable()
       return unreachable.length === 0 ? {} : { unreachable }
     })
-    failureDetector.heard.on(({ unreachable = [] }, from) =>
+    failureDetector.received.on(({ unreachable = [] }, from) =>
       transport.routing.setUnreachableFrom(from, unreachable),
     )
     readiness.add(() =>
       this.#isCutOff() ? 'has no route to the primary, neither directly nor through another member' : null,
     )
-    draining.because(() => (this.#isCutOff() ? 'no-route' : null))
+    draining.addReason(() => (this.#isCutOff() ? 'no-route' : null))
   }
 
   start(): void {
@@ -61,7 +58,7 @@ export class LinkMonitor {
   #failedLinks(): Ends[] {
     const { members, failureDetector } = this.#options
     const reported = (member: MemberId): readonly MemberId[] =>
-      (failureDetector.alive(member) ? failureDetector.lastSaid(member)?.unreachable : undefined) ?? []
+      (failureDetector.alive(member) ? failureDetector.lastHeartbeat(member)?.unreachable : undefined) ?? []
     return members.list().flatMap(({ id, node }) =>
       reported(id).flatMap((otherId): Ends[] => {
         const other = members.get(otherId)

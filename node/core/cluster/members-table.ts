@@ -88,7 +88,7 @@ export class MemberTable {
     this.#meta.set('placements', placements)
   }
 
-  /** Returns all members in join order. */
+  /** Returns all members, oldest first. */
   all(): MemberRecord[] {
     const rows = this.#connection.all<{ json: string }>('SELECT json FROM members ORDER BY joined_index, id')
     return rows.map((row) => JSON.parse(row.json) as MemberRecord)

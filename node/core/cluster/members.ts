@@ -23,17 +23,15 @@ type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed'> & {
 
 type MembersOptions = Dependencies<'clusterTime' | 'raftDriver' | 'rpc' | 'stores' | 'transport'>
 
-/**
- * The member list as this node knows it. Voters read it from the log; non-voters fetch the newest version from any member.
- */
+/** The member list. Voters read it from the log; non-voters fetch the newest version from any member. */
 export class Members {
   readonly #options: MembersOptions
   /** Emitted when the list has changed. A list from a peer also has the modules' fields. */
   readonly changed = new Emitter<[list: object]>()
   /** Emitted when a newly connected peer has responded with its member list. */
-  readonly heard = new Emitter<[list: MemberList]>()
+  readonly received = new Emitter<[list: MemberList]>()
   /** Peers at `--join` addresses. */
-  #vouchedFor: ReadonlySet<MemberId> = new Set()
+  #trusted: ReadonlySet<MemberId> = new Set()
   readonly #sources: TrustedSources
   readonly #rejections: RejectionMonitor
   /** Version of the newest known list, which may come from a peer and be ahead of the local rows. */
@@ -49,8 +47,8 @@ export class Members {
 
   constructor(options: MembersOptions) {
     this.#options = options
-    const isVouchedFor = (peer: MemberId): boolean => this.#vouchedFor.has(peer)
-    this.#sources = new TrustedSources({ ...options, members: () => this.#members, isVouchedFor })
+    const isTrusted = (peer: MemberId): boolean => this.#trusted.has(peer)
+    this.#sources = new TrustedSources({ ...options, members: () => this.#members, isTrusted })
     this.#rejections = new RejectionMonitor({ ...options, members: () => this.#members })
     options.raftDriver.applied.on((batch) => {
       if (collectEffects(batch, membersChanged).length > 0) this.refresh()
@@ -65,8 +63,8 @@ export class Members {
   }
 
   /** Sets the peers at `--join` addresses, whose member lists are trusted. */
-  vouchFor(peers: readonly MemberId[]): void {
-    this.#vouchedFor = new Set(peers)
+  trust(peers: readonly MemberId[]): void {
+    this.#trusted = new Set(peers)
   }
 
   version(): LogIndex {
@@ -112,7 +110,7 @@ export class Members {
   refresh(): void {
     const tables = this.#options.stores.shop
     if (tables.members.version() <= this.#version && this.#version > 0) return
-    this.#adopt({
+    this.#setList({
       membersVersion: tables.members.version(),
       members: tables.members.all(),
       removed: tables.members.removed(),
@@ -120,7 +118,7 @@ export class Members {
     })
   }
 
-  #adopt(list: KnownList): void {
+  #setList(list: KnownList): void {
     const { membersVersion, members, removed, placements } = list
     const isFirst = this.#version === 0
     const hasNewRemoval = !isFirst && removed.some((id) => !this.#removed.has(id))
@@ -156,7 +154,7 @@ export class Members {
   }
 
   /** Adopts a peer's list if its version is newer. Non-voters also persist it; voters get it through the log. */
-  take(list: MemberList): void {
+  adopt(list: MemberList): void {
     this.#options.clusterTime.initialize(list.logTimeMs)
     if (list.membersVersion <= this.#version) return
     const { shop } = this.#options.stores
@@ -173,7 +171,7 @@ export class Members {
         tables.members.setPlacements(list.placements)
       })
     }
-    this.#adopt(list)
+    this.#setList(list)
   }
 
   /**
@@ -182,7 +180,7 @@ export class Members {
    */
   async learn(version: LogIndex, from: MemberId): Promise<void> {
     if (version <= this.#version || from === this.#options.selfId) return
-    const source = this.#sources.for(from)
+    const source = this.#sources.choose(from)
     if (source === null) return
     this.#fetching ??= this.#fetch(source).finally(() => {
       this.#fetching = null
@@ -193,7 +191,7 @@ export class Members {
   async #fetch(source: MemberId): Promise<void> {
     const { rpc, logger, clock } = this.#options
     try {
-      this.take(await rpc.request(source, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
+      this.adopt(await rpc.request(source, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
     } catch (error) {
       // A StorageError shuts the node down on its own.
       if (!clock.isStopped && !isSoukError(error) && !(error instanceof StorageError)) throw error
@@ -221,8 +219,8 @@ export class Members {
       .then((list) => {
         if (this.#options.clock.isStopped) return
         this.#hasReceivedList = true
-        this.heard.emit(list)
-        this.take(list)
+        this.received.emit(list)
+        this.adopt(list)
       })
       .catch((error: unknown) => {
         // A StorageError shuts the node down on its own.
@@ -248,9 +246,7 @@ export class Members {
     return this.#hasReceivedList
   }
 
-  /**
-   * Returns whether this node has caught up on changes during its downtime: it has received a list, or is the only member.
-   */
+  /** Returns whether this node has received a list since it started, or is the only member. */
   isCurrent(): boolean {
     return this.#hasReceivedList || this.#members.every(({ id }) => id === this.#options.selfId)
   }

@@ -22,9 +22,7 @@ export type PrimaryTrackerOptions = Dependencies<
 /** A primary and its term. */
 export type Primary = { readonly id: MemberId; readonly term: Term }
 
-/**
- * Tracks the primary and the voters, and switches this node between following the log and following the catalog broadcast.
- */
+/** Tracks the primary and the voters, and switches this node between the log and the catalog broadcast. */
 export class PrimaryTracker {
   /** Emitted when the known primary changes, with null if there is none. */
   readonly changed = new Emitter<[primary: Primary | null]>()
@@ -36,7 +34,7 @@ export class PrimaryTracker {
   constructor(options: PrimaryTrackerOptions) {
     this.#options = options
     this.#lastAppendMs = options.clock.monotonicMs()
-    options.announcer.heard.on(() => {
+    options.announcer.received.on(() => {
       this.#checkDemotion()
       this.#emitIfChanged()
     })
@@ -75,7 +73,7 @@ export class PrimaryTracker {
 
   /** Returns the voters: from the local log, or on a non-voter from the last announcement. */
   voters(): readonly MemberId[] {
-    if (!this.followsLog()) return this.#options.announcer.lastHeard()?.voters ?? []
+    if (!this.followsLog()) return this.#options.announcer.lastReceived()?.voters ?? []
     const hint = this.#options.announcer.hint()
     const { config, appliedIndex, raft } = this.#options.raftDriver
     // A demoted member receives no more entries, so its own log still lists it. The announcement is newer.
@@ -100,7 +98,7 @@ export class PrimaryTracker {
 
   /** Returns the highest known term, even while there is no primary. */
   newestTerm(): Term {
-    return Math.max(this.#options.raftDriver.raft.term, this.#options.announcer.lastHeard()?.term ?? 0)
+    return Math.max(this.#options.raftDriver.raft.term, this.#options.announcer.lastReceived()?.term ?? 0)
   }
 
   /** Returns the primary to report to clients. Never names this node after its lease has expired. */

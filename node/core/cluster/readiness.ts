@@ -1,7 +1,4 @@
-/**
- * The readiness probe: whether this node can serve shoppers. Modules add checks, and the first failing check gives the
- * reason.
- */
+/** The readiness probe. Modules add checks, and the first failing check gives the reason. */
 export class Readiness {
   readonly #checks: (() => string | null)[] = []
   #isStarted = false

@@ -142,7 +142,7 @@ export class Reconciler {
         voter !== selfId &&
         members.get(voter)?.eligible === true &&
         progress.get(voter)?.caughtUp === true &&
-        draining.isTaking(voter),
+        draining.acceptsUsers(voter),
     )
     if (successor !== undefined) this.#change('hand-over', raftDriver.transfer(successor))
   }

@@ -8,10 +8,7 @@ import type { Dependencies } from './dependencies.ts'
 export type BacklogSource = {
   /** Called with every heartbeat, so it must be cheap. */
   backlog(): Omit<Backlog, 'kind'>
-  /**
-   * Updates the backlog to include everything `member` holds now. Required for `pull` kinds. Throws if `member` does not
-   * respond.
-   */
+  /** Adds all that `member` holds now to the backlog, or throws if it does not respond. Required for `pull` kinds. */
   compareWith?(member: MemberId): Promise<void>
 }
 
@@ -35,7 +32,7 @@ export class Replication {
     options.rpc.handle(backlogsRpc, async (_from, { comparedWith }) => {
       if (comparedWith !== null)
         for (const { source } of this.#kinds.values()) await source.compareWith?.(comparedWith)
-      return { backlogs: options.draining.ownTrouble() === 'starting' ? null : this.#report() }
+      return { backlogs: options.draining.ownReason() === 'starting' ? null : this.#report() }
     })
   }
 

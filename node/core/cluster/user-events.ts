@@ -30,9 +30,7 @@ export class UserEventBus {
   #count = 0
   #stopped = false
 
-  /**
-   * Emits an event to all of the user's listeners. If one throws, the others still run, and the first error is rethrown.
-   */
+  /** Calls all of the user's listeners, even if one throws, and then rethrows the first error. */
   emit(user: UserId, event: UserEvent): void {
     const errors: unknown[] = []
     for (const listener of this.#users.get(user) ?? []) {

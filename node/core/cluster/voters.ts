@@ -43,9 +43,7 @@ export const secondLearnerWaitMs = 2_000
 
 const none: VoterDecision = { kind: 'none' }
 
-/**
- * Returns the desired number of voters: all eligible members up to 3, then 3 or 5. A fourth voter adds no fault tolerance.
- */
+/** Returns the desired number of voters: all eligible members up to 3, then 3 or 5. A fourth adds no fault tolerance. */
 export function targetVoterCount(eligibleCount: number): number {
   return eligibleCount >= 5 ? 5 : Math.max(1, Math.min(eligibleCount, 3))
 }
@@ -108,7 +106,7 @@ function isResponsive(member: VoterCandidate | undefined): boolean {
   return member?.alive === true && member.caughtUp
 }
 
-/** Orders the spares: learners first, then greedily by the zone that would have the fewest voters. */
+/** Ranks the spares: learners first, then greedily by the zone that would have the fewest voters. */
 function rankSpares(
   spares: readonly VoterCandidate[],
   zonesOfVoters: readonly VoterCandidate['zone'][],

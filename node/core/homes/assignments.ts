@@ -15,9 +15,7 @@ const activityWriteIntervalMs = 60_000
 
 type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; activityWrittenAtMs: number }
 
-/**
- * Caches this node's view of home assignments, which only ever increase. Members of a user's server set also persist them.
- */
+/** Caches home assignments, which only ever increase. Members of a user's server set also persist them. */
 export class AssignmentStore {
   readonly #clusterTime: ClusterTime
   readonly #local: Pick<HomeLocal, 'records'>

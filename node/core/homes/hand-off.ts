@@ -27,9 +27,7 @@ export class HandOffTracker {
     context.members.changed.on(() => this.#dropFounderPlacements())
   }
 
-  /**
-   * Drops the founder's single-node placements at once if it has served no user, so that its death blocks no read quorum.
-   */
+  /** Drops the founder's single-node placements if it has served no user, so that its death blocks no read quorum. */
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context
     const first = members.placements().findLast((list) => list.members.some(({ id }) => id !== selfId))
@@ -86,11 +84,11 @@ export class HandOffTracker {
   }
 
   /** Returns the minimum over all members. A member without a heartbeat counts as 0. */
-  #minVersion(versionOf: (versions: PlacementVersions) => LogIndex): LogIndex {
+  #minVersion(getVersion: (versions: PlacementVersions) => LogIndex): LogIndex {
     const { members, failureDetector, selfId } = this.#context
     const nothing = { placedVersion: 0, settledVersion: 0 }
     const of = (id: MemberId): PlacementVersions =>
       id === selfId ? this.#own : (failureDetector.get(id) ?? nothing)
-    return Math.min(...members.list().map(({ id }) => versionOf(of(id))))
+    return Math.min(...members.list().map(({ id }) => getVersion(of(id))))
   }
 }

@@ -91,7 +91,7 @@ export class HomeService {
   ): Promise<Response> {
     const { user } = request
     const homes = this.#homes
-    await this.#context.incarnations.met()
+    await this.#context.incarnations.verified()
     this.#detectStall()
     if (homes.isHome(user)) await homes.data.activate(user)
     // Activation queries other members, and may have revealed a higher assignment.

@@ -69,11 +69,11 @@ export class Homes {
   /** Coalesces concurrent searches per user, so that they don't appoint different home servers. */
   readonly #searches = new Map<UserId, Promise<HomeAssignment>>()
   /** Users assigned to each member since its last heartbeat, so that a burst does not all go to one member. */
-  readonly #recentlyAssigned = new Map<MemberId, { heardAtMs: number; count: number }>()
+  readonly #recentlyAssigned = new Map<MemberId, { receivedAtMs: number; count: number }>()
 
   constructor(context: HomeContext) {
     this.#context = context
-    this.commit = new GroupCommit(context, context.stores.local, () => context.draining.foundNoSpace())
+    this.commit = new GroupCommit(context, context.stores.local, () => context.draining.reportDiskFull())
     this.assignments = new AssignmentStore(context.clusterTime, context.stores.local, this.commit)
     this.lookup = new HomeLookup(context, this)
     this.service = new HomeService(context, this)
@@ -174,8 +174,7 @@ export class Homes {
     const candidates = home !== undefined && set.includes(home) ? [home, ...set] : set
     // Right after startup, assume that members without a heartbeat are alive.
     const mayLive = (member: MemberId): boolean =>
-      failureDetector.alive(member) ||
-      (failureDetector.get(member) === null && !failureDetector.hasHeardAll())
+      failureDetector.alive(member) || (failureDetector.get(member) === null && !failureDetector.isWarmedUp())
     return candidates.find(mayLive) === selfId
   }
 
@@ -204,7 +203,8 @@ export class Homes {
     const known = this.#context.members.get(member)
     const capacity = known === null ? 0 : effectiveCapacity(known)
     const given = this.#recentlyAssigned.get(member)
-    const extra = given !== undefined && info !== null && given.heardAtMs === info.heardAtMs ? given.count : 0
+    const extra =
+      given !== undefined && info !== null && given.receivedAtMs === info.receivedAtMs ? given.count : 0
     return { users: (info?.users ?? 0) + extra, loadPercent: info?.loadPercent ?? 0, capacity }
   }
 
@@ -214,8 +214,11 @@ export class Homes {
     // This node's own count is always current.
     if (info === null || member === this.#context.selfId) return
     const given = this.#recentlyAssigned.get(member)
-    const isSame = given?.heardAtMs === info.heardAtMs
-    this.#recentlyAssigned.set(member, { heardAtMs: info.heardAtMs, count: isSame ? given.count + 1 : 1 })
+    const isSame = given?.receivedAtMs === info.receivedAtMs
+    this.#recentlyAssigned.set(member, {
+      receivedAtMs: info.receivedAtMs,
+      count: isSame ? given.count + 1 : 1,
+    })
   }
 
   /** Adopts the assignment carried by a `no-home` error, if any. */
@@ -284,7 +287,7 @@ export class Homes {
         answers: responses,
         record: this.record(user),
         excluded,
-        loadOf: (member) => this.getLoad(member),
+        getLoad: (member) => this.getLoad(member),
       })
       if (decision.kind === 'unreachable') throw noHome('no member of this user’s server set can be reached')
       const { record } = decision

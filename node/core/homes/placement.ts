@@ -49,16 +49,14 @@ function usersPerCapacity(load: Load): number {
   return load.capacity > 0 ? load.users / load.capacity : Number.POSITIVE_INFINITY
 }
 
-/**
- * Returns the least loaded candidate, by CPU step and then users per capacity. Ties go to the first. Null if there is none.
- */
+/** Returns the least loaded candidate, by CPU step and then users per capacity, or null. Ties go to the first. */
 export function leastLoaded(
   candidates: readonly MemberId[],
-  loadOf: (member: MemberId) => Load,
+  getLoad: (member: MemberId) => Load,
 ): MemberId | null {
   let best: { member: MemberId; step: number; users: number } | null = null
   for (const member of candidates) {
-    const load = loadOf(member)
+    const load = getLoad(member)
     const step = Math.floor(load.loadPercent / loadStepPercent)
     const users = usersPerCapacity(load)
     if (best === null || step < best.step || (step === best.step && users < best.users))
@@ -70,9 +68,9 @@ export function leastLoaded(
 /** Returns the candidate with the fewest users per capacity, ignoring CPU load. Ties go to the first. */
 export function fewestUsers(
   candidates: readonly MemberId[],
-  loadOf: (member: MemberId) => Load,
+  getLoad: (member: MemberId) => Load,
 ): MemberId | null {
-  return leastLoaded(candidates, (member) => ({ ...loadOf(member), loadPercent: 0 }))
+  return leastLoaded(candidates, (member) => ({ ...getLoad(member), loadPercent: 0 }))
 }
 
 /** Rebalancing starts when a member has this many times another's users per capacity. */

@@ -70,7 +70,7 @@ export class Rebalancer {
 
   #candidates(user: UserId): MemberId[] {
     const { selfId, draining } = this.#context
-    return this.#homes.serverSet(user).filter((member) => member !== selfId && draining.isTaking(member))
+    return this.#homes.serverSet(user).filter((member) => member !== selfId && draining.acceptsUsers(member))
   }
 
   async #moveAway(row: AssignmentRow): Promise<void> {
@@ -121,20 +121,20 @@ export class Rebalancer {
    * CPU is so busy that they would move idle users away again.
    */
   #findTargetByUsers(user: UserId, own: Load): MemberId | null {
-    const loadOf = (member: MemberId): Load => this.#homes.getLoad(member)
-    const calm = this.#candidates(user).filter((member) => !isMuchBusier(loadOf(member), own))
-    const fewest = fewestUsers(calm, loadOf)
+    const getLoad = (member: MemberId): Load => this.#homes.getLoad(member)
+    const calm = this.#candidates(user).filter((member) => !isMuchBusier(getLoad(member), own))
+    const fewest = fewestUsers(calm, getLoad)
     if (fewest === null) return null
     const hasMore = this.#isBalancing ? shouldContinueRebalancing : shouldStartRebalancing
-    if (!hasMore(own, loadOf(fewest))) return null
+    if (!hasMore(own, getLoad(fewest))) return null
     this.#isBalancing = true
     return fewest
   }
 
   #findTargetByCpu(user: UserId, own: Load): MemberId | null {
-    const loadOf = (member: MemberId): Load => this.#homes.getLoad(member)
-    const idlest = leastLoaded(this.#candidates(user), loadOf)
-    return idlest !== null && isMuchBusier(own, loadOf(idlest)) ? idlest : null
+    const getLoad = (member: MemberId): Load => this.#homes.getLoad(member)
+    const idlest = leastLoaded(this.#candidates(user), getLoad)
+    return idlest !== null && isMuchBusier(own, getLoad(idlest)) ? idlest : null
   }
 
   /** Sends the user's data to `target`, then appoints it at the next epoch. Returns false if either step fails. */

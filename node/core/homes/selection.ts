@@ -46,7 +46,7 @@ export type SelectionInput = {
   readonly answers: ReadonlyMap<MemberId, LookupResponse>
   /** Members that have just refused or failed to serve this user. */
   readonly excluded: ReadonlySet<MemberId>
-  readonly loadOf: (member: MemberId) => Load
+  readonly getLoad: (member: MemberId) => Load
 }
 
 type HomeSelection =
@@ -100,8 +100,8 @@ function bestHome(input: SelectionInput, recorded: MemberId | null): MemberId | 
   const { self, set, answers, excluded: unwilling } = input
   const live = set.filter((member) => (member === self || answers.has(member)) && !unwilling.has(member))
   const staying = live.filter((member) => !isDraining(input, member))
-  if (staying.length > 0) return leastLoaded(staying, input.loadOf)
-  return live.find((member) => member === recorded) ?? leastLoaded(live, input.loadOf)
+  if (staying.length > 0) return leastLoaded(staying, input.getLoad)
+  return live.find((member) => member === recorded) ?? leastLoaded(live, input.getLoad)
 }
 
 /** Returns the read quorum S − W + 1, which overlaps every write quorum of W = `acks` members. */

@@ -108,7 +108,7 @@ export class UserService {
   }
 
   #hasLiveHome(user: UserId): boolean {
-    return this.#context.homes.serverSet(user).some((member) => this.#context.draining.isTaking(member))
+    return this.#context.homes.serverSet(user).some((member) => this.#context.draining.acceptsUsers(member))
   }
 
   /** Returns whether the user is a guest older than `--guest-cart-days`. */

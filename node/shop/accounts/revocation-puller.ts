@@ -38,7 +38,7 @@ export class RevocationPuller {
       store: (page) => this.#applyPage(page),
     })
     fields.provide(accountsMemberList, () => ({ accountsIndex: stores.local.revocations.watermark() }))
-    members.heard.on((list) => puller.pullThrough(accountsMemberList.read(list).accountsIndex))
+    members.received.on((list) => puller.pullThrough(accountsMemberList.read(list).accountsIndex))
     const createdAtMs = clock.monotonicMs()
     readiness.add(() => {
       const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs

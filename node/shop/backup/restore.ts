@@ -28,7 +28,7 @@ export type RestorePorts = {
   /** Accounts, guests and orders that were erased after the backup was taken. */
   readonly erased: readonly (UserId | OrderId)[]
   /** Writes an image to the new node's disk, synchronously. */
-  readonly keepPicture: (name: ImageName, file: Uint8Array) => void
+  readonly storeImage: (name: ImageName, file: Uint8Array) => void
 }
 
 /**
@@ -72,10 +72,10 @@ function restoreCarts({ local }: RestoringStores, { summary, parts }: Backup, ra
   local.carts.setSoldWatermark(summary.settledIndex)
 }
 
-function restoreImages({ parts }: Backup, { keepPicture }: RestorePorts): void {
+function restoreImages({ parts }: Backup, { storeImage }: RestorePorts): void {
   for (const { kind, bytes } of parts()) {
     const name = kind === 'picture' ? computeImageName(bytes) : null
-    if (name !== null) keepPicture(name, bytes)
+    if (name !== null) storeImage(name, bytes)
   }
 }
 

@@ -100,7 +100,7 @@ export class BackupScheduler {
   #poll(schedule: ScheduleSettings): void {
     const { selfId, failureDetector, clock } = this.#context
     // Until every member has sent a heartbeat, this node may not know of the newest backup.
-    if (this.#isTaking || !failureDetector.hasHeardAll()) return
+    if (this.#isTaking || !failureDetector.isWarmedUp()) return
     const nowMs = clock.monotonicMs()
     const isDue = this.#ageMs() >= schedule.everyMs
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? nowMs) : null

@@ -1,5 +1,6 @@
 import type { Handle, OrderId, Sku, UserId } from '../../util/ids.ts'
 import type { NodeAddress } from '../../core/cluster/member.ts'
+import { userEvent } from '../../core/cluster/user-events.ts'
 
 /** Largest quantity of one cart change. */
 export const quantityMax = 999
@@ -50,3 +51,6 @@ export type CartChange =
   | { kind: 'set'; sku: Sku; quantity: number }
   | { kind: 'remove'; sku: Sku }
   | { kind: 'clear' }
+
+/** Emitted when a subscribed cart changes. */
+export const cartEvent = userEvent<CartView>('cart')

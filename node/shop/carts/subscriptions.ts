@@ -6,7 +6,7 @@ import type { CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
 import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
 import { cartUpdateRpc } from './messages.ts'
-import { userEvent } from '../../core/cluster/user-events.ts'
+import { cartEvent } from './cart.ts'
 
 /** Interval for checking whether a subscribed cart has a new home server. */
 const pollIntervalMs = 1_000
@@ -18,9 +18,6 @@ const subscribedCartsMax = 20_000
 /** Limits the burst of renewals after a home server fails. */
 const renewalsPerPollMax = 500
 const notifyTimeoutMs = 1_000
-
-/** Emitted when a subscribed cart changes. */
-export const cartEvent = userEvent<CartView>('cart')
 
 type Subscription = {
   home: MemberId | null

@@ -55,13 +55,13 @@ export class CatalogReplicator {
     })
     options.raftDriver.applied.on((batch) => this.#onApplied(batch))
     options.shop.replaced.on(() => this.refresh())
-    options.announcer.heard.on((message) =>
+    options.announcer.received.on((message) =>
       this.observeVersion(message.catalogVersion, message.catalogDigest),
     )
-    options.failureDetector.heard.on((message) =>
+    options.failureDetector.received.on((message) =>
       this.observeVersion(message.catalogVersion, message.catalogDigest),
     )
-    options.members.heard.on((message) => this.observeVersion(message.catalogVersion))
+    options.members.received.on((message) => this.observeVersion(message.catalogVersion))
     options.failureDetector.report(() => ({
       catalogVersion: this.#state.version,
       catalogDigest: this.#state.digest,
@@ -71,7 +71,7 @@ export class CatalogReplicator {
       const highest = this.highestKnownVersion()
       return this.#state.version < highest ? `at catalog version ${this.#state.version} of ${highest}` : null
     })
-    options.draining.because(() => (this.#isBehind() ? 'behind' : null))
+    options.draining.addReason(() => (this.#isBehind() ? 'behind' : null))
     const lag = new LagTracker(options.clock)
     const data = { kind: 'catalog', label: 'the catalog', handOff: 'log' } as const
     options.replication.register(data, {
@@ -118,7 +118,7 @@ export class CatalogReplicator {
         this.#options.metrics.add('catalog_broadcasts_total')
         this.#options.rpc.publish(catalogTopic, record)
         // A newly connected member may miss the broadcast. The announcement makes it pull.
-        this.#options.announcer.soon()
+        this.#options.announcer.announceSoon()
       }
     }
     if (changed) this.refresh()

@@ -107,7 +107,7 @@ export class ImageSync {
       if (this.#scanned === catalogReplicator.state().version - 1) this.#scanVersion(this.#scanned + 1)
       wake()
     })
-    failureDetector.heard.on((_message, from) => {
+    failureDetector.received.on((_message, from) => {
       if (this.#hasNewImages(from) || (this.#isReportedBehind && !this.#isBehind())) this.#rounds.schedule()
     })
     every(clock, retryIntervalMs, wake)

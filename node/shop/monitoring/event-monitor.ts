@@ -56,7 +56,7 @@ export class EventMonitor {
       isAlive ? this.#onMemberUp(member) : this.#onMemberDown(member),
     )
     options.primaryTracker.changed.on((primary) => this.#onPrimaryChanged(primary))
-    failureDetector.heard.on((_message, from) => this.#checkReport(from))
+    failureDetector.received.on((_message, from) => this.#checkReport(from))
     rpc.handle(clusterEventsRpc, async () => ({
       events: [...clusterEvents.after()],
       history: statsHistory.read(),
@@ -110,7 +110,7 @@ export class EventMonitor {
       node: member?.node ?? id,
       term,
       absence: failureDetector.absence(id),
-      report: readSelfReport(failureDetector.lastSaid(id)),
+      report: readSelfReport(failureDetector.lastHeartbeat(id)),
       hasStalled: clock.monotonicMs() - stalledAtMs < stallRelevanceMs,
       isDraining: member?.draining === true,
       isEligible: member?.eligible === true,
@@ -146,7 +146,7 @@ export class EventMonitor {
   /** Starts the downtime of members that were already down when this node started. */
   #trackAbsent(): void {
     const { clock, members, failureDetector } = this.#options
-    if (!failureDetector.hasHeardAll()) return
+    if (!failureDetector.isWarmedUp()) return
     for (const { id } of members.list())
       if (!failureDetector.alive(id) && !this.#awaySinceMs.has(id))
         this.#awaySinceMs.set(id, clock.monotonicMs())
@@ -154,7 +154,7 @@ export class EventMonitor {
 
   #checkReport(member: MemberId): void {
     const { clock, clusterEvents, members, failureDetector } = this.#options
-    const report = readSelfReport(failureDetector.lastSaid(member))
+    const report = readSelfReport(failureDetector.lastHeartbeat(member))
     const node = members.get(member)?.node
     if (report === null || node === undefined) return
     const before = this.#reports.get(member)

@@ -18,9 +18,7 @@ export class ClusterEvents {
     this.#startedAt = formatInstant(Math.round(options.clock.wallMs()))
   }
 
-  /**
-   * Records an event and notifies subscribers. Logs `error` at level error if it is given, else `sentence` at level info.
-   */
+  /** Records an event and notifies subscribers. Logs `error` as an error if it is given, else `sentence` as info. */
   record({ kind, node, sentence }: EventMessage, error?: string): void {
     const { clock, logger } = this.#options
     this.#lastMs = Math.max(this.#lastMs + 1, Math.round(clock.wallMs()))

@@ -96,9 +96,7 @@ const underReplicatedThresholdMs = 60_000
 const recoveryRemedy =
   'If their disks are lost, recover a survivor with souk recover (docs/operating.md, “A majority of the voters is lost”).'
 
-/**
- * Returns the cluster's health and its one-sentence summary, as shown by `souk status`, the probes, the pages and the log.
- */
+/** Returns the cluster's health, as shown by `souk status`, the probes, the pages and the log. */
 export function computeHealth(input: HealthInput): Health {
   const blocking =
     input.isMember && input.refusal === null && input.primary !== null ? null : findBlockingIssue(input)

@@ -1,9 +1,10 @@
 import { countUnavailable, findBehind, formatReports, formatUnavailable } from '../../core/cluster/backlog.ts'
 import type { Backlog, BacklogReport, DataKind } from '../../core/cluster/backlog.ts'
-import type { HealthIssue } from './health.ts'
+
+type ReplicationIssue = { kind: 'replicating' | 'unavailable'; nodes: string[]; sentence: string; remedy: string }
 
 /** Returns the health issue for members that are behind, or null if none is. */
-export function findLagIssue(reports: readonly BacklogReport[]): HealthIssue | null {
+export function findLagIssue(reports: readonly BacklogReport[]): ReplicationIssue | null {
   const behind = findBehind(reports)
   if (behind.length === 0) return null
   return {
@@ -15,7 +16,7 @@ export function findLagIssue(reports: readonly BacklogReport[]): HealthIssue | n
 }
 
 /** Returns the replication issues of the whole cluster, most severe first. */
-export function findReplicationIssues(reports: readonly BacklogReport[]): HealthIssue[] {
+export function findReplicationIssues(reports: readonly BacklogReport[]): ReplicationIssue[] {
   const everywhere = countUnavailable(reports)
   // An item that only some members can't get does exist, so those members count as behind.
   const adjust = (backlog: Backlog & DataKind): Backlog & DataKind => {
@@ -26,7 +27,7 @@ export function findReplicationIssues(reports: readonly BacklogReport[]): Health
     reports.map(({ node, backlogs }) => ({ node, backlogs: backlogs?.map(adjust) ?? null })),
   )
   const missing = formatUnavailable(reports)
-  const unavailable: HealthIssue = {
+  const unavailable: ReplicationIssue = {
     kind: 'unavailable',
     nodes: [],
     sentence: `Some data is on no live member (${missing}).`,

@@ -34,7 +34,7 @@ export function provideSelfReport(core: Core): void {
     const report = {
       ...observed,
       // A damaged node stays in service, because no other node can replace it.
-      trouble: draining.ownTrouble() ?? (scrubber.hasUnrepairedDamage() ? 'damaged' : null),
+      trouble: draining.ownReason() ?? (scrubber.hasUnrepairedDamage() ? 'damaged' : null),
       repairs: metrics.value('catalog_repairs_total'),
       failedBackups: metrics.value('backups_failed_total'),
     }

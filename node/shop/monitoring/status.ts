@@ -178,7 +178,7 @@ export class StatusReporter {
 
   #toMemberState(member: MemberRecord): MemberState {
     const { failureDetector, replication } = this.#options
-    const heartbeat = failureDetector.lastSaid(member.id)
+    const heartbeat = failureDetector.lastHeartbeat(member.id)
     const trouble = readSelfReport(heartbeat)?.trouble ?? null
     const carts = heartbeat && cartsHeartbeat.read(heartbeat)
     return {

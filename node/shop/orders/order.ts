@@ -7,6 +7,7 @@ import type { CartView } from '../carts/cart.ts'
 import { orderIdSchema, skuSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
+import { userEvent } from '../../core/cluster/user-events.ts'
 
 /** Schema of a shipment. `carrier` is free text; the pages recognize some names. */
 export const shipmentSchema = z.object({
@@ -248,3 +249,6 @@ export function omitPersonalData<Order extends OrderRecord | OrderIntent>(order:
     if (!(personalFields as readonly string[]).includes(field)) core[field] = value
   return core as Order
 }
+
+/** Emitted when one of the user's orders changes. */
+export const orderEvent = userEvent<OrderRecord>('order')

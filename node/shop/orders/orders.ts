@@ -31,7 +31,7 @@ import {
   withContact,
 } from './checkout.ts'
 import { trimRefusedIntent } from './refusals.ts'
-import { OrderSubscriptions, orderEvent } from './subscriptions.ts'
+import { OrderSubscriptions } from './subscriptions.ts'
 import { OrderReads } from './reads.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { initialCurrency } from '../../util/currencies.ts'
@@ -39,6 +39,7 @@ import { collectEffects } from '../../core/module.ts'
 import { orderChanged } from './apply.ts'
 import { changeOrder } from './commands.ts'
 import { orderPlaceRpc } from './messages.ts'
+import { orderEvent } from './order.ts'
 
 /** Orders whose last notified revision is remembered, to deduplicate events. */
 const notifiedOrdersMax = 10_000

@@ -4,7 +4,6 @@ import type { OrderRecord, OrderUpdate } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import type { OrderReads } from './reads.ts'
 import type { CancelTimer } from '../../util/clock.ts'
-import { userEvent } from '../../core/cluster/user-events.ts'
 
 /** Kept low, so that these reads don't delay client requests. */
 const concurrentReadsMax = 8
@@ -88,6 +87,3 @@ export class OrderSubscriptions {
     }
   }
 }
-
-/** Emitted when one of the user's orders changes. */
-export const orderEvent = userEvent<OrderRecord>('order')

@@ -38,7 +38,7 @@ export class SettingsService {
     this.#announced = { index: 0, atMs: this.#confirmedAtMs }
     this.#newest = new Watermark(context.clock, () => stores.shop.settings.newestIndex())
     this.#puller = changes.replicate(settingChanges, stores.shop.settings, () => this.#refresh())
-    for (const emitter of [announcer.heard, announcer.announced])
+    for (const emitter of [announcer.received, announcer.announced])
       emitter.on((message) => {
         const index = settingChanges.announcement.read(message)[settingChanges.field] ?? 0
         this.#announced = { index, atMs: context.clock.monotonicMs() }

@@ -63,8 +63,8 @@ export class BackupClient {
   /** Restores `file` and checks that it contains `decided`, the orders that were decided before the backup began. */
   #check(file: Buffer, decided: readonly PlacedOrder[]): void {
     const identity = { memberId: 'restored' as never, privateKey: new Uint8Array([1]) }
-    const keepPicture = (): void => undefined
-    const ports = { random: this.#random, nowMs: wallStartMs, identity, erased: [], keepPicture }
+    const storeImage = (): void => undefined
+    const ports = { random: this.#random, nowMs: wallStartMs, identity, erased: [], storeImage }
     const stores = restore(
       verifyBackup(() => createChunkReader([file])),
       null,

@@ -44,7 +44,7 @@ export const securityMutants: readonly Mutant[] = [
     name: 'a node takes the member list from anyone who has the cluster secret',
     scenario: intrusion,
     violation: /P9: n\d logged: this node was removed from the cluster/,
-    apply: () => mutate(TrustedSources.prototype, 'for', (_for, peer) => peer),
+    apply: () => mutate(TrustedSources.prototype, 'choose', (_choose, peer) => peer),
   },
   {
     name: 'a node does not store that all sessions of an account are revoked',

@@ -28,9 +28,7 @@ export type WeightChange = { readonly id: MemberId; readonly share: number }
 
 type LoadState = { averagePercent: number; overloadedSinceMs: number | null; calmSinceMs: number | null }
 
-/**
- * Decides when to lower an overloaded member's weight and when to restore it. Reacts slowly, because each step moves users.
- */
+/** Decides when to lower and restore an overloaded member's weight. Reacts slowly, because each step moves users. */
 export class OverloadDetector {
   #members = new Map<MemberId, LoadState>()
   #sampledAtMs: number | null = null

@@ -8,12 +8,10 @@ import type { Dependencies } from '../dependencies.ts'
 
 type RecoveryFenceOptions = Dependencies<'members' | 'stores'> & {
   readonly isSignedBy: (member: RecoveryRecord['by'], text: string, signature: string) => boolean
-  /**
-   * Called when a recovered cluster has replaced this node's cluster. `record` is the proof to pass on to other members.
-   */
-  readonly superseded: (reason: string, record: RecoveryRecord) => void
+  /** Called when a recovered cluster has replaced this node's cluster. `record` is the proof for other members. */
+  readonly onFenced: (reason: string, record: RecoveryRecord) => void
   /** Called when the recovery records that handshakes carry have changed. */
-  readonly learnt: () => void
+  readonly onRecordsChanged: () => void
 }
 
 /**
@@ -30,7 +28,7 @@ export class RecoveryFence {
   /** Checks a handshake from any cluster for a recovery record that replaces this node's cluster. */
   onHandshake({ successions }: Hello): void {
     if (successions.length === 0) return
-    const { stores, isSignedBy, superseded } = this.#options
+    const { stores, isSignedBy, onFenced } = this.#options
     const own = stores.log.identity().clusterId
     const members = stores.shop.members.all()
     const record = successions.find(
@@ -40,17 +38,17 @@ export class RecoveryFence {
         isSignedBy(succession.by, toSignedText(succession), succession.signature),
     )
     if (own === null || record === undefined) return
-    superseded(formatFencedReason(own, record, members.find(({ id }) => id === record.by)?.node), record)
+    onFenced(formatFencedReason(own, record, members.find(({ id }) => id === record.by)?.node), record)
   }
 
   /** Copies recovery records from a member. A node that joined after the recovery has none of its own. */
   connected({ id, hello }: PeerInfo): void {
-    const { stores, members, logger, learnt } = this.#options
+    const { stores, members, logger, onRecordsChanged } = this.#options
     if (hello.successions.length === 0 || members.get(id) === null) return
     const merged = mergeRecoveryRecords(stores.log.recoveryRecords(), hello.successions)
     if (merged === null) return
     if (ignoreDiskFull(logger, 'cannot store a recovery record', () => stores.log.setRecoveryRecords(merged)))
-      learnt()
+      onRecordsChanged()
   }
 }
 

@@ -18,7 +18,7 @@ type PeerIncarnations = { readonly life: IncarnationId; readonly before: KnownIn
 
 type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
   /** Called when this node's data directory turns out to be stale and must not be used again. */
-  readonly superseded: (reason: string) => void
+  readonly onRollback: (reason: string) => void
 }
 
 /**
@@ -33,7 +33,7 @@ export class IncarnationTracker {
   readonly #connected = new Map<MemberId, PeerIncarnations>()
   readonly #verification = Promise.withResolvers<void>()
   #isVerified = false
-  #isSuperseded = false
+  #isRolledBack = false
   #writtenRows: number
   #retryAtMs = 0
 
@@ -58,7 +58,7 @@ export class IncarnationTracker {
   }
 
   /** Resolves once `isVerified` is true. */
-  async met(): Promise<void> {
+  async verified(): Promise<void> {
     if (!this.#isVerified) await this.#verification.promise
   }
 
@@ -86,8 +86,8 @@ export class IncarnationTracker {
     const reason = `this directory is an old copy: its node went on after the copy was made, as ${hello.node} remembers; ${remedy}`
     // Only trust a member: a non-member could forge the claim.
     if (this.#isMember(id)) {
-      this.#isSuperseded = true
-      this.#options.superseded(reason)
+      this.#isRolledBack = true
+      this.#options.onRollback(reason)
     }
     throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`)
   }
@@ -152,7 +152,7 @@ export class IncarnationTracker {
   }
 
   #markVerified(): void {
-    if (this.#isSuperseded) return
+    if (this.#isRolledBack) return
     this.#isVerified = true
     this.#verification.resolve()
   }

@@ -95,7 +95,7 @@ export class Admission {
   #list(): MemberList {
     const { stores, members, log, clusterTime } = this.#options
     const { clusterId } = stores.log.identity()
-    if (clusterId === null) throw notInCluster()
+    if (clusterId === null) throw noPrimary('this node is not in a cluster yet')
     const primary = log.primary()
     return {
       clusterId,
@@ -120,7 +120,7 @@ export class Admission {
     const { member } = request
     if (member.id !== from) throw new SoukError('forbidden', 'a node can request only its own membership')
     // The cluster must be created first: `cluster.create` is refused once any member exists.
-    if (!members.selfIsMember()) throw notInCluster()
+    if (!members.selfIsMember()) throw noPrimary('this node is not in a cluster yet')
     const refusal = fields.check(joinSchema, request)
     if (refusal !== null) throw new SoukError('conflict', refusal)
     if (!matchesRecord(members.get(from), member)) {
@@ -158,12 +158,8 @@ export class Admission {
     const { log, stores, selfId, members, rpc } = this.#options
     const primary = log.primary()
     if (stores.shop.replicationMode() === 'log' || primary === null || primary.id === selfId) return
-    members.take(await rpc.request(primary.id, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
+    members.adopt(await rpc.request(primary.id, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
   }
-}
-
-function notInCluster(): SoukError {
-  return noPrimary('this node is not in a cluster yet')
 }
 
 function matchesRecord(known: MemberRecord | null, { node, url, p2p, level }: MemberJoin): boolean {

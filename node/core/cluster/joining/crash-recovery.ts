@@ -30,10 +30,7 @@ function isBehindItsLog({ log, shop }: ClusterStores): boolean {
   return shop.replicationMode() === 'broadcast' && isEmpty && hasLog
 }
 
-/**
- * Copies the log's initial configuration, which no entry carries, into shop.db. Announcements would name no voters
- * otherwise.
- */
+/** Copies the log's initial configuration, which no entry carries, into shop.db, so that announcements name voters. */
 function ensureConfig({ log, shop }: ClusterStores): void {
   const applied = shop.applied()
   const config = log.snapshotConfig()

@@ -137,7 +137,7 @@ export class Discovery {
     const onResult = (result: DialResult): void => {
       this.#dialing.delete(address)
       if (this.#dialResults.has(address)) this.#dialResults.set(address, result)
-      this.#options.members.vouchFor(
+      this.#options.members.trust(
         [...this.#dialResults.values()].flatMap((one) => (one.kind === 'member' ? [one.id] : [])),
       )
       if (!this.#options.clock.isStopped) this.#proceed()
@@ -240,7 +240,7 @@ export class Discovery {
     if (this.#options.clock.isStopped || this.#hasData) return
     stores.log.setClusterId(list.clusterId)
     this.#bootstrap.end()
-    this.#complete(() => members.take(list))
+    this.#complete(() => members.adopt(list))
     logger.info({ cluster: list.clusterId, through }, 'joined the cluster')
   }
 }

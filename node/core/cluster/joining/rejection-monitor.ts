@@ -13,7 +13,7 @@ type RejectionMonitorOptions = Dependencies<'transport'> & {
   readonly members: () => readonly { readonly id: MemberId }[]
 }
 
-/** Detects that every reachable member rejects this node, in which case the node stops serving shoppers. */
+/** Detects that every reachable member rejects this node, in which case the node stops serving users. */
 export class RejectionMonitor {
   readonly #options: RejectionMonitorOptions
   #acceptedAtMs = Number.NEGATIVE_INFINITY

@@ -9,7 +9,7 @@ type TrustedSourcesOptions = Dependencies<'transport'> & {
   /** The known members. Empty before this node has a list. */
   readonly members: () => readonly { readonly id: MemberId }[]
   /** Whether the peer is at a `--join` address. Needed because all known members may have been replaced during downtime. */
-  readonly isVouchedFor: (peer: MemberId) => boolean
+  readonly isTrusted: (peer: MemberId) => boolean
 }
 
 /**
@@ -25,10 +25,10 @@ export class TrustedSources {
   }
 
   /** Returns the peer to query when `peer` announces a newer list, or null if no connected peer is trusted. */
-  for(peer: MemberId): MemberId | null {
-    const { transport, members, isVouchedFor } = this.#options
+  choose(peer: MemberId): MemberId | null {
+    const { transport, members, isTrusted } = this.#options
     const known = new Set(members().map(({ id }) => id))
-    if (known.size === 0 || known.has(peer) || isVouchedFor(peer)) return peer
+    if (known.size === 0 || known.has(peer) || isTrusted(peer)) return peer
     return transport.connected().find(({ id }) => known.has(id))?.id ?? null
   }
 
@@ -37,7 +37,7 @@ export class TrustedSources {
     const { clock, transport } = this.#options
     this.#retries.get(peer)?.()
     this.#retries.delete(peer)
-    const source = this.for(peer)
+    const source = this.choose(peer)
     if (source !== null) return onSource(source)
     const retry = (): void => {
       this.#retries.delete(peer)

@@ -44,7 +44,7 @@ export class SiblingDetector {
   nodes(): string[] {
     const { members, failureDetector } = this.#options
     const alive = members.list().filter(({ id }) => failureDetector.alive(id))
-    const reported = alive.flatMap(({ id }) => failureDetector.lastSaid(id)?.siblings ?? [])
+    const reported = alive.flatMap(({ id }) => failureDetector.lastHeartbeat(id)?.siblings ?? [])
     return [...new Set(reported)].toSorted().slice(0, siblingNodesMax)
   }
 

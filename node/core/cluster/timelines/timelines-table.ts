@@ -12,9 +12,7 @@ export const formerMemberSchema = z.object({ id: memberIdSchema, node: nodeNameS
 /** A member of an ancestor cluster, and the address at which it listened. */
 export type FormerMember = z.infer<typeof formerMemberSchema>
 
-/**
- * Stores the shop's timelines in table `meta`. Only a restore or recovery writes them; other members get them by snapshot.
- */
+/** Stores the timelines in table `meta`. Only a restore or recovery writes them; other members get them by snapshot. */
 export class TimelineTable {
   readonly #meta: Meta
 

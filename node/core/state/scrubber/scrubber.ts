@@ -40,7 +40,7 @@ type ScrubberOptions = Environment & {
   rpc: RpcRouter
   shop: ShopDatabase
   failureDetector: { alive(member: MemberId): boolean }
-  draining: { isTaking(member: MemberId): boolean }
+  draining: { acceptsUsers(member: MemberId): boolean }
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
   raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
   /** Replaces the rows of a non-voter. */
@@ -103,7 +103,7 @@ export class Scrubber {
   /** Returns whether a majority of the voters is in service without this node. */
   isDispensable(): boolean {
     const { selfId, draining, primaryTracker } = this.#options
-    return isMajority(primaryTracker.voters(), (voter) => voter !== selfId && draining.isTaking(voter))
+    return isMajority(primaryTracker.voters(), (voter) => voter !== selfId && draining.acceptsUsers(voter))
   }
 
   /** Returns whether this node follows the log in a cluster with too few voters for a majority to outvote it. */
@@ -123,7 +123,9 @@ export class Scrubber {
    */
   async #yieldLease(): Promise<boolean> {
     const { clock, raftDriver, draining, failureDetector, selfId, primaryTracker } = this.#options
-    const successor = primaryTracker.voters().find((voter) => voter !== selfId && draining.isTaking(voter))
+    const successor = primaryTracker
+      .voters()
+      .find((voter) => voter !== selfId && draining.acceptsUsers(voter))
     if (raftDriver.isPrimary() && successor !== undefined) {
       await raftDriver.transfer(successor).catch((error: unknown) => {
         if (!isSoukError(error)) throw error

@@ -75,7 +75,7 @@ export class Takeover {
       endIfDone()
       timers.push(
         clock.timer(deadWaitMs, () => {
-          if (!isOver && this.#context.failureDetector.hasHeardAll() && this.#allDead(missing())) end()
+          if (!isOver && this.#context.failureDetector.isWarmedUp() && this.#allDead(missing())) end()
         }),
       )
       const pull = (member: MemberId): void => {

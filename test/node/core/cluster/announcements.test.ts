@@ -31,7 +31,6 @@ test('a primary whose lease starts just after its election is announced at once'
   const announcer = new Announcer({
     selfId: 'me',
     clock: new SimClock(scheduler),
-    transport: { publish: (topic: string) => published.push(topic) },
     shop: {
       versions: { current: () => ({ version: 1, digest: '' }) },
       applied: () => ({ index: 1, config: { voters: [], learners: [] } }),
@@ -40,9 +39,9 @@ test('a primary whose lease starts just after its election is announced at once'
     members: { selfIsMember: () => true, version: () => 1, changed: new Emitter() },
     clusterTime: { advance: () => 1 },
     raftDriver: { changed: new Emitter(), isPrimary: () => isPrimary, raft: { term: 2 } },
-    rpc: { subscribe: () => undefined },
+    rpc: { subscribe: () => undefined, publish: ({ name }: { name: string }) => published.push(name) },
   } as unknown as AnnouncerOptions)
-  announcer.soon()
+  announcer.announceSoon()
   await scheduler.runFor(5)
   isPrimary = true
   await scheduler.runFor(100)
@@ -72,12 +71,12 @@ test('the announced primary expires, but the announced voters stay until replace
 test('a delayed announcement does not override a newer one from the same primary', () => {
   const heard: number[] = []
   const { announcer, receive } = listener(new Scheduler())
-  announcer.heard.on(({ configIndex }) => heard.push(configIndex))
+  announcer.received.on(({ configIndex }) => heard.push(configIndex))
   expect(receive(3, 9, ['a', 'b', 'c'])).toBe('accept')
   expect(receive(3, 8, ['a'])).toBe('ignore')
-  expect(announcer.lastHeard()?.voters).toEqual(['a', 'b', 'c'])
+  expect(announcer.lastReceived()?.voters).toEqual(['a', 'b', 'c'])
   expect([receive(3, 9, ['a', 'b', 'c']), receive(4, 8, ['a', 'b'])]).toEqual(['accept', 'accept'])
-  expect(announcer.lastHeard()?.voters).toEqual(['a', 'b'])
+  expect(announcer.lastReceived()?.voters).toEqual(['a', 'b'])
   expect(heard).toEqual([9, 9, 8])
   // Accepting one absurd term would make every later announcement look stale.
   expect([receive(2 ** 53 - 1, 9, ['b']), receive(5, 9, ['a'])]).toEqual(['reject', 'accept'])

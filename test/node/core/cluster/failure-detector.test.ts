@@ -44,7 +44,7 @@ class View {
       incarnations: { advanceAge: () => undefined, onHeartbeat: () => undefined },
       clock: new SimClock(this.scheduler),
       logger: { debug: () => undefined },
-      transport: { publish: () => (this.published += 1), connected: () => [], probe: async () => 'refused' },
+      transport: { connected: () => [], probe: async () => 'refused' },
       members: {
         selfIsMember: () => true,
         isRemoved: () => false,
@@ -53,6 +53,7 @@ class View {
         version: () => 1,
       },
       rpc: {
+        publish: () => (this.published += 1),
         connected: this.connected,
         disconnected: this.disconnected,
         subscribe: (_topic: string, handler: typeof this.judge) => (this.judge = handler),

@@ -23,7 +23,7 @@ function createInput(more: Partial<SelectionInput>): SelectionInput {
     record: null,
     answers: new Map(),
     excluded: new Set(),
-    loadOf: () => ({ users: 0, loadPercent: 0, capacity: 1 }),
+    getLoad: () => ({ users: 0, loadPercent: 0, capacity: 1 }),
     ...more,
   }
 }
@@ -77,12 +77,12 @@ describe('selectHome', () => {
       [b, response(null, false, true)],
       [c, response(null, false)],
     ])
-    const loadOf: SelectionInput['loadOf'] = (member) => ({
+    const getLoad: SelectionInput['getLoad'] = (member) => ({
       users: member === c ? 1 : member === a ? 9 : 0,
       loadPercent: 0,
       capacity: 1,
     })
-    expect(selectHome(createInput({ answers, loadOf }))).toEqual({ kind: 'assume', record: record(1, c) })
+    expect(selectHome(createInput({ answers, getLoad }))).toEqual({ kind: 'assume', record: record(1, c) })
     const onlyB = new Map([[b, response(null, false, true)]])
     expect(selectHome(createInput({ answers: onlyB }))).toEqual({ kind: 'assume', record: record(1, b) })
     const unwilling = new Set([b])

@@ -59,7 +59,7 @@ test('a new home server that missed a membership change does not report its stal
   cluster = await stockedCluster(3, { hasOwnVoters: true })
   const [home, behind] = [cluster.host('n1'), cluster.host('n2')]
   // As on a full disk.
-  behind.parts.members.take = () => undefined
+  behind.parts.members.adopt = () => undefined
   const newcomer = await cluster.join()
   await cluster.waitFor('the home knows it', () => home.parts.members.get(newcomer.id) !== null)
   const user = cluster.findGuestWithServerSet('n1', newcomer.name, 'n2')

@@ -5,7 +5,7 @@ import type { UserEvent } from '../../../../node/core/cluster/user-events.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { cartEvent } from '../../../../node/shop/carts/subscriptions.ts'
+import { cartEvent } from '../../../../node/shop/carts/cart.ts'
 
 let cluster: SimulatedCluster
 

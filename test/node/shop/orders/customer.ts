@@ -5,7 +5,7 @@ import type { Host } from '../../../sim/machines/host.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { merge, variant } from '../../../fixtures/stores.ts'
-import { orderEvent } from '../../../../node/shop/orders/subscriptions.ts'
+import { orderEvent } from '../../../../node/shop/orders/order.ts'
 
 /** A shopper on a simulated cluster whose voters are separate from the home servers, so that they can fail separately. */
 export class Customer {

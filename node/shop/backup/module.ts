@@ -7,11 +7,12 @@ import { BeaconExchange } from './beacons.ts'
 import { BackupScheduler } from './schedule.ts'
 import type { ScheduleSettings } from './schedule.ts'
 import { backupCartsRpc, backupHeartbeat, backupOpenRpc } from './messages.ts'
+import { eventsModule } from '../events/module.ts'
 
 /** Online backups of the whole shop, on demand and on a schedule. */
 export const backupModule = defineModule({
   name: 'backup',
-  needs: [catalogModule, imagesModule, accountsModule],
+  needs: [catalogModule, imagesModule, accountsModule, eventsModule],
   fields: [backupHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
   tables: {},

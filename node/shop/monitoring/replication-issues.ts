@@ -1,7 +1,12 @@
 import { countUnavailable, findBehind, formatReports, formatUnavailable } from '../../core/cluster/backlog.ts'
 import type { Backlog, BacklogReport, DataKind } from '../../core/cluster/backlog.ts'
 
-type ReplicationIssue = { kind: 'replicating' | 'unavailable'; nodes: string[]; sentence: string; remedy: string }
+type ReplicationIssue = {
+  kind: 'replicating' | 'unavailable'
+  nodes: string[]
+  sentence: string
+  remedy: string
+}
 
 /** Returns the health issue for members that are behind, or null if none is. */
 export function findLagIssue(reports: readonly BacklogReport[]): ReplicationIssue | null {

@@ -1,5 +1,5 @@
 import { verifyBackup } from '../../../node/shop/backup/file.ts'
-import { restore } from '../../../node/shop/backup/restore.ts'
+import { restore } from '../../../node/shop/restore.ts'
 import { CartDocument } from '../../../crdt/cart.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { createChunkReader } from '../../../node/core/state/snapshots/format.ts'

@@ -80,7 +80,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} applies nothing more from the log. Its /readyz says why.'
+          summary: '{{ $labels.instance }} has stopped applying the log. Its /readyz says why.'
           runbook: docs/operating.md#a-node-runs-but-is-not-ready
 
       - alert: SoukCatalogWrong

@@ -17,7 +17,7 @@ test(
       try {
         const page = await openShop(browser, cluster.url('n1', '/cluster'))
         const sentence = page.locator('.condition h1')
-        await sentence.filter({ hasText: 'All is well.' }).waitFor()
+        await sentence.filter({ hasText: 'The cluster is healthy.' }).waitFor()
         await cluster.crash('n1')
         await sentence.filter({ hasText: 'n1 is dead' }).waitFor()
         const second = (await page.textContent('#node')) ?? ''
@@ -32,7 +32,7 @@ test(
         // The page must show the recovery without a reload.
         await cluster.restart(second)
         await cluster.restart('n1')
-        await sentence.filter({ hasText: 'All is well.' }).waitFor()
+        await sentence.filter({ hasText: 'The cluster is healthy.' }).waitFor()
       } finally {
         await browser.close()
       }

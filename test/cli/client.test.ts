@@ -26,7 +26,7 @@ beforeAll(() => {
 type Handler = (request: IncomingMessage, response: ServerResponse) => void
 type Node = { readonly url: string; readonly asked: string[]; readonly stop: () => void }
 
-const healthy = { troubles: [], sentence: 'All is well.', remedy: null }
+const healthy = { troubles: [], sentence: 'The cluster is healthy.', remedy: null }
 let names = 0
 
 /** Starts a stub node that lists `others` as members, and passes every request except `/api/cluster` to the handler. */

@@ -48,7 +48,7 @@ async function souk(name: string, ...args: string[]): Promise<CommandResult> {
 }
 
 test('status starts with the health summary, and events show why the primary was chosen', async () => {
-  expect((await souk('status', '--wait', '10s')).text).toMatch(/^All is well\.\n\nNODE {2}ROLE/)
+  expect((await souk('status', '--wait', '10s')).text).toMatch(/^The cluster is healthy\.\n\nNODE {2}ROLE/)
   expect((await souk('events')).text).toMatch(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d {2}n1 is the primary\.$/m)
 })
 

@@ -31,7 +31,7 @@ test('the survivor of three reports quorum loss and recovery in its log and its 
     expect(said(' primary').at(-1)?.msg).toBe('no primary is known')
     await cluster.restart('n1')
     await until('orders are taken', async () => (await probes())[2] === '200')
-    await until('the log says that it is over', () => said('Orders are taken again').length > 0)
+    await until('the log says that it is over', () => said('Orders resumed').length > 0)
     const [first, ...more] = said('Orders are waiting')
     expect([first, more]).toEqual([
       expect.objectContaining({ level: 'error', msg: expect.stringContaining(sentence) }),

@@ -53,11 +53,15 @@ function describeChange(
   if (before === undefined) return { kind: 'joined', node, sentence: `${node} joined.` }
   if (before.id !== id) return { kind: 'replaced', node, sentence: `${node} rejoined with an empty disk.` }
   if (before.draining === draining) return null
-  if (!draining) return { kind: 'taking', node, sentence: `${node} takes shoppers again.` }
-  return { kind: 'draining', node, sentence: `${node} drains: an operator asked for it.` }
+  if (!draining) return { kind: 'taking', node, sentence: `${node} is no longer draining.` }
+  return { kind: 'draining', node, sentence: `${node} is draining at an operator’s request.` }
 }
 
-const departures = { stopped: 'was stopped', dead: 'was killed or crashed', silent: 'is silent' } as const
+const departures = {
+  stopped: 'was stopped',
+  dead: 'was killed or crashed',
+  silent: 'is unresponsive',
+} as const
 
 /** Returns the event for a member that went down. */
 export function describeDeparture(node: string, absence: Absence): EventMessage {
@@ -76,7 +80,7 @@ const issueTexts: { readonly [trouble: string]: (node: string) => readonly [stri
     `The files of ${node} were deleted, replaced or damaged.`,
     `The files of ${node} are usable again.`,
   ],
-  halted: (node) => [`${node} applies nothing more from the log.`, `${node} applies the log again.`],
+  halted: (node) => [`${node} has stopped applying the log.`, `${node} has resumed applying the log.`],
   behind: (node) => [`The catalog of ${node} is behind.`, `The catalog of ${node} has caught up.`],
   'no-route': (node) => [`${node} has no route to the primary.`, `${node} is in service again.`],
 }
@@ -125,7 +129,7 @@ export type FormerPrimary = {
 const transferReasons: { readonly [trouble: string]: string } = {
   stopping: 'it is being stopped',
   'disk-full': 'its disk is full',
-  halted: 'it applies nothing more from the log',
+  halted: 'it has stopped applying the log',
   behind: 'its catalog is behind',
 }
 
@@ -137,7 +141,7 @@ export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): s
   // A primary with a full disk loses its lease without an acknowledged transfer.
   if (handedOverTerm >= term || (absence === null && trouble !== undefined)) {
     const cause = isDraining
-      ? 'it drains'
+      ? 'it is draining'
       : isEligible
         ? 'an operator asked for it'
         : 'it is no longer eligible to vote'

@@ -57,7 +57,7 @@ export class HealthMonitor {
   #onIncidentChanged(incident: string, nowMs: number): void {
     const { clusterEvents } = this.#options
     if (this.#logged === 'waiting') {
-      const sentence = `Orders are taken again after ${formatDuration(nowMs - this.#sinceMs)}.`
+      const sentence = `Orders resumed after ${formatDuration(nowMs - this.#sinceMs)}.`
       clusterEvents.record({ kind: 'orders-taken', node: null, sentence })
       this.#logged = 'taken'
     }

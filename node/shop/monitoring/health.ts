@@ -110,7 +110,12 @@ export function computeHealth(input: HealthInput): Health {
   ].filter((trouble) => trouble !== null)
   const [worst] = troubles
   const state = blocking !== null ? 'waiting' : worst === undefined ? 'well' : 'troubled'
-  return { state, sentence: worst?.sentence ?? 'All is well.', remedy: worst?.remedy ?? null, troubles }
+  return {
+    state,
+    sentence: worst?.sentence ?? 'The cluster is healthy.',
+    remedy: worst?.remedy ?? null,
+    troubles,
+  }
 }
 
 function findBlockingIssue(input: HealthInput): HealthIssue {
@@ -175,7 +180,7 @@ const issueTexts: {
     `Start ${names}. If a machine is permanently lost: souk remove NODE.`,
   ],
   silent: (names, are) => [
-    `${names} ${are} silent`,
+    `${names} ${are} unresponsive`,
     `Check the machine and the network of ${names}. If it is permanently lost: souk remove NODE.`,
   ],
   stopped: (names, are) => [
@@ -187,7 +192,7 @@ const issueTexts: {
     'Free up space under --data. Nothing is lost, and the node resumes automatically.',
   ],
   halted: (names, are) => [
-    `${names} ${are === 'is' ? 'applies' : 'apply'} nothing more from the log`,
+    `${names} ${are === 'is' ? 'has' : 'have'} stopped applying the log`,
     `The log of ${names} says why.`,
   ],
   damaged: (names) => [

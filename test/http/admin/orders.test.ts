@@ -150,7 +150,7 @@ describe('the order page', () => {
 test('the dashboard shows open orders, best sellers and problems, and renders without the sales summary', async () => {
   const { app, clerk, orders } = await setUp('Ada', 'Grace')
   const { text } = await clerk.get('/admin')
-  for (const seen of ['Dashboard', 'Ada', '$519.96', '2 orders', 'Brass Lamp', 'All is well'])
+  for (const seen of ['Dashboard', 'Ada', '$519.96', '2 orders', 'Brass Lamp', 'The cluster is healthy'])
     expect(text).toContain(seen)
   await clerk.post(`/admin/orders/${orders[0]?.id}`, { status: 'cancelled', key: 'k' })
   await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toContain('$259.98'), 10_000)

@@ -34,7 +34,7 @@ async function operator(app: TestNode): Promise<{
 test("shows a health problem with its remedy in the headline, on the node's card and in the events", async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
   const well = await page(app)
-  expect(well).toMatch(/<h1>All is well\.<\/h1>/)
+  expect(well).toMatch(/<h1>The cluster is healthy\.<\/h1>/)
   expect(well).not.toContain('class="error"')
   cluster.host('n3').kill()
   await vi.waitFor(async () => {

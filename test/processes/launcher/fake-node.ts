@@ -51,7 +51,7 @@ function view(): unknown {
     term: 1,
     primary: voters[0] === undefined ? null : { node: voters[0], url: '' },
     catalog: { version: 1 },
-    condition: { state: 'well', sentence: 'All is well.', remedy: null, troubles: [] },
+    condition: { state: 'well', sentence: 'The cluster is healthy.', remedy: null, troubles: [] },
     settled: true,
     members: all.map((member) => ({ ...member, url: '', voter: voters.includes(member.node) })),
   }

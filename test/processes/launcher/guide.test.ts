@@ -70,7 +70,7 @@ test("the guide's commands for a lost disk, routine operations and exports work"
     expect(readFileSync(join(directory, 'catalog.csv'), 'utf8')).toContain('hammered-copper-table-lamp')
     runLine('souk status --wait 1m', directory, env)
     const work = run('Everyday work')
-    expect(work).toMatch(/^All is well\.\n/)
+    expect(work).toMatch(/^The cluster is healthy\.\n/)
     expect(work).toContain('n3 is drained.\nn3 accepts shoppers again.\nn3 left the cluster.')
     // If n3 was the primary, the new primary's event also mentions the crash, so exclude that event.
     expect(told().match(/(?<!is the primary: )n3 was killed/g)).toHaveLength(1)

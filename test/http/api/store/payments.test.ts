@@ -86,7 +86,7 @@ describe('a shopper', () => {
       async () => expect((await clerk.get('/admin')).text).toMatch(/1 order<\/a>\s+needs\s+a\s+refund/),
       10_000,
     )
-    expect((await clerk.get('/admin')).text).not.toContain('All is well')
+    expect((await clerk.get('/admin')).text).not.toContain('The cluster is healthy')
     const list = await clerk.get('/admin/orders?status=&payment=refund-due')
     expect(list.text).toMatch(/S-000001[^]*Refund due<\/span>/)
     const refund = { status: 'refunded', reference: 're_1', revision: '4', key: 'k' }

@@ -36,7 +36,9 @@ async function refer(cluster: SimulatedCluster, names: readonly ImageName[]): Pr
 const readStatus = (host: Host): string => host.api.cluster.view().condition.sentence
 
 async function waitUntilHealthy(cluster: SimulatedCluster): Promise<void> {
-  await cluster.waitFor('all is well', () => cluster.up.every((host) => readStatus(host) === 'All is well.'))
+  await cluster.waitFor('all is well', () =>
+    cluster.up.every((host) => readStatus(host) === 'The cluster is healthy.'),
+  )
 }
 
 async function waitUntilCopied(cluster: SimulatedCluster, count: number): Promise<void> {
@@ -66,7 +68,7 @@ test('a move to three new machines keeps all images, also those that no product 
     const added = await addSlowNode(cluster, 100)
     const startedAtMs = cluster.nowMs
     await cluster.waitFor('some node says that all is well', () =>
-      cluster.up.some((host) => readStatus(host) === 'All is well.'),
+      cluster.up.some((host) => readStatus(host) === 'The cluster is healthy.'),
     )
     expect(added.images.files.size).toBe(300)
     // Sequential transfers would take 30 seconds.
@@ -171,7 +173,7 @@ test('a single node is healthy again once its lost image is uploaded again', asy
   first.images.files.clear()
   await cluster.waitFor('it shows', () => readStatus(first) === 'Some data is on no live member (images: 1).')
   await cluster.run(first.api.images.add(sizes))
-  expect(await cluster.until(() => readStatus(first) === 'All is well.')).toBe(true)
+  expect(await cluster.until(() => readStatus(first) === 'The cluster is healthy.')).toBe(true)
 })
 
 test('the check for deleted files yields to the event loop', async () => {

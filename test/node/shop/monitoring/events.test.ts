@@ -28,7 +28,7 @@ type Ending = (cluster: SimulatedCluster, primary: Host) => void | Promise<unkno
 
 test.each<[string, Ending]>([
   ['was killed or crashed', (_, primary) => primary.kill()],
-  ['is silent', (_, primary) => primary.kill({ dark: true })],
+  ['is unresponsive', (_, primary) => primary.kill({ dark: true })],
   [
     'stalled for 2.5 s',
     (cluster, primary) => {
@@ -45,7 +45,7 @@ test.each<[string, Ending]>([
   ],
   ['handed over, because an operator asked for it', async (_, { api }) => await api.cluster.handOver(null)],
   [
-    'handed over, because it drains',
+    'handed over, because it is draining',
     async (_, { api, name }) => await api.cluster.patchMember(name, { draining: true }),
   ],
   ['handed over, because its disk is full', (_, primary) => primary.running.disk.fill(['log', 'local'])],
@@ -102,7 +102,7 @@ test('joining, draining and leaving are events; other member changes are not', (
   expect(changes([...before, member('n3')])).toEqual(['n3 joined.'])
   expect(changes([member('n1')])).toEqual(['n2 was removed.'])
   expect(changes([member('n1'), member('n2', { draining: true })])).toEqual([
-    'n2 drains: an operator asked for it.',
+    'n2 is draining at an operator’s request.',
   ])
   const emptied = { id: 'another' } as unknown as Partial<MemberRecord>
   expect(changes([member('n1'), member('n2', emptied)])).toEqual(['n2 rejoined with an empty disk.'])
@@ -125,7 +125,7 @@ test('changes in a self-report are events, except for starting and stopping', ()
   expect(changes({}, { repairs: 1 })).toEqual(['n1 replaced its catalog, which was damaged.'])
   expect(changes({}, { standstills: 1, lastStandstillMs: 61_000 })).toEqual(['n1 stalled for 61 s.'])
   expect(changes({}, { trouble: 'behind' })).toEqual(['The catalog of n1 is behind.'])
-  expect(changes({ trouble: 'halted' }, {})).toEqual(['n1 applies the log again.'])
+  expect(changes({ trouble: 'halted' }, {})).toEqual(['n1 has resumed applying the log.'])
   expect(changes({ trouble: 'disk-full' }, { trouble: 'stopping' })).toEqual([])
   expect(changes({ trouble: 'starting' }, {})).toEqual([])
   // A new incarnation resets its counters.

@@ -49,7 +49,7 @@ test.each([
     for (const host of [survivor, member]) {
       await cluster.waitFor(
         `${host.name} has good news`,
-        () => findLogLines(cluster, host, 'info: Orders are taken again').length === 1,
+        () => findLogLines(cluster, host, 'info: Orders resumed').length === 1,
       )
       expect(host.api.cluster.view().condition.state).toBe('troubled')
       expect(lastPrimaryLogLine(cluster, host)).toContain('is the primary')
@@ -59,7 +59,7 @@ test.each([
     for (const host of [survivor, member])
       await cluster.waitFor(
         `${host.name} has good news`,
-        () => findLogLines(cluster, host, 'All is well').length > 0,
+        () => findLogLines(cluster, host, 'The cluster is healthy').length > 0,
       )
   },
 )
@@ -78,7 +78,7 @@ test('an ordinary failover and a process stall are not incidents', async () => {
   cluster.network.resume(stopped.id)
   await cluster.runFor(15_000)
   expect(cluster.events.filter((line) => line.includes('Orders are waiting'))).toEqual([])
-  for (const host of cluster.hosts) expect(getSummary(host)).toBe('All is well.')
+  for (const host of cluster.hosts) expect(getSummary(host)).toBe('The cluster is healthy.')
 })
 
 test('a former voter forgets a dead primary', async () => {

@@ -86,10 +86,10 @@ function with4(troubled: { readonly [node: string]: Partial<MemberState> }): Hea
 describe('while orders are accepted', () => {
   const full = { trouble: 'disk-full' }
   test.each([
-    [{}, 'All is well.'],
+    [{}, 'The cluster is healthy.'],
     [{ n2: { absence: 'dead' } }, 'n2 is dead. Orders continue, but will wait if another voter dies.'],
     [{ n4: { absence: 'dead' } }, 'n4 is dead. Orders continue.'],
-    [{ n4: { absence: 'silent' } }, 'n4 is silent. Orders continue.'],
+    [{ n4: { absence: 'silent' } }, 'n4 is unresponsive. Orders continue.'],
     [{ n4: { absence: 'stopped', ...full } }, 'n4 is stopped. Orders continue.'],
     [
       { n2: { absence: 'dead' }, n4: { absence: 'dead' } },
@@ -97,15 +97,15 @@ describe('while orders are accepted', () => {
     ],
     [{ n3: full }, 'The disk of n3 is full.'],
     [{ n2: full, n3: full }, 'The disks of n2 and n3 are full.'],
-    [{ n2: { trouble: 'halted' } }, 'n2 applies nothing more from the log.'],
+    [{ n2: { trouble: 'halted' } }, 'n2 has stopped applying the log.'],
     [{ n3: { trouble: 'behind' } }, 'The catalog of n3 is behind.'],
-    [{ n3: { trouble: 'starting' } }, 'All is well.'],
-    [{ n3: { trouble: 'unknown to this version' } }, 'All is well.'],
+    [{ n3: { trouble: 'starting' } }, 'The cluster is healthy.'],
+    [{ n3: { trouble: 'unknown to this version' } }, 'The cluster is healthy.'],
     [
       { n1: { underReplicatedCarts: 7, oldestUnderReplicatedMs: 61_000 } },
       'Some carts of n1 are on too few disks.',
     ],
-    [{ n1: { underReplicatedCarts: 7, oldestUnderReplicatedMs: 5_000 } }, 'All is well.'],
+    [{ n1: { underReplicatedCarts: 7, oldestUnderReplicatedMs: 5_000 } }, 'The cluster is healthy.'],
     [{ n2: { isOverloaded: true } }, 'n2 is overloaded.'],
   ] satisfies [Parameters<typeof with4>[0], string][])('%j', (troubled, said) => {
     expect(computeHealth(with4(troubled)).sentence).toBe(said)

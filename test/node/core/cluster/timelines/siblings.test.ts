@@ -32,7 +32,7 @@ test('a shop and its restored copy see each other, until one of them stops', asy
   )
   copy.kill()
   await cluster.waitFor('all is well again', () =>
-    originals.every((host) => sentence(host) === 'All is well.'),
+    originals.every((host) => sentence(host) === 'The cluster is healthy.'),
   )
 })
 
@@ -40,7 +40,7 @@ test('a restored copy with another secret recognizes a former member by its iden
   const cluster = await stockedCluster(1)
   const copy = await restoreBeside(cluster, ['another'])
   await cluster.waitFor('the copy sees the original', () => seesSibling(copy))
-  expect(sentence(cluster.host('n1'))).toBe('All is well.')
+  expect(sentence(cluster.host('n1'))).toBe('The cluster is healthy.')
 })
 
 test('two survivors that were recovered separately see each other', async () => {

@@ -1,4 +1,5 @@
-import type { SoukNode } from './node.ts'
+import type { ClusterNode } from './core/node.ts'
+import type { application } from './shop/modules.ts'
 import type { ClusterTime } from './util/clock.ts'
 import type { UserId } from './util/ids.ts'
 import type { ShopTimeline } from './shop/events/timeline.ts'
@@ -7,7 +8,7 @@ import type { ShopTimeline } from './shop/events/timeline.ts'
 export type NodeApi = ReturnType<typeof createApi>
 
 /** Creates the API of a node. */
-export function createApi({ parts, services }: Pick<SoukNode, 'parts' | 'services'>) {
+export function createApi({ parts, services }: ClusterNode<typeof application.modules>) {
   const { nodeConfig, stores } = parts
   return {
     ...services,

@@ -1,5 +1,4 @@
 /** Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency key. */
-import { computeOrderId } from '../../node/shop/orders/checkout.ts'
 import type { NodeApi } from '../../node/api.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../node/util/ids.ts'
@@ -34,7 +33,7 @@ export class OrderLimiter {
    */
   async place(shopper: Shopper, request: OrderRequest): Promise<PlaceOrderResult> {
     const { user } = shopper
-    const id = computeOrderId(user, request.key)
+    const id = this.#orders.computeId(user, request.key)
     const admission =
       this.#admitted.get(id) ?? this.#admit(shopper, id) ?? (await this.#admitRetry(shopper, id))
     const result = await this.#orders.place(user, request)

@@ -81,8 +81,8 @@ const values = nodeFiles(
   'shop/(carts/cart|orders/order|erasure/erasure|events/event|webhooks/webhook)',
   'shop/(images/image|accounts/account|settings/setting)',
 )
-/** The files of node/ that http/ may import, besides `values`. */
-const knownToHttp = nodeFiles('api', 'util/.+')
+/** The files outside http/ that it may import, besides `values`. */
+const knownToHttp = /^(node\/(api|util\/.+)|crdt\/order-details)\.ts$/
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
 const knownToCli = nodeFiles('main', 'util/.+', 'process/(command-line|flag-values|flags)')
 

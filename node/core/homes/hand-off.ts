@@ -3,8 +3,10 @@ import { isSoukError } from '../../util/errors.ts'
 import type { PlacementVersions } from '../cluster/failure-detector.ts'
 import type { HomeContext } from './context.ts'
 import { completeHandOff } from '../cluster/commands.ts'
-import type { Homes } from './homes.ts'
+import type { AssignmentStore } from './assignments.ts'
+import type { UserData } from './user-data.ts'
 
+type Homes = { readonly assignments: AssignmentStore; readonly data: UserData }
 type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
 /**

@@ -1,9 +1,8 @@
 import { pause } from '../../util/timing.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
-import type { MemberId } from '../../util/ids.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
 import type { Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
-import type { Homes } from './homes.ts'
 import type { HomeRequest } from './messages.ts'
 import { classifyFailure } from './retry-policy.ts'
 import { LivenessProbe } from './liveness-probe.ts'
@@ -15,6 +14,11 @@ const unreachableTimeoutMs = 1_000
 const retryDelayMs = 100
 /** Bounds the attempts when each fails at once. Normally the deadline comes first. */
 const attemptsMax = 20
+
+type Homes = {
+  find(user: UserId, options: { isExcluded: (member: MemberId) => boolean }): Promise<{ home: MemberId }>
+  learn(user: UserId, error: SoukError): Promise<void>
+}
 
 type RequestOptions = {
   /** `keyed` and `unkeyed` are writes with and without an idempotency key. Before it is forwarded, a write gets a `key`. */

@@ -5,7 +5,8 @@ import { every } from '../../util/timing.ts'
 import { getTraceId } from '../../util/trace.ts'
 import type { Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
-import type { Homes } from './homes.ts'
+import type { AssignmentStore } from './assignments.ts'
+import type { UserData } from './user-data.ts'
 import type { HomeRequest } from './messages.ts'
 import { notHome } from './retry-policy.ts'
 
@@ -14,6 +15,8 @@ const forwardedMax = 500
 /** Shorter than the liveness probe needs to trigger a takeover. */
 const stallThresholdMs = 500
 const stallCheckIntervalMs = 200
+
+type Homes = { readonly assignments: AssignmentStore; readonly data: UserData; isHome(user: UserId): boolean }
 
 /** How a home server handles an RPC. */
 export type HomeHandler<Request, Response> = {
@@ -95,7 +98,8 @@ export class HomeService {
     this.#detectStall()
     if (homes.isHome(user)) await homes.data.activate(user)
     // Activation queries other members, and may have revealed a higher assignment.
-    if (!homes.isHome(user) || this.#context.members.refusal() !== null) throw notHome(homes.record(user))
+    if (!homes.isHome(user) || this.#context.members.refusal() !== null)
+      throw notHome(homes.assignments.record(user))
     if (handler.isVisit?.(request) ?? true) {
       homes.assignments.touch(user)
       this.visited.emit(user)

@@ -11,7 +11,7 @@ import { checkTransition, computeStatus } from './state-machine.ts'
 import type { OrderRecord, RefusalReason } from './order.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { OrderRows } from './orders-table.ts'
-import type { ChangeBody, ShipBody, StatusBody } from './commands.ts'
+import type { ChangeBody, ShipBody, StatusBody } from './command-bodies.ts'
 
 /** Reports the order that a command created or changed. */
 export const orderChanged = effect<OrderRecord>()

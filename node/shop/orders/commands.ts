@@ -1,13 +1,7 @@
-import {
-  orderIntentSchema,
-  orderStepSchema,
-  referenceLengthMax,
-  shipmentSchema,
-  staffNameLengthMax,
-  orderRecordSchema,
-} from './order.ts'
+import { orderIntentSchema, orderRecordSchema } from './order.ts'
+import { changeBody, shipBody, statusBody } from './command-bodies.ts'
 import { z } from 'zod'
-import { orderIdSchema, text, userIdSchema, tagSchema } from '../../util/id-schemas.ts'
+import { tagSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import {
   applyOrderChange,
@@ -53,20 +47,6 @@ const resultByReference = {
   },
 }
 
-const changeBody = z.object({
-  order: orderIdSchema,
-  to: orderStepSchema,
-  /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
-  user: userIdSchema.optional(),
-  /** The name of the administrator or API key. */
-  by: text().max(staffNameLengthMax).optional(),
-  reference: text().max(referenceLengthMax).optional(),
-  revision: z.int().min(0).optional(),
-  shipment: shipmentSchema.optional(),
-})
-/** The body of `order.change`. */
-export type ChangeBody = z.infer<typeof changeBody>
-
 /** Applies a transition to an order. */
 export const changeOrder = command('order.change', {
   level: 8,
@@ -74,23 +54,6 @@ export const changeOrder = command('order.change', {
   apply: (rows: OrderRows, body, { atMs, index }) => applyOrderChange(rows, body, atMs, index),
   ...resultByReference,
 })
-
-const statusBody = z.object({
-  order: orderIdSchema,
-  status: z.enum(['shipped', 'cancelled']),
-  by: z.enum(['user', 'admin']),
-  user: userIdSchema.optional(),
-})
-/** The body of `order.status`, which only old log entries hold. */
-export type StatusBody = z.infer<typeof statusBody>
-
-const shipBody = z.object({
-  order: orderIdSchema,
-  seen: z.enum(['placed', 'shipped']),
-  shipment: shipmentSchema,
-})
-/** The body of `order.ship`, which only old log entries hold. */
-export type ShipBody = z.infer<typeof shipBody>
 
 /** All commands of orders. */
 export const orderCommands = [

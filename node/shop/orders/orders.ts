@@ -59,6 +59,8 @@ export class OrderService {
   readonly #outbox: Outbox
   readonly #reads: OrderReads
   readonly #callPlace
+  /** Derives an order's id from its user and idempotency key. */
+  readonly computeId = computeOrderId
   readonly #subscriptions: OrderSubscriptions
   readonly #notifiedRevisions = new LruMap<OrderId, number>(notifiedOrdersMax)
 

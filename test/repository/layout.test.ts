@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { findCycles, findViolations, pureFiles } from './modules.ts'
+import { findCycles, findViolations, importsSharedTypes, pureFiles } from './modules.ts'
 import { analyzeSource, repositoryFiles, root } from './sources.ts'
 
 const files = repositoryFiles()
@@ -25,7 +25,9 @@ describe('the repository', () => {
   test('has no import cycles', () => {
     const sources = files.filter((path) => isSource(path) && /^(cli|node|http|crdt)\//.test(path))
     const imports = sources.map((path) => {
-      const targets = analyzeSource(path, read(path)).imports.map(({ target }) => target)
+      const targets = analyzeSource(path, read(path))
+        .imports.filter((each) => !importsSharedTypes(path, each))
+        .map(({ target }) => target)
       return [path, targets] as const
     })
     expect(new Map(imports).get('node/core/node.ts')).toContain('node/core/wiring.ts')

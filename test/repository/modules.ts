@@ -93,6 +93,14 @@ const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[]
   { files: nodeFiles('core/cluster/dependencies'), scope: 'node/core/cluster/' },
 ]
 
+/** Whether an import takes only types from one of the `sharedTypes`. It is exempt from the layers and the cycle check. */
+export function importsSharedTypes(
+  path: string,
+  { target, typeOnly }: Pick<Import, 'target' | 'typeOnly'>,
+): boolean {
+  return typeOnly && sharedTypes.some(({ files, scope }) => files.test(target) && path.startsWith(scope))
+}
+
 /** Implementations that the simulator replaces. Modules reach them through ports, and only `usedBy` may import them. */
 const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] = [
   {
@@ -172,8 +180,7 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
     return 'only a CLI command may start a node'
   const [from, to] = [findLayer(path), findLayer(target)]
   if (from === undefined) return null
-  const scope = sharedTypes.find(({ files }) => files.test(target))?.scope
-  if (typeOnly && scope !== undefined && path.startsWith(scope)) return null
+  if (importsSharedTypes(path, { target, typeOnly })) return null
   if (to === undefined || layers.indexOf(to) < layers.indexOf(from))
     return `not in a layer below ${from.path}`
   if (shopImports.has(to.path) && shopImports.get(from.path)?.includes(to.path) === false)

@@ -96,10 +96,6 @@ export function createOutcomeOperations(
     }
     case 'cancelled':
       return [decision]
-    default: {
-      const never: never = outcome
-      throw new Error(`unknown outcome ${String(never)}`)
-    }
   }
 }
 

@@ -29,6 +29,11 @@ const checksumSizeBytes = 8
 /** The highest generation. Each compaction adds one, so this lasts a century at one per second. */
 export const generationMax = 0xffff_fffe
 
+/** Creates the error for a document with an invalid part. */
+export function invalidDocument(what: string): SoukError {
+  return new SoukError('invalid-request', `not a valid cart document: ${what}`)
+}
+
 function checksum(head: Uint8Array, update: Uint8Array): Buffer {
   return sha256(Buffer.concat([head, update])).subarray(0, checksumSizeBytes)
 }
@@ -58,23 +63,21 @@ export function decodeFrame(bytes: Uint8Array): Frame {
   if (bytes.byteLength > cartDocumentSizeBytesMax) {
     throw new SoukError('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
   }
-  const invalid = (what: string): SoukError =>
-    new SoukError('invalid-request', `not a cart document: ${what}`)
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  if (buffer.length < fixedSizeBytes || buffer[0] !== magic) throw invalid('no frame')
-  if (buffer[1] !== versionYjs1) throw invalid('unknown encoding')
+  if (buffer.length < fixedSizeBytes || buffer[0] !== magic) throw invalidDocument('no frame')
+  if (buffer[1] !== versionYjs1) throw invalidDocument('unknown encoding')
   const kindByte = buffer[2]
-  if (kindByte !== 0 && kindByte !== 1) throw invalid('unknown kind')
+  if (kindByte !== 0 && kindByte !== 1) throw invalidDocument('unknown kind')
   const headSizeBytes = fixedSizeBytes + (buffer[11] ?? 0)
   const head = buffer.subarray(0, headSizeBytes)
   const lineage = head.toString('latin1', fixedSizeBytes)
-  if (!lineagePattern.test(lineage)) throw invalid('lineage')
+  if (!lineagePattern.test(lineage)) throw invalidDocument('lineage')
   const update = buffer.subarray(headSizeBytes + checksumSizeBytes)
   if (!checksum(head, update).equals(buffer.subarray(headSizeBytes, headSizeBytes + checksumSizeBytes))) {
-    throw invalid('damaged')
+    throw invalidDocument('damaged')
   }
   const generation = buffer.readUInt32BE(3)
-  if (generation > generationMax) throw invalid('generation')
+  if (generation > generationMax) throw invalidDocument('generation')
   return {
     kind: kindByte === 0 ? 'full' : 'delta',
     generation,

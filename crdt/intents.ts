@@ -1,5 +1,5 @@
 /** Canonical JSON of order intents and outcomes: equal values always serialize to equal text. */
-import { SoukError } from '../node/util/errors.ts'
+import { invalidDocument } from './encoding.ts'
 import { isCleanText, parseOrderId, parseSku, parseUserId } from '../node/util/ids.ts'
 import type { OrderId, Tag } from '../node/util/ids.ts'
 import { contactSchema, orderDetailFields } from './order-details.ts'
@@ -27,10 +27,6 @@ const textLengthMax = 4_000
 export const titleLengthMax = 600
 
 type Raw = { readonly [name: string]: unknown }
-
-function invalidDocument(what: string): SoukError {
-  return new SoukError('invalid-request', `not a valid cart document: ${what}`)
-}
 
 function parseObject(raw: unknown, what: string): Raw {
   if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) throw invalidDocument(what)

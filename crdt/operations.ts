@@ -1,4 +1,4 @@
-import { SoukError } from '../node/util/errors.ts'
+import { invalidDocument } from './encoding.ts'
 import { parseOrderId, parseSku, parseUserId } from '../node/util/ids.ts'
 import type { OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
 import type { Summary } from './summaries.ts'
@@ -48,10 +48,6 @@ export type Operation = Payload & { readonly key: string; readonly value: Operat
 
 /** 72 bits suffice, because the hash only distinguishes the intents or outcomes of one order id. */
 const contentHashLength = 12
-
-function invalidDocument(what: string): SoukError {
-  return new SoukError('invalid-request', `not a valid cart document: ${what}`)
-}
 
 function parseEntry(dot: string, value: OperationValue): CartEntry {
   if (!dotPattern.test(dot) || typeof value !== 'string') throw invalidDocument('entry')
@@ -121,10 +117,6 @@ function parsePayload(map: MapName, key: string, value: OperationValue): Payload
       return { map, lineage: key, base: parseSummary(value) }
     case 'f':
       return { map, account: parseUserId(key) }
-    default: {
-      const never: never = map
-      throw invalidDocument(String(never))
-    }
   }
 }
 

@@ -1,4 +1,4 @@
-import { SoukError } from '../node/util/errors.ts'
+import { invalidDocument } from './encoding.ts'
 import { compactedHashesMax } from './types.ts'
 import { dotPattern, keyedTagPattern, splitDot } from './names.ts'
 
@@ -22,19 +22,15 @@ export function shortenHash(contentHash: string): string {
   return contentHash.slice(0, 16)
 }
 
-function invalidSummary(): SoukError {
-  return new SoukError('invalid-request', 'not a valid cart document: summary')
-}
-
 /** Names are joined by spaces, because quotes and commas would cost three bytes each. */
 function formatNames(names: Iterable<string>): string {
   return [...names].sort().join(' ')
 }
 
 function parseNames(raw: unknown, pattern: RegExp): string[] {
-  if (typeof raw !== 'string') throw invalidSummary()
+  if (typeof raw !== 'string') throw invalidDocument('summary')
   const names = raw === '' ? [] : raw.split(' ')
-  if (!names.every((name) => pattern.test(name))) throw invalidSummary()
+  if (!names.every((name) => pattern.test(name))) throw invalidDocument('summary')
   return names
 }
 
@@ -55,12 +51,12 @@ export function formatSummary(summary: Summary): string {
 
 function parseRemovedTags(raw: unknown): Map<string, number> {
   const tags = new Map<string, number>()
-  if (!Array.isArray(raw)) throw invalidSummary()
+  if (!Array.isArray(raw)) throw invalidDocument('summary')
   for (const pair of raw as unknown[]) {
-    if (!Array.isArray(pair)) throw invalidSummary()
+    if (!Array.isArray(pair)) throw invalidDocument('summary')
     const [hour, names] = pair as unknown[]
     if (!Number.isSafeInteger(hour) || (hour as number) < 0 || typeof names !== 'string')
-      throw invalidSummary()
+      throw invalidDocument('summary')
     const parsed = parseNames(names === '' ? '' : `k:${names.replaceAll(' ', ' k:')}`, keyedTagPattern)
     for (const tag of parsed) tags.set(tag, hour as number)
   }
@@ -68,17 +64,17 @@ function parseRemovedTags(raw: unknown): Map<string, number> {
 }
 
 function parseCompactedHashes(raw: unknown): string[] {
-  if (typeof raw !== 'string') throw invalidSummary()
+  if (typeof raw !== 'string') throw invalidDocument('summary')
   const names = raw === '' ? [] : raw.split(' ')
   if (names.length > compactedHashesMax || !names.every((name) => shortHashPattern.test(name)))
-    throw invalidSummary()
+    throw invalidDocument('summary')
   return names
 }
 
 /** Parses a summary. @throws `invalid-request` unless the text is exactly what `formatSummary` writes. */
 export function parseSummary(text: string): Summary {
   const raw: unknown = JSON.parse(text)
-  if (!Array.isArray(raw) || raw.length !== 5) throw invalidSummary()
+  if (!Array.isArray(raw) || raw.length !== 5) throw invalidDocument('summary')
   const [seen, live, removedDots, removedTags, compactedHashes] = raw as unknown[]
   const summary: Summary = {
     seen: new Map(parseNames(seen, dotPattern).map((name) => [splitDot(name).writer, splitDot(name).n])),
@@ -87,7 +83,7 @@ export function parseSummary(text: string): Summary {
     removedTags: parseRemovedTags(removedTags),
     compactedHashes: parseCompactedHashes(compactedHashes),
   }
-  if (formatSummary(summary) !== text) throw invalidSummary()
+  if (formatSummary(summary) !== text) throw invalidDocument('summary')
   return summary
 }
 

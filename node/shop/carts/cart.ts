@@ -1,5 +1,13 @@
-import type { Handle, OrderId, Sku, UserId } from '../../util/ids.ts'
-import type { NodeAddress } from '../../core/cluster/member.ts'
+import { z } from 'zod'
+import {
+  handleSchema,
+  nodeNameSchema,
+  orderIdSchema,
+  skuSchema,
+  text,
+  userIdSchema,
+} from '../../util/id-schemas.ts'
+import { currencySchema } from '../../util/money.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'
 
 /** Largest quantity of one cart change. */
@@ -9,48 +17,56 @@ export const orderLinesMax = 500
 /** Longest hash of a displayed cart: 64 hex digits, a dot, and up to five bytes per price in base64. */
 export const shownCartLengthMax = 64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3)
 
-/** A cart line with its product data and current price. */
-export type CartItemView = {
-  sku: Sku
-  handle: Handle
-  title: string
-  image: string | null
-  quantity: number
-  /** Current price in this node's catalog, in minor units. Zero if the SKU no longer exists. */
-  unitPrice: number
-  lineTotal: number
-  forSale: boolean
-  /** The unit price that the shopper agreed to in a refused order, if it has changed since. */
-  previousPrice?: number
-}
+const linesSchema = z.array(z.object({ sku: skuSchema, quantity: z.int() }))
 
-/** A priced shopping cart, as the API returns it. */
-export type CartView = {
-  user: UserId
-  items: CartItemView[]
-  total: number
-  currency: string
-  hash: string
+/** Schema of a priced shopping cart. Amounts are in minor units of `currency`. */
+export const cartViewSchema = z.object({
+  user: userIdSchema,
+  items: z.array(
+    z.object({
+      sku: skuSchema,
+      /** Empty if the SKU no longer exists. `unitPrice` is then zero. */
+      handle: z.union([handleSchema, z.literal('')]),
+      title: text(),
+      image: text().nullable(),
+      quantity: z.int(),
+      unitPrice: z.number(),
+      lineTotal: z.number(),
+      forSale: z.boolean(),
+      /** The unit price that the shopper agreed to in a refused order, if it has changed since. */
+      previousPrice: z.number().optional(),
+    }),
+  ),
+  total: z.number(),
+  currency: currencySchema,
+  hash: text(),
   /** False if acknowledged changes may be missing, because a takeover has not reached its read quorum. */
-  complete: boolean
-  ordering: { order: OrderId; items: { sku: Sku; quantity: number }[] }[]
+  complete: z.boolean(),
+  ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
   /** Items that a merge from another replica added and that the shopper has not seen yet. */
-  merged: { sku: Sku; quantity: number }[]
+  merged: linesSchema,
   /** The home server that served the cart; `epoch` is that of its assignment. */
-  home: NodeAddress
-  epoch: number
-  catalogVersion: number
-}
+  home: z.object({ node: nodeNameSchema, url: text() }),
+  epoch: z.int(),
+  catalogVersion: z.int(),
+})
+/** A priced shopping cart, as the API returns it. */
+export type CartView = z.infer<typeof cartViewSchema>
+/** A cart line with its product data and current price. */
+export type CartItemView = CartView['items'][number]
 
 /** The result of a cart change. `acks` counts durable replicas, including this one; `wanted` is `--cart-acks`. */
 export type CartChangeResult = { cart: CartView; acks: number; wanted: number }
 
+/** Schema of a shopper's change to a cart. */
+export const cartChangeSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('add'), sku: skuSchema, quantity: z.int().min(1).max(quantityMax) }),
+  z.object({ kind: z.literal('set'), sku: skuSchema, quantity: z.int().min(0).max(quantityMax) }),
+  z.object({ kind: z.literal('remove'), sku: skuSchema }),
+  z.object({ kind: z.literal('clear') }),
+])
 /** A shopper's change to a cart. `set` with quantity 0 removes the line. */
-export type CartChange =
-  | { kind: 'add'; sku: Sku; quantity: number }
-  | { kind: 'set'; sku: Sku; quantity: number }
-  | { kind: 'remove'; sku: Sku }
-  | { kind: 'clear' }
+export type CartChange = z.infer<typeof cartChangeSchema>
 
 /** Emitted when a subscribed cart changes. */
 export const cartEvent = userEvent<CartView>('cart')

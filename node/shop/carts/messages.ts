@@ -1,19 +1,9 @@
 import { z } from 'zod'
 import { homeAssignmentSchema, homeRequestFields } from '../../core/homes/messages.ts'
-import {
-  handleSchema,
-  memberIdSchema,
-  nodeNameSchema,
-  orderIdSchema,
-  skuSchema,
-  text,
-  userIdSchema,
-} from '../../util/id-schemas.ts'
+import { memberIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { batches } from '../../util/batches.ts'
-import { currencySchema } from '../../util/money.ts'
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
-import { quantityMax } from './cart.ts'
-import type { CartChange, CartView } from './cart.ts'
+import { cartChangeSchema, cartViewSchema } from './cart.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
 import { rpc } from '../../core/network/messages.ts'
@@ -28,49 +18,8 @@ const holdersMax = 32
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)
 const hash = text().max(64)
-const keyLengthMax = 200
 /** Schema of an Idempotency-Key. */
-export const keySchema = text().min(1).max(keyLengthMax)
-const quantity = z.int().min(1).max(quantityMax)
-
-const cartChangeSchema: z.ZodType<CartChange> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('add'), sku: skuSchema, quantity }),
-  z.object({ kind: z.literal('set'), sku: skuSchema, quantity: z.int().min(0).max(quantityMax) }),
-  z.object({ kind: z.literal('remove'), sku: skuSchema }),
-  z.object({ kind: z.literal('clear') }),
-])
-
-const amount = z.number()
-const addressSchema = z.object({ node: nodeNameSchema, url: text() })
-const linesSchema = z.array(z.object({ sku: skuSchema, quantity: z.int() }))
-
-/** Wire schema of `CartView`. */
-export const cartViewSchema = z.object({
-  user: userIdSchema,
-  items: z.array(
-    z.object({
-      sku: skuSchema,
-      // Empty when no product has the SKU any more.
-      handle: z.union([handleSchema, z.literal('')]),
-      title: text(),
-      image: text().nullable(),
-      quantity: z.int(),
-      unitPrice: amount,
-      lineTotal: amount,
-      forSale: z.boolean(),
-      previousPrice: amount.optional(),
-    }),
-  ),
-  total: amount,
-  currency: currencySchema,
-  hash: text(),
-  complete: z.boolean(),
-  ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
-  merged: linesSchema,
-  home: addressSchema,
-  epoch: z.int(),
-  catalogVersion: z.int(),
-}) as unknown as z.ZodType<CartView>
+export const keySchema = text().min(1).max(200)
 
 /**
  * - `visit`: a read by the shopper, which counts as activity.

@@ -71,27 +71,16 @@ export class CartViewBuilder {
 
   #item({ sku, quantity }: CartLine): CartItemView {
     const info = this.#context.stores.shop.products.sku(sku)
-    if (info === null) {
-      return {
-        sku,
-        handle: '' as CartItemView['handle'],
-        title: sku,
-        image: null,
-        quantity,
-        unitPrice: 0,
-        lineTotal: 0,
-        forSale: false,
-      }
-    }
+    const unitPrice = info?.price ?? 0
     return {
       sku,
-      handle: info.handle,
-      title: fullTitle(info),
-      image: info.image,
+      handle: info?.handle ?? '',
+      title: info === null ? sku : fullTitle(info),
+      image: info?.image ?? null,
       quantity,
-      unitPrice: info.price,
-      lineTotal: info.price * quantity,
-      forSale: info.status === 'active',
+      unitPrice,
+      lineTotal: unitPrice * quantity,
+      forSale: info?.status === 'active',
     }
   }
 

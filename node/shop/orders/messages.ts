@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { shownCartLengthMax } from '../carts/cart.ts'
-import { cartViewSchema, keySchema } from '../carts/messages.ts'
+import { cartViewSchema, shownCartLengthMax } from '../carts/cart.ts'
+import { keySchema } from '../carts/messages.ts'
 import { homeRequestFields } from '../../core/homes/messages.ts'
-import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import { orderRecordSchema, orderStatusSchema } from './order.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
 import { changes } from '../../core/cluster/changes.ts'
 import { rpc } from '../../core/network/messages.ts'
@@ -31,19 +31,7 @@ export const pendingOrdersRpc = rpc('pending-orders', {
 /** Returns order outcomes after a watermark, in log order. */
 export const orderOutcomesRpc = rpc('sold-since', {
   request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
-  response: z.object({
-    items: z.array(
-      z.object({
-        index,
-        user: userIdSchema,
-        order: orderIdSchema,
-        status: orderStatusSchema.exclude(['pending']),
-        reason: text().nullable(),
-        tags: z.array(tagSchema),
-      }),
-    ),
-    throughIndex: index,
-  }),
+  response: z.object({ items: z.array(orderUpdateSchema), throughIndex: index }),
 })
 
 /** Delivers the outcomes of orders to every member, for its carts. */

@@ -5,7 +5,6 @@ import type { OrderDetails } from '../../../crdt/order-details.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import type { CartView } from '../carts/cart.ts'
 import { orderIdSchema, skuSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'
 
@@ -179,27 +178,28 @@ export type OrderReadResult = { order: OrderRecord; stale: boolean }
 /** A page of orders. `next` is the cursor of the next page, and `stale` means that no quorum confirmed the read. */
 export type OrderPage = { items: OrderRecord[]; next: string | null; stale: boolean }
 
-/** Filters are combined with AND. */
-type OrderFilter = {
-  user?: UserId
-  status?: OrderStatus
-  payment?: OrderPayment
-  open?: OpenOrders
-  /** Exact match on the order number. */
-  number?: string
-  /** Case-insensitive substring of the number, a title, a SKU, the contact or the note. */
-  q?: string
-  /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
-  from?: string
-  to?: string
-  /** Sorts oldest first. */
-  oldest?: true
-}
 /**
- * A query for orders, newest first by log index, or by `createdAt` if `from` or `to` is set. A page may be shorter than
- * `limit` and still have a `next`.
+ * Schema of a query for orders. Filters are combined with AND. Orders are sorted newest first by log index, or by
+ * `createdAt` if `from` or `to` is set. A page may be shorter than `limit` and still have a `next`.
  */
-export type OrderPageQuery = OrderFilter & { limit: number; cursor?: string }
+export const orderPageQuerySchema = z.object({
+  user: userIdSchema.optional(),
+  status: orderStatusSchema.optional(),
+  payment: orderPaymentSchema.optional(),
+  open: openOrdersSchema.optional(),
+  /** Exact match on the order number. */
+  number: text().max(40).optional(),
+  /** Case-insensitive substring of the number, a title, a SKU, the contact or the note. */
+  q: text().max(200).optional(),
+  /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
+  from: text().max(40).optional(),
+  to: text().max(40).optional(),
+  oldest: z.literal(true).optional(),
+  limit: z.int().min(1).max(200),
+  cursor: text().max(500).optional(),
+})
+/** A query for a page of orders. */
+export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>
 
 /** Sales per UTC hour of `createdAt`, such as `2026-12-24T08`, without cancelled and refunded orders. */
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
@@ -220,15 +220,17 @@ export type OrderSummary = z.infer<typeof orderSummarySchema>
 /** Cap on the order counts in a summary. */
 export const countedMax = 10_000
 
-/** An order's latest status and the tags that it bought, as of log index `index`. Members pull these to update carts. */
-export type OrderUpdate = {
-  index: LogIndex
-  user: UserId
-  order: OrderId
-  status: Exclude<OrderStatus, 'pending'>
-  reason: string | null
-  tags: Tag[]
-}
+/** Schema of an order's latest status and the tags that it bought, as of log index `index`. */
+export const orderUpdateSchema = z.object({
+  index: z.int().min(0),
+  user: userIdSchema,
+  order: orderIdSchema,
+  status: orderStatusSchema.exclude(['pending']),
+  reason: text().nullable(),
+  tags: z.array(tagSchema),
+})
+/** An order's latest status. Members pull these to update their carts. */
+export type OrderUpdate = z.infer<typeof orderUpdateSchema>
 
 /** Stored apart from the order and kept out of command results and digests, so that it can be erased. */
 const personalFields = [...orderDetailFields, 'shipment', 'erasure'] as const

@@ -68,9 +68,7 @@ export class OrderService {
     const { homes } = context
     this.#context = context
     this.#carts = carts
-    this.#outbox = new Outbox(context, carts, homes.commit, {
-      completed: (order) => this.#notify(order),
-    })
+    this.#outbox = new Outbox(context, carts, (order) => this.#notify(order))
     this.#reads = new OrderReads(context, (user) => this.#pendingIntents(user))
     this.#subscriptions = new OrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
     followOrderOutcomes(context, carts, homes.commit, (updates) =>

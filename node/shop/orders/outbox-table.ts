@@ -10,15 +10,12 @@ export type OutboxRow = {
   createdAtMs: number
 }
 
-type Row = { order: string; user: string; intent: string; created_at_ms: number }
+type Row = Omit<OutboxRow, 'intent'> & { intent: string }
+
+const select = 'SELECT "order", user, intent, created_at_ms AS createdAtMs FROM outbox'
 
 function toOutboxRow(row: Row): OutboxRow {
-  return {
-    order: row.order as OrderId,
-    user: row.user as UserId,
-    intent: JSON.parse(row.intent) as OrderIntent,
-    createdAtMs: row.created_at_ms,
-  }
+  return { ...row, intent: JSON.parse(row.intent) as OrderIntent }
 }
 
 /** Table `outbox`: order intents that are waiting to be committed. */
@@ -30,22 +27,17 @@ export class OutboxTable {
   }
 
   all(): OutboxRow[] {
-    return this.#connection.all<Row>('SELECT * FROM outbox ORDER BY created_at_ms, "order"').map(toOutboxRow)
+    return this.#connection.all<Row>(`${select} ORDER BY created_at_ms, "order"`).map(toOutboxRow)
   }
 
   /** Returns the number of rows and the creation time of the oldest (null if there are none). */
   summary(): { count: number; oldestAtMs: number | null } {
     const sql = 'SELECT count(*) AS count, min(created_at_ms) AS oldestAtMs FROM outbox'
-    return (
-      this.#connection.one<{ count: number; oldestAtMs: number | null }>(sql) ?? {
-        count: 0,
-        oldestAtMs: null,
-      }
-    )
+    return this.#connection.one(sql) ?? { count: 0, oldestAtMs: null }
   }
 
   get(order: OrderId): OutboxRow | null {
-    const row = this.#connection.one<Row>('SELECT * FROM outbox WHERE "order" = ?', order)
+    const row = this.#connection.one<Row>(`${select} WHERE "order" = ?`, order)
     return row === undefined ? null : toOutboxRow(row)
   }
 

@@ -5,7 +5,6 @@ import { planOutbox } from './outbox-plan.ts'
 import type { OutboxEntry } from './outbox-plan.ts'
 import { SoukError, assert, isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
-import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
 import { proposeOrder } from './propose.ts'
 import type { OrderResult } from './propose.ts'
 import { validateIntent, toOrderOutcome, withContact } from './checkout.ts'
@@ -32,31 +31,20 @@ type Task = {
 }
 type Waiter = (order: OrderRecord | null) => void
 
-type OutboxHooks = {
-  /** Called once the order is committed and the local carts have its outcome. */
-  completed(order: OrderRecord): void
-}
-
 /** A transactional outbox: proposes each pending order, with backoff, until it commits, then updates its cart. */
 export class Outbox {
   readonly #context: OrderContext
   readonly #carts: CartService
-  readonly #commit: Pick<GroupCommit, 'writeLater'>
-  readonly #hooks: OutboxHooks
+  /** Called once an order is committed and the local carts have its outcome. */
+  readonly #onCompleted: (order: OrderRecord) => void
   readonly #tasks = new Map<OrderId, Task>()
   #isScheduled = false
   #cancelWake: CancelTimer = () => undefined
 
-  constructor(
-    context: OrderContext,
-    carts: CartService,
-    commit: Pick<GroupCommit, 'writeLater'>,
-    hooks: OutboxHooks,
-  ) {
+  constructor(context: OrderContext, carts: CartService, onCompleted: (order: OrderRecord) => void) {
     this.#context = context
     this.#carts = carts
-    this.#commit = commit
-    this.#hooks = hooks
+    this.#onCompleted = onCompleted
     const data = { kind: 'order-intents', label: 'undecided orders', handOff: 'push' } as const
     context.replication.register(data, {
       backlog: () => {
@@ -219,10 +207,10 @@ export class Outbox {
       for (const wake of task.waiters) wake(result.order)
     }
     const { outbox } = this.#context.stores.local
-    if (outbox.get(order) !== null) await this.#commit.writeLater(() => outbox.delete(order))
+    if (outbox.get(order) !== null) await this.#context.homes.commit.writeLater(() => outbox.delete(order))
     if (this.#context.clock.isStopped) return
     this.#tasks.delete(order)
-    this.#hooks.completed(result.order)
+    this.#onCompleted(result.order)
   }
 
   #onFailure(task: Task, stage: 'proposing' | 'completing', error: unknown): void {

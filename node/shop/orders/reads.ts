@@ -1,11 +1,5 @@
-import {
-  openOrdersSchema,
-  orderPaymentSchema,
-  orderStatusSchema,
-  orderRecordSchema,
-  orderSummarySchema,
-} from './order.ts'
-import { orderIdSchema, userIdSchema, omitUndefined, text } from '../../util/id-schemas.ts'
+import { orderPageQuerySchema, orderRecordSchema, orderSummarySchema } from './order.ts'
+import { orderIdSchema, userIdSchema, text } from '../../util/id-schemas.ts'
 import { z } from 'zod'
 import type { OrderRecord, OrderReadResult, OrderPage, OrderPageQuery, OrderSummary } from './order.ts'
 import type { QueryDefinition } from '../../core/log/reads.ts'
@@ -31,30 +25,13 @@ const filteredOrdersMax = 1_000_000
 
 type CommittedPage = Omit<OrderPage, 'stale'>
 
-const pageQuerySchema = z.object({
-  user: userIdSchema.optional(),
-  status: orderStatusSchema.optional(),
-  payment: orderPaymentSchema.optional(),
-  open: openOrdersSchema.optional(),
-  number: text().max(40).optional(),
-  q: text().max(200).optional(),
-  from: text().max(40).optional(),
-  to: text().max(40).optional(),
-  oldest: z.literal(true).optional(),
-  limit: z.int().min(1).max(200),
-  cursor: text().max(500).optional(),
-})
-
-/** Validates an order, and drops the `undefined` that zod's type adds to its optional fields. */
-const orderSchema = orderRecordSchema as z.ZodType<OrderRecord>
-
 const orderQuery = query('order', {
   request: z.object({ order: orderIdSchema, user: userIdSchema.optional() }),
-  response: orderSchema.nullable(),
+  response: orderRecordSchema.nullable(),
 })
 const pageQuery = query('orders', {
-  request: pageQuerySchema,
-  response: z.object({ items: z.array(orderSchema), next: text().nullable() }),
+  request: orderPageQuerySchema,
+  response: z.object({ items: z.array(orderRecordSchema), next: text().nullable() }),
 })
 const summaryQuery = query('order-summary', {
   request: z.object({ from: text().max(40) }),
@@ -71,7 +48,7 @@ export class OrderReads {
     this.#context = context
     this.#pendingIntents = pendingIntents
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
-    context.log.handleQuery(pageQuery, (request) => this.listLocal(omitUndefined(request)))
+    context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
     context.log.handleQuery(summaryQuery, ({ from }) => context.stores.shop.orders.summary(from))
     context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.localPending(user) }))
   }

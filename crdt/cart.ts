@@ -52,7 +52,7 @@ export type {
   OrderOutcome,
   RequestKey,
 } from './types.ts'
-export { cartDocumentSizeBytesMax, cartEntriesMax, quantityMax } from './types.ts'
+export { cartDocumentSizeBytesMax, cartEntriesMax } from './types.ts'
 export { titleLengthMax } from './intents.ts'
 export { newLineage, requestKey, writerId } from './hash.ts'
 

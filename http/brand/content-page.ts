@@ -8,7 +8,7 @@ export const contentPagesMax = 20
 /** The maximum length of a content page's title. */
 export const titleLengthMax = 100
 /** The maximum length of a page's HTML, chosen so that all pages fit into one setting. */
-export const contentLengthMax = 18_000
+const contentLengthMax = 18_000
 
 const contentPageSchema = z.strictObject({
   name: z

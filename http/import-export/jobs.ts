@@ -8,7 +8,7 @@ import { toProblemOrInternal } from '../common/problems.ts'
 import { PreviewFiles } from './preview-files.ts'
 
 /** The progress counters of an import. `products` is 0 until the whole file has been read. */
-export type Progress = Pick<
+type Progress = Pick<
   ImportJob,
   'state' | 'read' | 'products' | 'done' | 'created' | 'updated' | 'unchanged' | 'rejectedLines'
 >

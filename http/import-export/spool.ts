@@ -121,7 +121,7 @@ export async function* readLines(
 }
 
 /** Decodes a byte stream whose chunks may split a character. @throws `invalid-request` for invalid UTF-8 */
-export async function* decodeUtf8(chunks: AsyncIterable<Uint8Array>, what: string): AsyncGenerator<string> {
+async function* decodeUtf8(chunks: AsyncIterable<Uint8Array>, what: string): AsyncGenerator<string> {
   const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
   const decoded = (bytes: Uint8Array | null): string => {
     try {

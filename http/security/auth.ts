@@ -83,7 +83,7 @@ export class Authenticator {
     this.#deps = deps
     this.#adminHash = sha256(adminToken)
     this.#publicHost = deps.publicUrl === null ? null : new URL(deps.publicUrl).host
-    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs)
+    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, () => performance.now())
   }
 
   /** Replaces the admin token. The previous token stops working immediately. */

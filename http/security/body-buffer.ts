@@ -68,7 +68,7 @@ export class BodyBuffer {
     this.#clientIps = context.clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#log = new ThrottledLog(context.logger, throttledLogIntervalMs)
+    this.#log = new ThrottledLog(context.logger, throttledLogIntervalMs, () => performance.now())
   }
 
   get size(): number {

@@ -35,7 +35,7 @@ export class ConnectionLimiter {
     this.#clientIps = clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#log = new ThrottledLog(logger, throttledLogIntervalMs)
+    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, () => performance.now())
   }
 
   get size(): number {

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { isReachable } from './reachable.ts'
 
+/** Schema of `HOST:PORT`. An IPv6 address goes in brackets. */
 export const hostPort = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^\s:/]+):\d{1,5}$/, 'HOST:PORT')

@@ -109,7 +109,7 @@ export function confirmationFor({ clusterId, hasOrders }: Survivor): string {
 }
 
 /** Describes what the survivor has and what may be lost, one statement per line. */
-export function describeSurvivor(survivor: Survivor): string[] {
+function describeSurvivor(survivor: Survivor): string[] {
   const { member, clusterId, lastIndex, lastTerm, committedIndex, pulledIndex, counts, others } = survivor
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
@@ -165,7 +165,7 @@ type RecoveryPorts = {
  * Turns the survivor into a single-node cluster and returns the new cluster id. After a crash or a `disk-full` error,
  * calling it again resumes the recovery.
  */
-export function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
+function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
   const survivor = inspectSurvivor(stores)
   const newClusterId = Buffer.from(ports.random.bytes(16)).toString('hex') as ClusterId
   const { clusterId: from, hasOrders, addresses } = survivor

@@ -12,7 +12,7 @@ import { getImageDirectory, createImageWriter } from './image-directory.ts'
 const minuteMs = 60_000
 
 /** Calls `work` with a function that opens the file for reading, and closes all descriptors afterward. */
-export function withFile<T>(path: string, work: (open: OpenFile) => T): T {
+function withFile<T>(path: string, work: (open: OpenFile) => T): T {
   const descriptors: number[] = []
   try {
     return work(() => {

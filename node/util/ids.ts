@@ -32,7 +32,7 @@ export type LogIndex = number
 export type CatalogVersion = number
 
 /** The maximum length of a SKU. It matches Shopify's limit. */
-export const skuLengthMax = 255
+const skuLengthMax = 255
 /** Matches Shopify's limit. */
 const handleLengthMax = 255
 /** One day in milliseconds. */

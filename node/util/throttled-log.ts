@@ -14,7 +14,7 @@ export class ThrottledLog {
   readonly #lines = new LruMap<string, { count: number; loggedAtMs: number }>(keysMax)
 
   /** `nowMs` is monotonic. */
-  constructor(logger: Logger, intervalMs: number, nowMs: () => number = () => performance.now()) {
+  constructor(logger: Logger, intervalMs: number, nowMs: () => number) {
     this.#logger = logger
     this.#intervalMs = intervalMs
     this.#nowMs = nowMs

@@ -46,7 +46,7 @@ const clusterCommands = ['status', 'add', 'down'] as const
 export type NodeCommand = (typeof nodeCommands)[number]
 
 /** A launcher command with its arguments. */
-export type LauncherCommand =
+type LauncherCommand =
   | { readonly kind: 'up'; readonly count: number }
   | { readonly kind: (typeof clusterCommands)[number] }
   | { readonly kind: NodeCommand; readonly node: string }

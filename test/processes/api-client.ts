@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { TestCluster } from '../fixtures/real-cluster.ts'
 
 /** A parsed JSON object. */
-export type Json = { readonly [name: string]: unknown }
+type Json = { readonly [name: string]: unknown }
 /** An HTTP response with its parsed body. */
 export type ApiResponse = {
   readonly status: number

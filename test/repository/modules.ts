@@ -86,10 +86,12 @@ const knownToHttp = /^(node\/(api|util\/.+)|crdt\/order-details)\.ts$/
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
 const knownToCli = nodeFiles('main', 'util/.+', 'process/(command-line|flag-values|flags)')
 
-/** Files that combine lower layers into one interface. Every file in `scope` may import their types. */
+/** Files that combine their parts into one interface, which those parts refer back to. Every file in `scope` may import their types. */
 const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[] = [
   { files: /^http\/context\.ts$/, scope: 'http/' },
   { files: nodeFiles('core/(module|application|catalog-hooks)'), scope: 'node/core/' },
+  { files: nodeFiles('core/state/layout'), scope: 'node/core/state/' },
+  { files: nodeFiles('core/network/(peer-table|link)'), scope: 'node/core/network/' },
   { files: nodeFiles('core/cluster/dependencies'), scope: 'node/core/cluster/' },
 ]
 
@@ -107,7 +109,10 @@ const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] =
     files: /^node\/core\/network\/(?!(port|messages|rpc|frames|handshake)\.ts$)/,
     usedBy: nodeFiles('core/network/.+', 'main'),
   },
-  { files: nodeFiles('core/sqlite/(open|connection)'), usedBy: nodeFiles('core/(sqlite|state)/.+') },
+  {
+    files: nodeFiles('core/sqlite/(open|connection)'),
+    usedBy: nodeFiles('core/(sqlite|state)/.+', 'process/.+'),
+  },
 ]
 
 /** The pure files that no pattern covers. A test checks that each exists, so that a rename cannot exempt it. */
@@ -139,6 +144,7 @@ export const pureFiles = [
   'shop/monitoring/event-messages',
   'shop/monitoring/health',
   'shop/monitoring/replication-issues',
+  'shop/orders/command-bodies',
   'shop/orders/outbox-plan',
   'shop/orders/state-machine',
   'shop/webhooks/queue',
@@ -159,6 +165,11 @@ const impureUse =
   /^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|process\.hrtime|crypto\.(random.+|getRandomValues))$/
 const impureImport = /^(random.+|getRandomValues|webcrypto|\*)$/
 const hashing = /^(hash|createHash|createHmac|timingSafeEqual|Hash|Hmac)$/
+
+/** `createHistogram` is only a data structure, and reads no clock. */
+function isHistogram(target: string, names: readonly string[]): boolean {
+  return target === 'node:perf_hooks' && names.join() === 'createHistogram'
+}
 
 const ours = /^(cli|node|crdt|http|scripts|test|bench)\//
 
@@ -190,7 +201,8 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
     path.startsWith('http/') &&
     !target.startsWith('http/') &&
     !knownToHttp.test(target) &&
-    !values.test(target)
+    !values.test(target) &&
+    target !== 'crdt/order-details.ts'
   )
     return 'http/ uses a node only through node/api.ts'
   if (typeOnly) return null
@@ -207,11 +219,14 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
 function checkPackageImport(path: string, { target, typeOnly, names }: Import): string | null {
   const layer = findLayer(path)
   if (layer === undefined || target === 'zod') return null
+  // The integrity check loads the files that modules declare as their `runningDigest`.
+  if (target === '(computed)' && path === 'node/core/state/scrubber/integrity-thread.ts') return null
   const mustBePure = isPure(path) && !typeOnly
   if (!target.startsWith('node:')) {
     if (layer.packages?.test(target) !== true) return `not a package of ${layer.path}`
     return mustBePure && !/^(crdt|node\/util)\//.test(path) ? 'a pure file may import only zod' : null
   }
+  if (isHistogram(target, names)) return null
   if (typeOnly || (layer.usesNode === true && !mustBePure)) return null
   const isHashing = target === 'node:crypto' && names.every((name) => hashing.test(name))
   return isHashing ? null : 'this file may use Node.js only for hashing'
@@ -235,7 +250,7 @@ export function findCycles(imports: ReadonlyMap<string, readonly string[]>): str
 function findImpurities(path: string, { imports, uses }: SourceInfo): string[] {
   const found: string[] = []
   for (const { target, typeOnly, names, line } of imports) {
-    if (typeOnly) continue
+    if (typeOnly || isHistogram(target, names)) continue
     const name = impureModule.test(target)
       ? target
       : /^(node:)?crypto$/.test(target) && names.find((candidate) => impureImport.test(candidate))

@@ -21,7 +21,9 @@ const exceptions = [
   // Prefixes of statements whose full text is checked separately.
   /^SELECT .* (USING \(decided_index\)|INDEXED BY products_by_id|AS payment FROM orders)$/,
   // Runs only in the snapshot worker thread.
-  /^SELECT count\(\*\) AS count FROM accounts$/,
+  /^SELECT count\(\*\) FROM accounts$/,
+  // Runs only in `souk recover`, while the node is stopped.
+  /^UPDATE carts SET delivered = '\{\}'$/,
   // An account has a bounded number of addresses.
   /FROM addresses WHERE account = \? ORDER BY number$/,
 ]

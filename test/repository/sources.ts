@@ -25,7 +25,7 @@ export type Import = {
 }
 
 /** A use of a name, such as `Date` or `process.hrtime`, as a value or as a type. */
-export type Use = { readonly name: string; readonly line: number }
+type Use = { readonly name: string; readonly line: number }
 
 export type SourceInfo = { readonly imports: readonly Import[]; readonly uses: readonly Use[] }
 

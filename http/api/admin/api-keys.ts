@@ -35,7 +35,7 @@ const createdApiKeySchema = z
   })
   .openapi('KeyMade')
 /** The request body that creates or updates an API key. */
-export const keyBody = z
+const keyBody = z
   .strictObject({
     role,
     ends: ends.default(null),
@@ -47,7 +47,7 @@ export const keyBody = z
   .openapi('KeyWish')
 
 /** Returns the API representation of an API key, without its secret. */
-export function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
+function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
   const { name, role: given, ends: end, createdAt, by } = key
   return { name, role: given, ends: end, createdAt, by, lastUsedOn: apiKeys.lastUsed(key) }
 }

@@ -3,7 +3,7 @@ import type { HomeAssignment } from './messages.ts'
 import type { Load } from './placement.ts'
 import { leastLoaded } from './placement.ts'
 
-/** Orders assignments by (epoch, home). The order is total, so all nodes agree on which assignment wins. */
+/** Compares assignments by (epoch, home). The order is total, so all nodes agree on which assignment wins. */
 export function compareAssignments(one: HomeAssignment, other: HomeAssignment): number {
   if (one.epoch !== other.epoch) return one.epoch - other.epoch
   if (one.home === other.home) return 0

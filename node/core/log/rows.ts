@@ -9,7 +9,7 @@ import { VersionTable } from './catalog-versions.ts'
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
 /** The applied state of an empty database. */
-export const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
+const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
 
 /** The log's own state in `shop.db`: the applied index, cluster time, stored results and catalog versions. */
 export class LogRows {

@@ -17,11 +17,13 @@ export const wireErrorSchema = z.object({
   data: z.record(text(), z.unknown()),
   retryAfterSeconds: z.number().optional(),
 })
+/** A `SoukError` as it is sent to a peer. */
 export type WireError = z.infer<typeof wireErrorSchema>
 
 /** A request of which only `kind` has been validated. */
 export type RawRequest = { readonly kind: string }
 
+/** Schema of a frame that a third member relays between `from` and `to`. */
 export const relayFrameSchema = z.object({
   kind: z.literal('relay'),
   from: memberIdSchema,

@@ -41,6 +41,7 @@ export const proofSchema = z.object({
   /** One signature per key in the sender's keyring. */
   signatures: z.array(text().max(64)).max(16),
 })
+/** A peer's proof that it holds the cluster secret. */
 export type Proof = z.infer<typeof proofSchema>
 
 /** The sender's description of itself. Sent only to authenticated peers, and again after joining a cluster. */
@@ -62,6 +63,7 @@ export const helloSchema = z.object({
   lastTerm: term,
   lastIndex: index,
 })
+/** A peer's description of itself in the handshake. */
 export type Hello = z.infer<typeof helloSchema>
 
 /** The part of the keyring that the handshake needs. */

@@ -44,7 +44,7 @@ export interface TransportHandlers {
 export type GossipTraffic = { readonly sentBytes: number; readonly receivedBytes: number }
 
 /** The state of direct links, which members exchange so that the transport can choose relays. */
-export interface Routing {
+interface Routing {
   /** Returns the members to which the direct link has failed, whether they are dead, relayed or cut off. */
   unreachable(): MemberId[]
   /** Records which members `member` does not reach directly. */

@@ -2,6 +2,7 @@
 import type { LogIndex, MemberId } from '../../util/ids.ts'
 import type { RaftConfig } from './types.ts'
 
+/** The configuration of a node that has not joined a cluster. */
 export const emptyConfig: RaftConfig = { voters: [], learners: [] }
 
 /** Encodes a configuration for a `config` entry. Members are sorted, so the encoding is canonical. */

@@ -9,6 +9,7 @@ import { driveTransfer } from './transfer.ts'
 import { isFarAhead } from './types.ts'
 import type { RaftMessage } from './types.ts'
 
+/** Applies the term rules to a peer's message (Raft paper, section 5.1), and dispatches it by kind. */
 export function onMessage(core: RaftState, from: MemberId, message: RaftMessage): void {
   if (from === core.self || isFarAhead(message.term, core.term)) return
   if (message.kind === 'append' && !isWellFormedAppend(message)) return

@@ -1,6 +1,6 @@
-/** A keyset pagination position: the sort key and id of a page's last row. */
 import { SoukError } from '../../util/errors.ts'
 
+/** A keyset pagination position: the sort key and id of a page's last row. */
 export type CursorPosition = { readonly key: string | number; readonly id: string }
 
 /** Fits the longest sort key and handle, as JSON in base64url. */

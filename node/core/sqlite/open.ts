@@ -4,6 +4,7 @@ import Database from 'better-sqlite3'
 import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
 import { translateError } from './connection.ts'
 
+/** The identity and the migrations of one database. */
 export type Schema = {
   /** The file name, for error messages. */
   readonly title: string

@@ -6,6 +6,7 @@ const index = z.int().min(0)
 
 /** The digest of a voter's state after applying the log through `index`. */
 export const stateDigestSchema = z.object({ index: z.int().min(1), digest: digestSchema })
+/** A voter's state digest at a log index. */
 export type StateDigest = z.infer<typeof stateDigestSchema>
 
 /** Sends the requester's digest at a check's index, and returns the receiver's digest at that index. */

@@ -1,6 +1,7 @@
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName } from '../../util/ids.ts'
-import { succeeded, formatInstant, failed, effect } from '../../core/log/outcome.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import { effect, failed, succeeded } from '../../core/module.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import type {
   CatalogChangeResult,

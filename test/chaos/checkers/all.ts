@@ -11,7 +11,7 @@ import { eventConsumers } from './event-consumers.ts'
 import { timelines } from './timelines.ts'
 import type { Checker, Violation } from './violation.ts'
 
-export const checkers: readonly Checker[] = [
+const checkers: readonly Checker[] = [
   nodes,
   catalog,
   orders,

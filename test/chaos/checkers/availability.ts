@@ -7,7 +7,7 @@ import type { Attempt, History, Operation } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 import type { Checker, Violation } from './violation.ts'
 
-export const limits = {
+const limits = {
   cartChangeMs: 2_000,
   cartChangeShare: 0.999,
   orderMs: 2_000,

@@ -1,5 +1,5 @@
 import { isSoukError } from '../../../node/util/errors.ts'
-import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
+import type { OrderRequest } from '../../../node/shop/orders/order.ts'
 import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
 import type { CommandId, NodeName, Sku, UserId } from '../../../node/util/ids.ts'
 import { CartModel } from './cart-model.ts'
@@ -305,5 +305,3 @@ function formatOutcome({ outcome }: Operation<{ cart: CartView }>): string {
     }
   }
 }
-
-export type { OrderRecord }

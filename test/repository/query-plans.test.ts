@@ -21,7 +21,7 @@ const exceptions = [
   // Prefixes of statements whose full text is checked separately.
   /^SELECT .* (USING \(decided_index\)|INDEXED BY products_by_id|AS payment FROM orders)$/,
   // Runs only in the snapshot worker thread.
-  /^SELECT count\(\*\) FROM accounts$/,
+  /^SELECT count\(\*\)( AS count)? FROM accounts$/,
   // Runs only in `souk recover`, while the node is stopped.
   /^UPDATE carts SET delivered = '\{\}'$/,
   // An account has a bounded number of addresses.

@@ -7,7 +7,7 @@ import { repositoryFiles, root } from './sources.ts'
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 const shopWords =
-  /\b(orders|(an|one|per|each) order|carts?|products?|currenc(y|ies)|accounts?|webhooks?|shoppers?)\b/i
+  /\b(orders|(an|one|per|each) order|carts?|products?|currenc(y|ies)|accounts?|images?|webhooks?|shoppers?)\b/i
 /** In code, a bare `order` is the shop's too. In prose it is usually a sequence, as in "in log order". */
 const orderInCode = /\border\b/i
 const comments = /\/\*\*[^]*?\*\/|(?<!:)\/\/.*$/gm
@@ -39,7 +39,7 @@ function findUndocumentedExports(path: string, source: string): string[] {
   })
 }
 
-test('the core names no order, cart, product, currency, account or webhook', () => {
+test('the core names no order, cart, product, currency, account, image or webhook', () => {
   const files = repositoryFiles().filter((path) => path.startsWith('node/core/'))
   expect(files).toContain('node/core/module.ts')
   expect(files.flatMap((path) => findShopWords(path, read(path))).join('\n')).toBe('')

@@ -346,7 +346,7 @@ class NodeProcess {
 
 function toBackupSchedule({ backups, nodeConfig }: NodeFlags): ScheduleSettings | null {
   if (backups === null) return null
-  return { ...backups, place: new BackupDirectory(backups.directory, nodeConfig.node) }
+  return { ...backups, storage: new BackupDirectory(backups.directory, nodeConfig.node) }
 }
 
 /** Starts a node and resolves once it listens. It runs until a signal stops the process. @throws UsageError */

@@ -31,7 +31,7 @@ const rules = groups.flatMap((group) => group.rules)
 /** Starts a shop whose first node takes scheduled backups. */
 const startWatched = async (): Promise<TestShop> => {
   const place = new BackupDisk()
-  const shop = await stockedShop({ nodes: 3, schedules: [{ everyMs: 20_000, keep: 1, place }] })
+  const shop = await stockedShop({ nodes: 3, schedules: [{ everyMs: 20_000, keep: 1, storage: place }] })
   await vi.waitFor(() => expect(place.files.length).toBe(1), waitMs)
   backupDisks.set(shop, place)
   return shop

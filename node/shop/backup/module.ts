@@ -35,7 +35,7 @@ export const backupModule = defineModule({
     return {
       backups,
       backupScheduler,
-      beacons: new BeaconExchange({ ...core, store: schedule?.place ?? null }),
+      beacons: new BeaconExchange({ ...core, store: schedule?.storage ?? null }),
     }
   },
 })

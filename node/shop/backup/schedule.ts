@@ -29,7 +29,7 @@ export interface BackupStorage extends BeaconStore {
 export type ScheduleSettings = {
   readonly everyMs: number
   readonly keep: number
-  readonly place: BackupStorage
+  readonly storage: BackupStorage
 }
 
 type ScheduleContext = Core & {
@@ -57,7 +57,7 @@ export class BackupScheduler {
     erased.on((id) => {
       const message =
         'could not record an erasure in --backup-to; restoring an older backup would bring the data back'
-      schedule.place.noteErased(id).catch((error: unknown) => this.#logError(error, message))
+      schedule.storage.noteErased(id).catch((error: unknown) => this.#logError(error, message))
     })
   }
 
@@ -122,22 +122,22 @@ export class BackupScheduler {
 
   async #take(schedule: ScheduleSettings): Promise<void> {
     const { backups, clusterTime, clock, metrics, logger } = this.#context
-    const { place, keep } = schedule
+    const { storage, keep } = schedule
     const beganMs = clock.monotonicMs()
     const atMs = clusterTime.nowMs()
-    const sizeBytes = await place.write(atMs, await backups.take())
+    const sizeBytes = await storage.write(atMs, await backups.take())
     this.#newestAtMs = atMs
     metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
-      for (const old of (await place.times()).slice(keep)) await place.delete(old)
+      for (const old of (await storage.times()).slice(keep)) await storage.delete(old)
     } catch (error) {
       this.#logError(error, 'could not delete an old backup')
     }
   }
 
-  async #loadNewestTime({ place }: ScheduleSettings): Promise<void> {
-    this.#newestAtMs = (await place.times())[0] ?? 0
+  async #loadNewestTime({ storage }: ScheduleSettings): Promise<void> {
+    this.#newestAtMs = (await storage.times())[0] ?? 0
   }
 
   #logError(error: unknown, message: string): void {

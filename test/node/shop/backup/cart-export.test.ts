@@ -14,7 +14,7 @@ test('a backup part stays within the size limit when many members have large car
   const cartExport = new CartExport({
     selfId: members[0]?.id,
     members: { list: () => members, placements: () => [] },
-    rpc: { request },
+    rpc: { tryRequest: request },
   } as unknown as ConstructorParameters<typeof CartExport>[0])
   const users: UserId[] = []
   for await (const copies of cartExport.pages())

@@ -12,7 +12,7 @@ async function begin(): Promise<{ cluster: SimulatedCluster; disks: BackupDisk[]
   const disks = [new BackupDisk(), new BackupDisk(), new BackupDisk()]
   BackupDisk.writing = 0
   BackupDisk.writingMost = 0
-  const schedules = disks.map((place) => ({ everyMs, keep, place }))
+  const schedules = disks.map((storage) => ({ everyMs, keep, storage }))
   return { cluster: await stockedCluster(3, { schedules }), disks }
 }
 

@@ -66,7 +66,7 @@ test('a former member that is fenced after a recovery is not reported as a sibli
 })
 
 test('shops without a route between them see each other in a shared backup directory; an unrelated shop sees nothing', async () => {
-  const schedules = [{ everyMs: 3_600_000, keep: 1, place: new BackupDisk() }]
+  const schedules = [{ everyMs: 3_600_000, keep: 1, storage: new BackupDisk() }]
   const original = await startCluster({ nodes: 1, schedules })
   const file = await original.run(takeBackup(original.host('n1')))
   const restored = await restoredCluster(file, { nodes: 1, seed: 2, schedules })

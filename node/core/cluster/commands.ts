@@ -21,18 +21,8 @@ function saveMember(tables: ClusterRows, member: MemberRecord, index: LogIndex):
 }
 
 function isSameMember(a: MemberRecord, b: MemberRecord): boolean {
-  return (
-    a.node === b.node &&
-    a.url === b.url &&
-    a.p2p === b.p2p &&
-    a.eligible === b.eligible &&
-    a.draining === b.draining &&
-    a.capacity === b.capacity &&
-    a.level === b.level &&
-    a.zone === b.zone &&
-    a.replaceable === b.replaceable &&
-    a.capacityShare === b.capacityShare
-  )
+  const fields = Object.keys(memberRecordSchema.shape) as (keyof MemberRecord)[]
+  return fields.every((field) => a[field] === b[field])
 }
 
 /** The body of `cluster.create`. Modules extend it with `fields`. */

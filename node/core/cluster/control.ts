@@ -6,7 +6,7 @@ import type { MemberId, NodeName, Term } from '../../util/ids.ts'
 import type { LogLevel } from '../../util/log-level.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { waitUntilDispensable } from './removal-guard.ts'
-import { joinRpc, logLevelRpc, membersRpc, transferPrimaryRpc } from './messages.ts'
+import { joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
 import { removeMember, retireMember, updateMember } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
 import type { Primary } from './primary-tracker.ts'
@@ -15,11 +15,10 @@ import type { Primary } from './primary-tracker.ts'
 const transferTimeoutMs = 4_000
 /** How long the response waits for this node to learn the new primary. An announcement takes about 10 ms. */
 const successorKnownMs = 1_000
-/** Polling is good enough here, because transfers are rare. */
-const primaryPollMs = 10
+/** Polling is good enough here, because operator actions are rare. */
+const pollIntervalMs = 10
 /** Time to replace a voter: the successor catches up, two membership changes commit, and gossip spreads the result. */
 const retirementTimeoutMs = 10_000
-const retirementPollMs = 20
 /** Time for the failure detector to declare a crashed member dead (three missed heartbeats). */
 const failureDetectionMs = 4_000
 /** Short, because the handler does no I/O. */
@@ -110,7 +109,7 @@ export class ClusterControlService {
       const primary = log.primary()
       if (primary !== null && test(primary)) return primary
       if (clock.monotonicMs() >= deadlineMs) return null
-      await pause(clock, primaryPollMs)
+      await pause(clock, pollIntervalMs)
     }
   }
 
@@ -127,14 +126,15 @@ export class ClusterControlService {
     acceptsDataLoss = false,
   ): Promise<void> {
     const id = this.#memberId(node)
-    const version = this.#options.members.version()
+    const { admission, members } = this.#options
+    const version = members.version()
     if (patch.replaceable === true) {
       await this.#waitUntilDead(id, node)
       await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     }
     if (patch.eligible === false) await this.#propose(retireMember, { id, confirmed })
     await this.#propose(updateMember, { id, ...patch }, { waitLocal: true })
-    await this.#refreshMembers(version)
+    if (members.version() <= version) await admission.fetchFromPrimary(transferTimeoutMs)
   }
 
   /**
@@ -159,14 +159,14 @@ export class ClusterControlService {
     while (failureDetector.alive(id)) {
       if (clock.monotonicMs() >= deadlineMs)
         throw new SoukError('conflict', `${node} is alive; stop it first`)
-      await pause(clock, retirementPollMs)
+      await pause(clock, pollIntervalMs)
     }
   }
 
   /** Removes a member permanently, after moving its vote. Flags and errors are as for `patchMember`. */
   async removeMember(node: NodeName, confirmed = false, acceptsDataLoss = false): Promise<void> {
     const id = this.#memberId(node)
-    const { members } = this.#options
+    const { admission, members } = this.#options
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     await this.#propose(retireMember, { id, confirmed })
     await this.#waitUntilReplaced(id)
@@ -174,7 +174,7 @@ export class ClusterControlService {
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     const version = members.version()
     await this.#propose(removeMember, { id }, { waitLocal: true })
-    await this.#refreshMembers(version)
+    if (members.version() <= version) await admission.fetchFromPrimary(transferTimeoutMs)
   }
 
   async #propose<Body extends object>(
@@ -207,7 +207,7 @@ export class ClusterControlService {
     const isChanging = (): boolean => primaryTracker.followsLog() && raftDriver.raft.pendingConfigIndex > 0
     while (primaryTracker.voters().length === 0 || primaryTracker.voters().includes(id) || isChanging()) {
       if (clock.monotonicMs() >= deadlineMs) throw this.#notReplacedError()
-      await pause(clock, retirementPollMs)
+      await pause(clock, pollIntervalMs)
     }
   }
 
@@ -228,18 +228,8 @@ export class ClusterControlService {
     return member.id
   }
 
-  /** Fetches the member list from the primary unless it is newer than `version`, for read-your-writes on non-voters. */
-  async #refreshMembers(version: number): Promise<void> {
-    const { members, log, rpc, selfId } = this.#options
-    const primary = log.primary()
-    if (members.version() > version || primary === null || primary.id === selfId) return
-    const list = await rpc.request(primary.id, membersRpc, {}, { timeoutMs: transferTimeoutMs })
-    members.adopt(list)
-  }
-
   async #handleTransfer(to: MemberId | null): Promise<{ primary: MemberId; term: Term }> {
-    const { clock, selfId, metrics } = this.#options
-    const raftDriver = this.#options.raftDriver
+    const { clock, selfId, metrics, raftDriver } = this.#options
     if (!raftDriver.isPrimary())
       throw new SoukError(
         'no-primary',
@@ -256,12 +246,7 @@ export class ClusterControlService {
     )
     if (!done) throw noPrimary('the primary transfer failed; this node remains the primary')
     metrics.add('hand_overs_total')
-    return this.#waitForSuccessor(termBefore)
-  }
-
-  /** Waits for the first message from the new primary and returns its id and term. */
-  async #waitForSuccessor(termBefore: Term): Promise<{ primary: MemberId; term: Term }> {
-    const deadlineMs = this.#options.clock.monotonicMs() + transferTimeoutMs
+    const deadlineMs = clock.monotonicMs() + transferTimeoutMs
     const primary = await this.#waitForPrimary(({ term }) => term > termBefore, deadlineMs)
     if (primary === null) throw noPrimary('this node stepped down, but no new primary is known yet')
     return { primary: primary.id, term: primary.term }

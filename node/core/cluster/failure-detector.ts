@@ -141,7 +141,7 @@ export class FailureDetector {
 
   /** Sends a heartbeat now. */
   announce(): void {
-    this.#send({})
+    this.#send()
   }
 
   /**
@@ -149,18 +149,10 @@ export class FailureDetector {
    * a relayed message could arrive after the connection closes and would then not be trusted.
    */
   announceShutdown({ isCopy }: { isCopy: boolean }): void {
-    for (const { id } of this.#options.transport.connected()) this.#send({ stopping: true, isCopy, to: id })
+    for (const { id } of this.#options.transport.connected()) this.#send(id, { isCopy })
   }
 
-  #send({
-    stopping = false,
-    isCopy = false,
-    to,
-  }: {
-    stopping?: boolean
-    isCopy?: boolean
-    to?: MemberId
-  }): void {
+  #send(to?: MemberId, shutdown?: { isCopy: boolean }): void {
     if (!this.#options.members.selfIsMember()) return
     const { selfId, stores, rpc } = this.#options
     const { starts, id: life, age } = stores.log.incarnation()
@@ -173,8 +165,8 @@ export class FailureDetector {
       life,
       age,
       sequence: this.#sequence,
-      stopping,
-      ...(isCopy ? { isCopy } : {}),
+      stopping: shutdown !== undefined,
+      ...(shutdown?.isCopy === true ? shutdown : {}),
       membersVersion: this.#options.members.version(),
       ...own,
     }
@@ -194,7 +186,7 @@ export class FailureDetector {
     seen.receivedAtMs = this.#options.clock.monotonicMs()
     this.#setAlive(peer.id, seen, true)
     // Only to the new peer: broadcasts would dominate the traffic while a large cluster starts.
-    this.#send({ to: peer.id })
+    this.#send(peer.id)
   }
 
   /** Marks a member as alive. Called for any message from it. */

@@ -37,7 +37,7 @@ type Provider<Values> = {
   /** Returns this node's values. Called for each message sent. */
   values(): Values
   /** Returns why a peer's join or bootstrap request must be refused, or null. */
-  check?(received: Values): string | null
+  check(received: Values): string | null
 }
 
 /** Fills in and checks the modules' fields when the core sends or receives a message. */
@@ -50,9 +50,13 @@ export class MessageFields {
   }
 
   /** Registers the source of a module's fields. @throws InvariantError if no module lists them. */
-  provide<Values>(own: Fields<Values>, values: () => Values, check?: Provider<Values>['check']): void {
+  provide<Values>(
+    own: Fields<Values>,
+    values: () => Values,
+    check: Provider<Values>['check'] = () => null,
+  ): void {
     assert(this.#declared.includes(own), `no module lists the fields ${Object.keys(own.shape).join(', ')}`)
-    this.#providers.set(own, { values, ...(check && { check }) })
+    this.#providers.set(own, { values, check })
   }
 
   /** Returns the current values of all fields that modules add to `message`. */
@@ -62,7 +66,7 @@ export class MessageFields {
 
   /** Returns the first module's objection to a received `message`, or null. */
   check(message: z.ZodObject, received: object): string | null {
-    const reasons = this.#findProviders(message).map((provider) => provider.check?.(received) ?? null)
+    const reasons = this.#findProviders(message).map((provider) => provider.check(received))
     return reasons.find((reason) => reason !== null) ?? null
   }
 

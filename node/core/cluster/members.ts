@@ -40,7 +40,7 @@ export class Members {
   #placements: readonly Placement[] = []
   #byId = new Map<MemberId, MemberRecord>()
   #removed = new Set<MemberId>()
-  #fetching: Promise<void> | null = null
+  #fetching: Promise<unknown> | null = null
   /** True during the grace period after a removal. */
   #isRejectionPending = false
   #hasReceivedList = false
@@ -131,12 +131,9 @@ export class Members {
     if (hasNewRemoval) this.#rejectRemovedSoon()
     else if (!this.#isRejectionPending) this.#options.transport.setRemoved(removed)
     this.#options.transport.setPeers(others.map(({ id, p2p }) => ({ id, p2p })))
-    if (this.#removed.has(this.#options.selfId)) {
-      this.#options.logger.error(
-        { node: this.#options.nodeConfig.node },
-        'this node was removed from the cluster; stop it',
-      )
-    }
+    const { selfId, logger, nodeConfig } = this.#options
+    if (this.#removed.has(selfId))
+      logger.error({ node: nodeConfig.node }, 'this node was removed from the cluster; stop it')
     this.changed.emit(list)
   }
 
@@ -182,20 +179,27 @@ export class Members {
     if (version <= this.#version || from === this.#options.selfId) return
     const source = this.#sources.choose(from)
     if (source === null) return
-    this.#fetching ??= this.#fetch(source).finally(() => {
+    this.#fetching ??= this.#fetch(source, {}, (list) => this.adopt(list)).finally(() => {
       this.#fetching = null
     })
     await this.#fetching
   }
 
-  async #fetch(source: MemberId): Promise<void> {
+  /** Requests a peer's list and passes it to `use`. Returns false after a network or disk error. */
+  async #fetch(
+    source: MemberId,
+    request: { knownVersion?: LogIndex },
+    use: (list: MemberList) => void,
+  ): Promise<boolean> {
     const { rpc, logger, clock } = this.#options
     try {
-      this.adopt(await rpc.request(source, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
+      use(await rpc.request(source, membersRpc, request, { timeoutMs: memberListTimeoutMs }))
+      return true
     } catch (error) {
       // A StorageError shuts the node down on its own.
       if (!clock.isStopped && !isSoukError(error) && !(error instanceof StorageError)) throw error
-      logger.debug({ source, reason: String(error) }, 'the member list could not be fetched')
+      logger.debug({ source, reason: String(error) }, 'could not fetch or store a peer’s member list')
+      return false
     }
   }
 
@@ -210,32 +214,18 @@ export class Members {
    */
   #syncWith(peer: MemberId): void {
     if (this.#options.stores.log.identity().clusterId === null) return
-    this.#sources.whenAvailable(peer, (source) => this.#requestList(source))
+    this.#sources.whenAvailable(peer, (source) => void this.#requestList(source))
   }
 
-  #requestList(peer: MemberId): void {
-    this.#options.rpc
-      .request(peer, membersRpc, { knownVersion: this.#version }, { timeoutMs: memberListTimeoutMs })
-      .then((list) => {
-        if (this.#options.clock.isStopped) return
-        this.#hasReceivedList = true
-        this.received.emit(list)
-        this.adopt(list)
-      })
-      .catch((error: unknown) => {
-        // A StorageError shuts the node down on its own.
-        if (!this.#options.clock.isStopped && !isSoukError(error) && !(error instanceof StorageError))
-          throw error
-        this.#options.logger.debug(
-          { peer, reason: String(error) },
-          'could not fetch or store a peer’s member list',
-        )
-        this.#retryLater(peer)
-      })
-  }
-
-  #retryLater(peer: MemberId): void {
+  async #requestList(peer: MemberId): Promise<void> {
     const { clock, transport } = this.#options
+    const isFetched = await this.#fetch(peer, { knownVersion: this.#version }, (list) => {
+      if (clock.isStopped) return
+      this.#hasReceivedList = true
+      this.received.emit(list)
+      this.adopt(list)
+    })
+    if (isFetched) return
     clock.timer(retryDelayMs, () => {
       if (!this.#hasReceivedList && transport.connected().some(({ id }) => id === peer)) this.#syncWith(peer)
     })

@@ -1,10 +1,9 @@
 import type { MemberId, NodeName } from '../../util/ids.ts'
 import type { MemberRecord, NodeAddress } from '../../core/cluster/member.ts'
 import { effectiveCapacity } from '../../core/cluster/capacity/overload.ts'
-import type { Backlog } from '../../core/cluster/backlog.ts'
 import { findPulling } from '../../core/cluster/backlog.ts'
 import { collectReports, computeHealth, findMemberIssues } from './health.ts'
-import type { Health, MemberState, HealthIssue, Voter } from './health.ts'
+import type { Health, MemberState, Voter } from './health.ts'
 import { cartsHeartbeat } from '../carts/messages.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { OrderTable } from '../orders/orders-table.ts'
@@ -15,60 +14,9 @@ import { SoukError } from '../../util/errors.ts'
 export const neverSeenMs = 2_147_483_647
 
 /** One member in the response of `/api/cluster`. */
-export type MemberStatus = {
-  node: NodeName
-  peerId: string
-  url: string
-  eligible: boolean
-  voter: boolean
-  alive: boolean
-  primary: boolean
-  draining: boolean
-  /** True if an operator has allowed a new node to take over this member's name. */
-  replaceable: boolean
-  capacity: number
-  /** Null if the node has no `--zone`. */
-  zone: string | null
-  /** Less than `capacity` while the member's weight is reduced after an overload. */
-  capacityInUse: number
-  catalogVersion: number
-  catalogDigest: string
-  users: number
-  carts: number
-  undeliveredCarts: number
-  underReplicatedCarts: number
-  /** Age of the oldest cart of each kind, or 0 if there is none. */
-  oldestUndeliveredMs: number
-  oldestUnderReplicatedMs: number
-  /** Data that the member lacks or has yet to hand off, as last reported. Kinds without a backlog are omitted. */
-  backlogs: readonly Backlog[]
-  loadPercent: number
-  lastSeenMs: number
-  /** Most severe first. */
-  troubles: readonly HealthIssue[]
-}
-
+export type MemberStatus = ReturnType<StatusReporter['member']>
 /** The response of `/api/cluster`: the cluster as this node sees it. */
-export type ClusterView = {
-  node: NodeName
-  term: number
-  primary: NodeAddress | null
-  leaseRemainingMs: number
-  condition: Health
-  commitIndex: number
-  appliedIndex: number
-  catalog: { version: number; digest: string }
-  orders: { count: number; digest: string } | null
-  /** True if this node lacks nothing that it can get, and has nothing left to hand off. */
-  settled: boolean
-  /** The live members that are still fetching data of which there may be only one copy. */
-  fetching: string[]
-  /** Counts since this node started. */
-  homes: { takeovers: number; migrations: number; merges: number }
-  /** Why this node's state machine has halted or its data is untrusted, or null. `/readyz` gives the same reason. */
-  halted: string | null
-  members: MemberStatus[]
-}
+export type ClusterView = ReturnType<StatusReporter['view']>
 
 type StatusReporterOptions = Core<{ readonly orders: OrderTable }>
 
@@ -80,7 +28,8 @@ export class StatusReporter {
     this.#options = options
   }
 
-  view(): ClusterView {
+  /** Returns the response of `/api/cluster`. The OpenAPI document describes its fields. */
+  view() {
     const { nodeConfig, selfId, members, metrics, primaryTracker, raftDriver } = this.#options
     const { shop } = this.#options.stores
     const voters = primaryTracker.voters()
@@ -113,19 +62,19 @@ export class StatusReporter {
   }
 
   /** Returns the status of one member. @throws `not-found` */
-  member(node: NodeName): MemberStatus {
+  member(node: NodeName) {
     const member = this.#options.members.byName(node)
     if (member === null) throw new SoukError('not-found', `${node} is no longer a member`)
     return this.#describe(member)
   }
 
-  #describe(member: MemberRecord): MemberStatus {
+  #describe(member: MemberRecord) {
     const { failureDetector } = this.#options
     const { id } = member
     const info = failureDetector.get(id)
     const carts = info && cartsHeartbeat.read(info)
     const lastSeenMs = failureDetector.lastSeenMs(id)
-    const view = {
+    return {
       node: member.node,
       peerId: member.id,
       url: member.url,
@@ -149,8 +98,8 @@ export class StatusReporter {
       backlogs: info?.backlogs ?? [],
       loadPercent: Math.round(info?.loadPercent ?? 0),
       lastSeenMs: lastSeenMs === null || !Number.isFinite(lastSeenMs) ? neverSeenMs : Math.round(lastSeenMs),
+      troubles: findMemberIssues(this.#toMemberState(member)),
     }
-    return { ...view, troubles: findMemberIssues(this.#toMemberState(member)) }
   }
 
   /** Returns the cluster's health, including whether orders can be committed. */

@@ -26,78 +26,54 @@ type WatchedMember = {
 /** A new weight (`share`) for a member. */
 export type WeightChange = { readonly id: MemberId; readonly share: number }
 
-type LoadState = { averagePercent: number; overloadedSinceMs: number | null; calmSinceMs: number | null }
+type LoadState = WatchedMember & { readonly average: number; overloadedSinceMs: number; calmSinceMs: number }
 
 /** Decides when to lower and restore an overloaded member's weight. Reacts slowly, because each step moves users. */
 export class OverloadDetector {
-  #members = new Map<MemberId, LoadState>()
-  #sampledAtMs: number | null = null
+  /** The live members. A `…SinceMs` is Infinity while its condition does not hold. */
+  #members: readonly LoadState[] = []
+  #sampledAtMs = 0
 
   /** Discards all samples. Called after a weight change and while this node is not the primary. */
   reset(): void {
-    this.#members.clear()
-    this.#sampledAtMs = null
+    this.#members = []
   }
 
   /** Records one load sample per member, about once a second. Returns the weight change that is due, or null. */
   sample(members: readonly WatchedMember[], nowMs: number): WeightChange | null {
-    const live = members.filter(({ alive }) => alive)
-    const alpha = this.#smoothingFactor(nowMs)
-    const known = new Map<MemberId, LoadState>()
-    for (const member of live) known.set(member.id, this.#average(member, alpha))
-    this.#members = known
-    for (const { id } of live) this.#classify(id, nowMs)
-    return this.#dueChange(live, nowMs)
-  }
-
-  #smoothingFactor(nowMs: number): number {
-    const sinceMs = this.#sampledAtMs === null ? averageOverMs : nowMs - this.#sampledAtMs
+    const alpha = 1 - Math.exp(-Math.max(0, nowMs - this.#sampledAtMs) / averageOverMs)
     this.#sampledAtMs = nowMs
-    return 1 - Math.exp(-Math.max(0, sinceMs) / averageOverMs)
+    const live = members.filter(({ alive }) => alive).map((member) => this.#smooth(member, alpha))
+    const total = live.reduce((sum, { average }) => sum + average, 0)
+    for (const state of live) {
+      const { average, overloadedSinceMs, calmSinceMs } = state
+      const excess = live.length === 1 ? 0 : average - (total - average) / (live.length - 1)
+      const isOverloaded = average >= overloadedPercent && excess >= othersLessPercent
+      state.overloadedSinceMs = isOverloaded ? Math.min(overloadedSinceMs, nowMs) : Infinity
+      state.calmSinceMs = average <= calmPercent ? Math.min(calmSinceMs, nowMs) : Infinity
+    }
+    this.#members = live
+    return this.#dueChange(nowMs)
   }
 
-  #average({ id, loadPercent }: WatchedMember, alpha: number): LoadState {
-    const known = this.#members.get(id)
-    if (known === undefined)
-      return { averagePercent: loadPercent, overloadedSinceMs: null, calmSinceMs: null }
-    const averagePercent = known.averagePercent + alpha * (loadPercent - known.averagePercent)
-    return { ...known, averagePercent }
-  }
-
-  #classify(id: MemberId, nowMs: number): void {
-    const watched = this.#members.get(id)
-    if (watched === undefined) return
-    const others = [...this.#members].filter(([other]) => other !== id)
-    const othersPercent =
-      others.reduce((sum, [, { averagePercent }]) => sum + averagePercent, 0) / others.length
-    const isOverloaded =
-      others.length > 0 &&
-      watched.averagePercent >= overloadedPercent &&
-      watched.averagePercent - othersPercent >= othersLessPercent
-    watched.overloadedSinceMs = isOverloaded ? (watched.overloadedSinceMs ?? nowMs) : null
-    const isCalm = watched.averagePercent <= calmPercent
-    watched.calmSinceMs = isCalm ? (watched.calmSinceMs ?? nowMs) : null
+  #smooth(member: WatchedMember, alpha: number): LoadState {
+    const known = this.#members.find(({ id }) => id === member.id)
+    const before = known ?? {
+      average: member.loadPercent,
+      overloadedSinceMs: Infinity,
+      calmSinceMs: Infinity,
+    }
+    return { ...before, ...member, average: before.average + alpha * (member.loadPercent - before.average) }
   }
 
   /** Prefers the member that has been overloaded longest. Raises a weight only if no reduction is due. */
-  #dueChange(live: readonly WatchedMember[], nowMs: number): WeightChange | null {
-    const since = (id: MemberId, kind: 'overloadedSinceMs' | 'calmSinceMs'): number =>
-      this.#members.get(id)?.[kind] ?? Number.POSITIVE_INFINITY
-    const first = (kind: 'overloadedSinceMs' | 'calmSinceMs', of: readonly WatchedMember[]) =>
-      of.toSorted((one, other) => since(one.id, kind) - since(other.id, kind))[0]
-    const busy = first(
-      'overloadedSinceMs',
-      live.filter(({ share }) => share > weightMin),
-    )
-    if (busy !== undefined && nowMs - since(busy.id, 'overloadedSinceMs') >= overloadedAfterMs)
-      return { id: busy.id, share: Math.max(weightMin, busy.share - weightStep) }
-    const idle = first(
-      'calmSinceMs',
-      live.filter(({ share }) => share < 1),
-    )
-    if (idle !== undefined && nowMs - since(idle.id, 'calmSinceMs') >= calmAfterMs)
-      return { id: idle.id, share: Math.min(1, idle.share + weightStep) }
-    return null
+  #dueChange(nowMs: number): WeightChange | null {
+    const findDue = (since: 'overloadedSinceMs' | 'calmSinceMs', afterMs: number): LoadState[] =>
+      this.#members.filter((state) => nowMs - state[since] >= afterMs).sort((a, b) => a[since] - b[since])
+    const busy = findDue('overloadedSinceMs', overloadedAfterMs).find(({ share }) => share > weightMin)
+    if (busy !== undefined) return { id: busy.id, share: Math.max(weightMin, busy.share - weightStep) }
+    const idle = findDue('calmSinceMs', calmAfterMs).find(({ share }) => share < 1)
+    return idle === undefined ? null : { id: idle.id, share: Math.min(1, idle.share + weightStep) }
   }
 }
 

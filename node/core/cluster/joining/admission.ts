@@ -116,7 +116,7 @@ export class Admission {
    * that are bound to fail are rejected here to keep them out of the log.
    */
   async admit(from: MemberId, request: { readonly member: MemberJoin }): Promise<MemberList> {
-    const { members, log, random, fields } = this.#options
+    const { members, log, random, fields, stores } = this.#options
     const { member } = request
     if (member.id !== from) throw new SoukError('forbidden', 'a node can request only its own membership')
     // The cluster must be created first: `cluster.create` is refused once any member exists.
@@ -129,7 +129,7 @@ export class Admission {
       const id = `join:${from}:${Buffer.from(random.bytes(8)).toString('hex')}` as CommandId
       await this.#checkAddress(member)
       await log.propose(declareMember, id, { member }, { waitLocal: true })
-      await this.#catchUp()
+      if (stores.shop.replicationMode() !== 'log') await this.fetchFromPrimary(memberListTimeoutMs)
     }
     if (members.get(from) === null) throw noPrimary('the member list is not up to date yet')
     return this.#list()
@@ -141,7 +141,7 @@ export class Admission {
     if ((await transport.resolve(p2p)).length > 0) return
     throw new SoukError(
       'conflict',
-      `${nodeConfig.node} finds no host for ${p2p}, where this node says that others reach it; give it another --p2p-public`,
+      `${nodeConfig.node} finds no host for ${p2p}, this node's advertised address; give it another --p2p-public`,
     )
   }
 
@@ -153,12 +153,12 @@ export class Admission {
       throw new SoukError('conflict', `${nameOwner.node} was to be replaced, but is alive; stop it first`)
   }
 
-  /** On a non-voter, fetches the newer member list from the primary. */
-  async #catchUp(): Promise<void> {
-    const { log, stores, selfId, members, rpc } = this.#options
+  /** Fetches the member list from the primary, so that a non-voter reads its own writes. */
+  async fetchFromPrimary(timeoutMs: number): Promise<void> {
+    const { log, selfId, members, rpc } = this.#options
     const primary = log.primary()
-    if (stores.shop.replicationMode() === 'log' || primary === null || primary.id === selfId) return
-    members.adopt(await rpc.request(primary.id, membersRpc, {}, { timeoutMs: memberListTimeoutMs }))
+    if (primary === null || primary.id === selfId) return
+    members.adopt(await rpc.request(primary.id, membersRpc, {}, { timeoutMs }))
   }
 }
 

@@ -184,7 +184,7 @@
   }
   if (document.querySelector('#order[data-new]')) sessionStorage.removeItem(draftKey)
   document.addEventListener('submit', ({ target }) => {
-    if (/^(\/account)?\/(logout|log-off|delete)$/.test(target.getAttribute('action')))
+    if (/^(\/account)?\/(logout|delete)$/.test(target.getAttribute('action')))
       sessionStorage.removeItem(draftKey)
   })
 }

@@ -49,6 +49,10 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
       'GET /admin/login',
       'POST /admin/login',
       'POST /admin/logout',
+      'GET /log-on',
+      'POST /log-on',
+      'POST /log-off',
+      'POST /account/log-off',
       'GET /admin/log-on',
       'POST /admin/log-on',
       'POST /admin/log-off',
@@ -62,7 +66,7 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
       'GET /checkout',
       'GET /orders/{id}',
       'GET /orders/{id}/pay',
-      'GET /log-on',
+      'GET /login',
       'GET /register',
       'GET /forgot',
       'GET /new-password',
@@ -82,7 +86,7 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
   // `AttemptLimiter` counts these per hour.
   [remote, ['POST /find-order', 'POST /forgot', 'POST /api/password-resets', 'POST /api/guests']],
   // Logout is not counted: a session ends only once, so the limits on new sessions bound these writes.
-  [remote, ['POST /logout', 'POST /log-off', 'POST /account/log-off', 'DELETE /api/session']],
+  [remote, ['POST /logout', 'POST /account/logout', 'DELETE /api/session']],
   // `OrderLimiter` counts these, because it must distinguish a retry from a new order. Each retry of a refused order prices
   // the cart again.
   [{ budget: 'shop', ms: 3, failureMs: 20 }, ['POST /checkout', 'POST /api/orders']],
@@ -112,7 +116,7 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
   [
     { ...remote, counts: 'passwords' },
     [
-      'POST /log-on',
+      'POST /login',
       'POST /register',
       'POST /new-password',
       'POST /account/password',

@@ -14,7 +14,7 @@ function menuLink(href: string, name: string, text: string, more: Html | '' = ''
 }
 
 function account({ i18n }: AppContext, { name }: Visitor): Html {
-  if (name === null) return menuLink('/log-on', 'person', i18n.t('frame.logOn'))
+  if (name === null) return menuLink('/login', 'person', i18n.t('frame.logOn'))
   return html`${menuLink('/account', 'account-link person', name)}
     <form method="post" action="/logout"><button class="link">${i18n.t('frame.logOff')}</button></form>`
 }

@@ -23,7 +23,7 @@ const shopPages = [
   '/cart',
   '/orders',
   '/find-order',
-  '/log-on',
+  '/login',
   '/register',
   '/forgot',
   '/pages/imprint',

@@ -144,8 +144,8 @@ describe('a purchase', needs(chromium), () => {
     await page.fill('[name=note]', 'Ring twice')
     expect(await typed()).toBe(true)
     await page.goto('/account')
-    await page.click('form[action="/account/log-off"] button')
-    await page.waitForSelector('a[href="/log-on"]')
+    await page.click('form[action="/account/logout"] button')
+    await page.waitForSelector('a[href="/login"]')
     expect(await typed()).toBe(false)
   })
 

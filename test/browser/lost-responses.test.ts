@@ -71,7 +71,7 @@ describe('lost responses', needs(chromium), () => {
     await losing(page, 'POST /cart/change', change, '#total:text("$200.70")')
     await losing(page, 'GET /checkout', press('#checkout'), '.checkout')
     await fill(ada, '.checkout')
-    await page.click('.checkout a[href^="/log-on"]')
+    await page.click('.checkout a[href^="/login"]')
     await page.click('a[href^="/register"]')
     await fill({ name: 'Ada Lovelace', email: 'ada@example.org', password: 'correct horse' })
     await losing(
@@ -96,8 +96,8 @@ describe('lost responses', needs(chromium), () => {
     const changed = '.notice:text("log on with the new one")'
     await losing(page, 'POST /account/password', press(`${password} button`), changed)
     await fill({ email: 'ada@example.org', password: 'battery staple' })
-    await losing(page, 'POST /log-on', press('article form button'), '.account-link')
-    await losing(page, 'POST /logout', press('header button.link'), 'a[href="/log-on"]')
+    await losing(page, 'POST /login', press('article form button'), '.account-link')
+    await losing(page, 'POST /logout', press('header button.link'), 'a[href="/login"]')
   })
   test('during a long outage, a form keeps its input, and a page loads when the shop is back', async () => {
     const page = await openShop(browser, `${wire.url}${product}`)

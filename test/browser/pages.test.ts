@@ -103,7 +103,7 @@ describe('in a browser', needs(chromium), () => {
     for (const path of [
       '',
       'orders',
-      'log-on',
+      'login',
       'cluster',
       'docs',
       'problems',

@@ -60,7 +60,7 @@ const paths = [
   '/account/addresses/:x',
   '/api/account/addresses/:x',
   '/orders/:x',
-  '/log-on',
+  '/login',
   '/register',
   '/admin',
   '/admin/import',

@@ -74,7 +74,7 @@ async function loadSavedAddress({ shop, context }: Visit, { claims }: Shopper): 
 function requireAccount(run: (visit: Visit, shopper: Shopper) => Promise<View | Response>) {
   return async (visit: Visit): Promise<View | Response> => {
     const { shop, shopper } = visit
-    if (shopper === null || isGuest(shopper.claims.user)) return seeOther(shop, '/log-on?next=/account')
+    if (shopper === null || isGuest(shopper.claims.user)) return seeOther(shop, '/login?next=/account')
     return await run(visit, shopper)
   }
 }

@@ -63,7 +63,7 @@ function safeRedirectPath(raw: string | undefined): string {
   return raw !== undefined && /^\/(?![/\\])[^\s\\]*$/.test(raw) ? raw : '/'
 }
 
-type AuthFormKind = 'log-on' | 'register'
+type AuthFormKind = 'login' | 'register'
 type AuthForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string | null }
 
 function authView(i18n: I18n, kind: AuthFormKind, { typed, errors = {}, message = null }: AuthForm): View {
@@ -72,7 +72,7 @@ function authView(i18n: I18n, kind: AuthFormKind, { typed, errors = {}, message 
   const next = safeRedirectPath(typed['next'])
   const filled = { typed, errors, optional: i18n.t('address.optional') }
   const other = isNew
-    ? html`<a href="/log-on${toQueryString({ next })}">${i18n.t('entry.logOn')}</a>`
+    ? html`<a href="/login${toQueryString({ next })}">${i18n.t('entry.logOn')}</a>`
     : html`<a href="/register${toQueryString({ next })}">${i18n.t('entry.register')}</a>`
   const name = { name: 'name', label: i18n.t('entry.name'), autocomplete: 'name', lengthMax: 200 }
   const email = { name: 'email', label: i18n.t('entry.email'), autocomplete: 'email', lengthMax: 254 }
@@ -147,7 +147,7 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
       <small>${i18n.t('account.passwordText')}</small>
     </form>
     <h2>${i18n.t('account.devices')}</h2>
-    <form method="post" action="/account/log-off">
+    <form method="post" action="/account/logout">
       <button class="secondary">${i18n.t('account.logOffAll')}</button>
       <small>${i18n.t('account.logOffAllText')}</small>
     </form>
@@ -172,7 +172,7 @@ function accountForm(
   return visitors.post(path, async (visit) => {
     const { shop, context, shopper } = visit
     // These forms end the session, so a resubmission after a lost response arrives logged out.
-    if (!hasAccount(shopper)) return seeOther(shop, '/log-on?next=/account&ended=true')
+    if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account&ended=true')
     const typed = await readForm(context)
     const work = async (): Promise<Response> => await run(visit, shopper, typed)
     return await withFormErrors(shop.i18n, work, (message) => accountView(visit, shopper, alert(message)))
@@ -191,7 +191,7 @@ function loggedOutResponse({ shop, context }: Visit): Response {
 /** All storefront pages for accounts, including password reset and the address book. */
 export const accountPages = [
   ...authPages(
-    'log-on',
+    'login',
     () => ({}),
     async ({ shop, context }, typed) => logIn(shop, context, checkForm(loginBody, typed)),
   ),
@@ -199,7 +199,10 @@ export const accountPages = [
     const account = name.trim() === '' ? typed : { ...typed, name }
     return await register(shop, context, checkForm(accountBody, account), key)
   }),
+  movedPage('get', '/log-on', '/login'),
+  movedPage('post', '/log-on', '/login'),
   movedPage('post', '/log-off', '/logout'),
+  movedPage('post', '/account/log-off', '/account/logout'),
   visitors.post('/logout', (visit) => {
     const { shop, shopper } = visit
     if (shopper !== null) shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
@@ -207,7 +210,7 @@ export const accountPages = [
   }),
   visitors.get('/account', async (visit) => {
     const { shop, context, shopper } = visit
-    if (!hasAccount(shopper)) return seeOther(shop, '/log-on?next=/account')
+    if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account')
     const isChanged = context.req.query('changed') === 'password'
     const notice = html`<p class="notice" role="status">${shop.i18n.t('account.passwordChanged')}</p>`
     return await accountView(visit, shopper, isChanged ? notice : '')
@@ -216,7 +219,7 @@ export const accountPages = [
     const session = await changePassword(shop, context, claims.user, checkForm(passwordBody, typed))
     return seeOther(shop, '/account?changed=password', shop.auth.createSessionCookie(context, session))
   }),
-  accountForm('/account/log-off', async (visit, { claims }) => {
+  accountForm('/account/logout', async (visit, { claims }) => {
     await logOutEverywhere(visit.shop, claims)
     return loggedOutResponse(visit)
   }),

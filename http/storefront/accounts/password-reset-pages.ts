@@ -81,7 +81,7 @@ async function newPasswordView(
 
 function linkExpiredView(i18n: I18n): View {
   const title = i18n.t('forgot.over')
-  const loginLink = html`<a href="/log-on">${i18n.t('forgot.overLogOn')}</a>`
+  const loginLink = html`<a href="/login">${i18n.t('forgot.overLogOn')}</a>`
   const body = html`<article class="narrow">
     <h1>${title}</h1>
     <p>${i18n.write('forgot.overText', { link: loginLink })}</p>

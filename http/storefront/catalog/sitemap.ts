@@ -20,7 +20,7 @@ const disallowedPaths = [
   '/find-order',
   '/suggestions',
   '/account',
-  '/log-on',
+  '/login',
   '/register',
   '/forgot',
   '/new-password',

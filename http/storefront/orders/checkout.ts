@@ -63,7 +63,7 @@ function contactFields(i18n: I18n, form: Form): Html {
     <input type="checkbox" name="save" value="true" ${raw(typed['save'] === 'true' ? 'checked' : '')} />
     ${i18n.t('checkout.save')}
   </label>`
-  const loginLink = html`<a href="/log-on?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
+  const loginLink = html`<a href="/login?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
       ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}

@@ -193,7 +193,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
 
 /** Without a session, offers login and the guest order lookup. */
 function anonymousView({ shop: { i18n }, context }: Visit): View {
-  const link = html`<a href="/log-on${toQueryString({ next: context.req.path })}"
+  const link = html`<a href="/login${toQueryString({ next: context.req.path })}"
     >${i18n.t('orders.logOnLink')}</a
   >`
   const body = html`<h1>${i18n.t('orders.title')}</h1>

@@ -23,7 +23,7 @@ function checkRejections({ attempts }: History): Violation[] {
 function checkUserIsolation({ attempts }: History): Violation[] {
   return attempts.flatMap((attempt) => {
     const { input, output, outcome, node, returnedMs, kind } = attempt
-    if (outcome !== 'ok' || input.user === undefined || kind === 'log-on' || kind === 'register') return []
+    if (outcome !== 'ok' || input.user === undefined || kind === 'login' || kind === 'register') return []
     const { cart, order, orders: list } = output
     const seen = [cart?.user, order?.user, ...(list ?? []).map(({ user }) => user)]
     const other = seen.find((user) => user !== undefined && user !== input.user)
@@ -36,7 +36,7 @@ function checkUserIsolation({ attempts }: History): Violation[] {
 function checkRevocations(history: History, timeline: Timeline): Violation[] {
   const ended = new Map<string, number>()
   for (const { kind, outcome, input, returnedMs } of history.operations)
-    if (kind === 'log-off' && outcome === 'ok' && input.key !== undefined) ended.set(input.key, returnedMs)
+    if (kind === 'logout' && outcome === 'ok' && input.key !== undefined) ended.set(input.key, returnedMs)
   const isLate = ({ kind, outcome, input, calledMs }: Attempt): boolean => {
     const endedMs = ended.get(input.key ?? '')
     return (

@@ -90,7 +90,7 @@ class Replay {
       case 'order.place':
         return this.#order(operation)
       case 'register':
-      case 'log-on':
+      case 'login':
         if (outcome === 'ok' && input.guest !== undefined)
           this.#model(output.user).mergeGuest(this.#model(input.guest))
         return

@@ -259,11 +259,11 @@ export const accessCorruptions: CorruptionCase[] = [
       const like = lines.find(isBrowse)
       if (like === undefined) return false
       const input = { user: 'a1', key: 'token 1' }
-      lines.push({ ...like, kind: 'log-off', operation: 9_001, input, calledMs: 1, returnedMs: 2 })
+      lines.push({ ...like, kind: 'logout', operation: 9_001, input, calledMs: 1, returnedMs: 2 })
       // After all faults.
       const off = { type: 'attempt', kind: 'session', operation: 9_002, input } as const
       const atMs = 1e7
-      lines.push({ ...like, kind: 'log-off', operation: 9_001, input, calledMs: atMs, returnedMs: atMs + 1 })
+      lines.push({ ...like, kind: 'logout', operation: 9_001, input, calledMs: atMs, returnedMs: atMs + 1 })
       lines.push({ ...like, ...off, calledMs: atMs + 5_000, returnedMs: atMs + 5_001 })
       return true
     },

@@ -278,7 +278,7 @@ export class ChaosShopper {
   async #logOn(guest: string | null): Promise<void> {
     const json = { email: this.#email, password: 'correct horse' }
     const input = guest === null ? {} : { guest }
-    const done = await this.#send('log-on', 'POST', '/api/session', input, 'session', userTimeoutMs, { json })
+    const done = await this.#send('login', 'POST', '/api/session', input, 'session', userTimeoutMs, { json })
     this.#adoptSession(done)
   }
 
@@ -296,7 +296,7 @@ export class ChaosShopper {
   async #logOut(): Promise<void> {
     const mark = this.#key()
     const input = { key: mark }
-    const done = await this.#send('log-off', 'DELETE', '/api/session', input, 'nothing', userTimeoutMs)
+    const done = await this.#send('logout', 'DELETE', '/api/session', input, 'nothing', userTimeoutMs)
     const { outcome } = done
     if (outcome === 'ok') {
       await sleep(revocationDelayMs * this.#options.patience)

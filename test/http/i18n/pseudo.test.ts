@@ -23,7 +23,7 @@ const shoppersPages = [
   '/account',
   '/account/addresses/new',
   '/orders',
-  '/log-on',
+  '/login',
   '/register',
   '/forgot',
   '/new-password',

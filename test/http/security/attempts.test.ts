@@ -135,7 +135,7 @@ describe('guests', () => {
       '/products/lamp',
       '/cart',
       '/orders',
-      '/log-on',
+      '/login',
       '/account',
       '/cluster',
     ])

@@ -131,7 +131,7 @@ describe('a session', () => {
         await fetchFrom(app, '/cart', { headers }),
         await fetchFrom(app, '/orders', { headers }),
         await fetchFrom(app, '/account', { headers }),
-        await fetchFrom(app, '/log-on?next=/cart', { headers }),
+        await fetchFrom(app, '/login?next=/cart', { headers }),
       ]) {
         const sent = [answer.text, ...answer.headers.values()].join('\n')
         expect(sent).not.toContain(token)

@@ -39,7 +39,7 @@ test('a shopper requests a reset, follows the link without JavaScript, and is lo
   await atHome.send('/register', account)
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
-  await shopper.open('/log-on')
+  await shopper.open('/login')
   expect(shopper.text).toContain('href="/forgot"')
   await shopper.open('/forgot')
   expect((await shopper.send('/forgot', { email: 'ada' })).status).toBe(400)
@@ -59,7 +59,7 @@ test('a shopper requests a reset, follows the link without JavaScript, and is lo
     expect.stringContaining('Your password has been changed.'),
   ])
   expect((await shopper.open('/cart')).text).toContain('Brass Lamp')
-  expect((await atHome.open('/account')).text).toContain('action="/log-on"')
+  expect((await atHome.open('/account')).text).toContain('action="/login"')
   expect([await logIn(app, account.password), await logIn(app, 'battery staple')]).toEqual([401, 200])
   expect((await shopper.open(pathname + search)).status).toBe(410)
   expect((await resetEvents(app))[0]?.['data']).not.toHaveProperty('reset')

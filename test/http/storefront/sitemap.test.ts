@@ -61,7 +61,7 @@ test('the home page and categories are indexable, but searches, filters and the 
   const isKept = async (path: string): Promise<boolean> =>
     !(await fetchFrom(app, path, { headers: browser })).text.includes('name="robots" content="noindex"')
   const kept = ['/', '/?category=lamps', '/products/lamp']
-  const left = ['/?q=lamp', '/?category=lamps&sort=price', '/cart', '/log-on', '/nothing']
+  const left = ['/?q=lamp', '/?category=lamps&sort=price', '/cart', '/login', '/nothing']
   for (const path of [...kept, ...left])
     expect([path, await isKept(path)]).toEqual([path, kept.includes(path)])
 })

@@ -75,7 +75,7 @@ describe('storefront', () => {
   test('cross-site forms are rejected (CSRF)', async () => {
     const { post, app } = await shop()
     const foreign = { 'sec-fetch-site': 'cross-site', origin: 'http://evil.test' }
-    for (const path of ['/cart/items', '/checkout', '/log-on', '/logout', '/admin/login', '/admin/import'])
+    for (const path of ['/cart/items', '/checkout', '/login', '/logout', '/admin/login', '/admin/import'])
       expect((await post(path, 'sku=LAMP&quantity=1&key=c', foreign)).status).toBe(403)
     expect((await fetchFrom(app, '/cart/items', { json: {}, headers: browser })).status).toBe(415)
   })
@@ -98,15 +98,15 @@ describe('storefront', () => {
       ),
     ).toContain('Max-Age=0')
     expect((await fetchFrom(app, '/api/session', { headers: { cookie } })).status).toBe(401)
-    const wrong = await post('/log-on', 'email=ada%40example.org&password=nope&next=//evil.test')
+    const wrong = await post('/login', 'email=ada%40example.org&password=nope&next=//evil.test')
     expect([wrong.status, wrong.text.includes('value="/"')]).toEqual([401, true])
-    const on = await post('/log-on', 'email=ada%40example.org&password=correct+horse&next=//evil.test')
+    const on = await post('/login', 'email=ada%40example.org&password=correct+horse&next=//evil.test')
     expect([on.status, on.headers.get('location')]).toEqual([303, '/'])
   })
 
   test('the account page changes the password, logs out everywhere and erases the account; guests must log in', async () => {
     const { app, get } = await shop()
-    expect((await get('/account')).headers.get('location')).toBe('/log-on?next=/account')
+    expect((await get('/account')).headers.get('location')).toBe('/login?next=/account')
     const post = async (path: string, body: string, cookie: string) =>
       await fetchFrom(app, path, { body, type: form, headers: { ...browser, cookie } })
     const made = await post('/register', 'email=ada%40example.org&password=correct+horse&key=k', '')
@@ -123,19 +123,19 @@ describe('storefront', () => {
     const changed = await post('/account/password', 'current=correct+horse&password=battery+staple', cookie)
     expect([changed.status, changed.headers.get('location')]).toEqual([303, '/account?changed=password'])
     const again = await post('/account/password', 'current=correct+horse&password=battery+staple', cookie)
-    expect(again.headers.get('location')).toBe('/log-on?next=/account&ended=true')
-    expect((await get('/log-on?ended=true')).text).toContain('log in with the new one')
+    expect(again.headers.get('location')).toBe('/login?next=/account&ended=true')
+    expect((await get('/login?ended=true')).text).toContain('log in with the new one')
     const fresh = readCookie(changed.headers)
     const page = await fetchFrom(app, '/account?changed=password', { headers: { ...browser, cookie: fresh } })
     expect(page.text).toContain('Your password has been changed.')
-    expect((await post('/account/log-off', '', fresh)).headers.get('location')).toBe('/')
+    expect((await post('/account/logout', '', fresh)).headers.get('location')).toBe('/')
     const gone = await fetchFrom(app, '/account', { headers: { ...browser, cookie: fresh } })
-    expect(gone.headers.get('location')).toBe('/log-on?next=/account')
-    const on = await post('/log-on', 'email=ada%40example.org&password=battery+staple&next=/account', '')
+    expect(gone.headers.get('location')).toBe('/login?next=/account')
+    const on = await post('/login', 'email=ada%40example.org&password=battery+staple&next=/account', '')
     const last = readCookie(on.headers)
     expect((await post('/account/delete', 'password=nope', last)).status).toBe(403)
     expect((await post('/account/delete', 'password=battery+staple', last)).headers.get('location')).toBe('/')
-    expect((await post('/log-on', 'email=ada%40example.org&password=battery+staple', '')).status).toBe(401)
+    expect((await post('/login', 'email=ada%40example.org&password=battery+staple', '')).status).toBe(401)
   })
 
   test('assets have an ETag and a long cache lifetime; placeholders are generated from names', async () => {
@@ -225,7 +225,10 @@ test('errors are JSON unless the client accepts HTML', async () => {
 })
 
 test.each([
+  ['GET', '/log-on?next=%2Fcart', '/login?next=%2Fcart'],
+  ['POST', '/log-on', '/login'],
   ['POST', '/log-off', '/logout'],
+  ['POST', '/account/log-off', '/account/logout'],
   ['GET', '/admin/log-on?next=%2Fadmin%2Forders', '/admin/login?next=%2Fadmin%2Forders'],
   ['POST', '/admin/log-on', '/admin/login'],
   ['POST', '/admin/log-off', '/admin/logout'],

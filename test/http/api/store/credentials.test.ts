@@ -101,7 +101,7 @@ test('login, registration and reset all revoke the guest’s token; a retry with
   const entries: ((token: string) => Promise<[path: string, request: object]>)[] = [
     async (token) => ['/api/accounts', { token, json, headers: { 'idempotency-key': 'k' } }],
     async (token) => ['/api/session', { token, json }],
-    async (token) => ['/log-on', form(token, json)],
+    async (token) => ['/login', form(token, json)],
     async (token) => [
       '/api/password-resets/finish',
       { token, json: { token: await requestReset(n1, email), password } },

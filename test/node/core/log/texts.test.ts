@@ -60,7 +60,7 @@ describe.each(noTexts)('%j is rejected', (bad) => {
     // A form cannot carry a lone surrogate: its invalid UTF-8 is decoded as replacement characters.
     const body = `email=a%00b%40c.org&password=12345678`
     const form = { method: 'POST', body, type: 'application/x-www-form-urlencoded' }
-    expect((await fetchFrom(app, '/log-on', form)).status).toBe(400)
+    expect((await fetchFrom(app, '/login', form)).status).toBe(400)
   })
 })
 

@@ -1,0 +1,68 @@
+/** Voters of two releases compare their state digests and their rows, so the same log must produce the same bytes. */
+import { expect, test } from 'vitest'
+import { computeStateDigest } from '../../node/core/state/state-digest.ts'
+import { application } from '../../node/shop/modules.ts'
+import {
+  TestStateMachine,
+  intent,
+  memberJoin,
+  memoryStores,
+  orderId,
+  otherUser,
+  replace,
+  tag,
+  user,
+} from '../fixtures/stores.ts'
+import type { CommandBody } from '../fixtures/stores.ts'
+
+const address = {
+  name: 'Ada',
+  address: '1 Main St',
+  city: 'Springfield',
+  region: 'IL',
+  postalCode: '62701',
+  country: 'US',
+  phone: '555-0100',
+}
+const details = { contact: { ...address, email: 'ada@example.org' }, note: 'Ring twice.' }
+const account = { email: 'ada@example.org', name: 'Ada', passwordHash: 'hash', createdAt: '2026-01-01' }
+
+const history = [
+  { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: { ...memberJoin('n1'), level: 9 } },
+  { kind: 'member.declare', member: { ...memberJoin('n2'), level: 9, zone: 'north' } },
+  { kind: 'catalog.change', changes: [replace('lamp'), replace('desk')], by: 'test' },
+  { kind: 'preference.set', name: 'brand', revision: 0, json: '{}' },
+  { kind: 'feed.begin' },
+  { kind: 'account.create', account: { ...account, id: user } },
+  { kind: 'account.create', account: { ...account, id: otherUser, email: 'bob@example.org' } },
+  { kind: 'address.save', user, address: { ...address, id: 'home' } },
+  { kind: 'account.log-off', user },
+  { kind: 'tokens.revoke', tokens: [{ id: 'token', expiresAtMs: 2e12 }] },
+  { kind: 'order.place', intent: intent(details) },
+  { kind: 'order.place', intent: intent({ ...details, id: orderId(2) }) },
+  {
+    kind: 'order.place',
+    intent: intent({ ...details, id: orderId(3), user: otherUser, tags: [tag('x.1')] }),
+  },
+  { kind: 'order.change', order: orderId(1), to: 'paid', by: 'shop', reference: 'payment' },
+  { kind: 'order.change', order: orderId(1), to: 'shipped', shipment: { carrier: 'UPS', tracking: '1Z' } },
+  { kind: 'account.erase', user: otherUser },
+  { kind: 'state.check', claim: null },
+]
+
+test('a fixed log produces the same results, rows and state digests', async () => {
+  const stores = memoryStores()
+  const stateMachine = new TestStateMachine(stores.shop)
+  const lines = history.map((raw) => {
+    // Parsing determines the order of the fields, which is stored and hashed.
+    const parsed = application.commands.parse({ v: 1, id: 'id', atMs: 0, body: raw })
+    if ('reason' in parsed) throw new Error(parsed.reason)
+    const { result } = stateMachine.run(parsed.command.body as CommandBody)
+    return `${raw.kind} ${computeStateDigest(stores.shop)} ${JSON.stringify(result)}`
+  })
+  const connection = stores.connections.shop
+  const sql = `SELECT name FROM pragma_table_list WHERE type = 'table' AND name NOT GLOB 'sqlite_*' ORDER BY name`
+  for (const { name } of connection.all<{ name: string }>(sql))
+    lines.push(...connection.all(`SELECT * FROM ${name}`).map((row) => `${name} ${JSON.stringify(row)}`))
+  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('golden/state.txt')
+})

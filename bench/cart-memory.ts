@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CartDocument, newLineage, writerId } from '../crdt/cart.ts'
 import { SessionTokens } from '../http/security/tokens.ts'
-import type { CartRow } from '../node/shop/carts/carts-table.ts'
-import { createGuestId, createIncarnationId } from '../node/util/ids.ts'
-import type { MemberId, UserId } from '../node/util/ids.ts'
-import { Keyring } from '../node/process/keyring.ts'
 import { openStores } from '../node/core/state/databases.ts'
+import { Keyring } from '../node/process/keyring.ts'
+import type { CartRow } from '../node/shop/carts/carts-table.ts'
+import { application } from '../node/shop/modules.ts'
+import { createGuestId, createIncarnationId, type MemberId, type UserId } from '../node/util/ids.ts'
 import { getClusterFiles } from '../scripts/cluster/directory.ts'
 import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import {
@@ -22,7 +22,6 @@ import {
   skus,
 } from './harness.ts'
 import { median } from './report.ts'
-import { application } from '../node/shop/modules.ts'
 
 const linesPerCart = 4
 const rowsPerTransaction = 2_000

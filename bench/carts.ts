@@ -12,10 +12,10 @@ import {
   putLamp,
   repeat,
   startServer,
+  type Guest,
+  type Load,
 } from './harness.ts'
-import type { Guest, Load } from './harness.ts'
-import { median } from './report.ts'
-import type { Report } from './report.ts'
+import { median, type Report } from './report.ts'
 
 /** Sanity check of the baseline: 80% of the slowest '1 row a commit' measured on an idle machine of this type. */
 const baselineTarget = { least: 0.8 * 3_700 }

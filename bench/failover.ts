@@ -3,8 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
 import { ApiShopper } from '../test/processes/shopper.ts'
-import { benchmark, onCluster, putLamp, repeat, skus } from './harness.ts'
-import type { Benchmark } from './harness.ts'
+import { benchmark, onCluster, putLamp, repeat, skus, type Benchmark } from './harness.ts'
 
 const retryIntervalMs = 20
 const attemptTimeoutMs = 500

@@ -1,5 +1,14 @@
-import { addLamp, createGuests, benchmark, expect, load, onCluster, putLamp, repeat } from './harness.ts'
-import type { Guest } from './harness.ts'
+import {
+  addLamp,
+  createGuests,
+  benchmark,
+  expect,
+  load,
+  onCluster,
+  putLamp,
+  repeat,
+  type Guest,
+} from './harness.ts'
 
 const connections = 32
 /** A large page, as an integration uses to catch up. */

@@ -1,20 +1,16 @@
 /** Shared by all benchmarks: their definition, load generation, clusters, and the CPU time and memory of nodes. */
-import { fork } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
+import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { connect } from 'node:net'
-import type { Socket } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import type { Sku } from '../node/util/ids.ts'
 import { mapBounded } from '../cli/wait.ts'
+import type { Sku } from '../node/util/ids.ts'
+import { withCluster, type ClusterOptions, type TestCluster } from '../test/fixtures/real-cluster.ts'
 import { seedCatalog } from '../test/processes/large-catalog.ts'
-import { withCluster } from '../test/fixtures/real-cluster.ts'
-import type { ClusterOptions, TestCluster } from '../test/fixtures/real-cluster.ts'
-import { quantile } from './report.ts'
-import type { Report } from './report.ts'
+import { quantile, type Report } from './report.ts'
 
 export type Options = { readonly [name: string]: number | string | readonly number[] }
 

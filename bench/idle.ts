@@ -10,8 +10,8 @@ import {
   cpuTimeMs,
   putLamp,
   residentMib,
+  type Guest,
 } from './harness.ts'
-import type { Guest } from './harness.ts'
 import type { Report } from './report.ts'
 
 const connections = 32

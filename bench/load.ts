@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { seededRandom } from '../test/sim/machines/random.ts'
 import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
 import { ApiShopper } from '../test/processes/shopper.ts'
+import { seededRandom } from '../test/sim/machines/random.ts'
 import { benchmark, getJson, onCluster, watch } from './harness.ts'
 import { quantile } from './report.ts'
 

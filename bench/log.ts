@@ -6,8 +6,7 @@ import type { MemberId } from '../node/util/ids.ts'
 import { freePort, secret } from '../test/node/core/network/libp2p-fixture.ts'
 import { benchmark, repeat, start } from './harness.ts'
 import type { WorkloadResult, LogNodeOptions, Workload } from './processes/log-node.ts'
-import { median } from './report.ts'
-import type { Target, Report } from './report.ts'
+import { median, type Target, type Report } from './report.ts'
 
 /** JIT warm-up: a node that has just started takes twice as long per command. */
 const warmUps: readonly Workload[] = [

@@ -10,11 +10,19 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { profileVariable } from './harness.ts'
-import type { Options } from './harness.ts'
+import { profileVariable, type Options } from './harness.ts'
 import { plan, mergeResults } from './plan.ts'
-import { renderChart, isMet, renderMarkdown, median, withHeadlines } from './report.ts'
-import type { Machine, Report, Result, Run } from './report.ts'
+import {
+  renderChart,
+  isMet,
+  renderMarkdown,
+  median,
+  withHeadlines,
+  type Machine,
+  type Report,
+  type Result,
+  type Run,
+} from './report.ts'
 
 const usage = `npm run bench -- [NAME…] [--quick] [--out DIR] [--profile DIR] [--continue] [options of the benchmarks]
 

@@ -9,8 +9,8 @@ import {
   cpuTimeMs,
   putLamp,
   repeat,
+  type Guest,
 } from './harness.ts'
-import type { Guest } from './harness.ts'
 
 const contact = { hash: '*', contact: { name: 'Ada' }, note: 'ring twice' }
 

@@ -13,10 +13,9 @@ import {
   putLamp,
   repeat,
   watch,
+  type Guest,
 } from './harness.ts'
-import type { Guest } from './harness.ts'
-import { median, quantile } from './report.ts'
-import type { Report } from './report.ts'
+import { median, quantile, type Report } from './report.ts'
 
 /** The fraction of its peak goodput that an overloaded node must sustain. */
 const goodputShareMin = 0.8

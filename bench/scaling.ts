@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../test/fixtures/real-cluster.ts'
-import type { TestCluster } from '../test/fixtures/real-cluster.ts'
+import { until, type TestCluster } from '../test/fixtures/real-cluster.ts'
 import { changeProduct, warmUpChanges } from './catalog/broadcast.ts'
 import {
   benchmark,
@@ -14,8 +13,7 @@ import {
   repeat,
   residentMib,
 } from './harness.ts'
-import { median, quantile } from './report.ts'
-import type { Report } from './report.ts'
+import { median, quantile, type Report } from './report.ts'
 
 const connections = 50
 const settledWithinMs = 120_000

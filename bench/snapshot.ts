@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../test/fixtures/real-cluster.ts'
-import type { TestCluster } from '../test/fixtures/real-cluster.ts'
+import { until, type TestCluster } from '../test/fixtures/real-cluster.ts'
 import { benchmark, fillCatalog, getJson, onCluster, repeat, watch } from './harness.ts'
 import type { Report } from './report.ts'
 

@@ -5,10 +5,8 @@ import { fileURLToPath } from 'node:url'
 import Database from 'better-sqlite3'
 import type { TestCluster } from '../test/fixtures/real-cluster.ts'
 import { benchmark, metric, onCluster, getPids, residentMib } from './harness.ts'
-import { kinds, visit } from './load.ts'
-import type { Kind, Sample } from './load.ts'
-import { quantile } from './report.ts'
-import type { Target, Report } from './report.ts'
+import { kinds, visit, type Kind, type Sample } from './load.ts'
+import { quantile, type Target, type Report } from './report.ts'
 
 /** Think time that keeps the cluster below saturation, where queueing would mask trends. */
 const pauseMs = 50

@@ -1,6 +1,5 @@
 import { Libp2pFixture } from '../test/node/core/network/libp2p-fixture.ts'
-import { mesh } from '../test/node/core/network/transport-fixture.ts'
-import type { TestNode } from '../test/node/core/network/transport-fixture.ts'
+import { mesh, type TestNode } from '../test/node/core/network/transport-fixture.ts'
 import { benchmark, load, repeat } from './harness.ts'
 
 const timeoutMs = 10_000

@@ -1,12 +1,9 @@
 import { until } from '../test/fixtures/real-cluster.ts'
 import { ApiClient } from '../test/processes/api-client.ts'
 import { allAlive } from '../test/processes/cluster-state.ts'
-import { ApiShopper } from '../test/processes/shopper.ts'
-import type { CartBody } from '../test/processes/shopper.ts'
-import { withNodeDown } from './failover.ts'
-import type { Signal } from './failover.ts'
-import { benchmark, onCluster, putLamp, repeat, skus } from './harness.ts'
-import type { Benchmark } from './harness.ts'
+import { ApiShopper, type CartBody } from '../test/processes/shopper.ts'
+import { withNodeDown, type Signal } from './failover.ts'
+import { benchmark, onCluster, putLamp, repeat, skus, type Benchmark } from './harness.ts'
 import { quantile } from './report.ts'
 
 const quantity = 3

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterEvent } from '../node/shop/monitoring/event.ts'
-import { isNetworkError } from './client.ts'
-import type { ClusterClient } from './client.ts'
+import { isNetworkError, type ClusterClient } from './client.ts'
 import { CliError } from './errors.ts'
 
 /** Nodes send a keep-alive comment every 15 seconds. */

@@ -1,6 +1,6 @@
 import { environmentName, formatFlagHelp } from '../node/process/command-line.ts'
-import { loadCommands, commandGroups } from './commands.ts'
 import type { CliCommand } from './command.ts'
+import { loadCommands, commandGroups } from './commands.ts'
 
 /** Width of the usage column: a command name and its operands. */
 const usageWidth = 28

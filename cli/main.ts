@@ -1,11 +1,11 @@
 /** Entry point of the `souk` CLI: runs a command and prints its result or error. */
 import { readFileSync } from 'node:fs'
 import { parseCommandLine, UsageError } from '../node/process/command-line.ts'
+import type { CliCommand } from './command.ts'
+import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
 import { describeError } from './errors.ts'
 import { formatOverview, formatCommandHelp } from './help.ts'
 import { print } from './terminal.ts'
-import type { CliCommand } from './command.ts'
-import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
 
 function version(): string {
   const text = readFileSync(new URL('../package.json', import.meta.url), 'utf8')

@@ -1,7 +1,6 @@
 import type { MemberPatch } from '../node/core/cluster/control.ts'
 import type { MemberStatus } from '../node/shop/monitoring/status.ts'
-import { fetchClusterStatus } from './client.ts'
-import type { ClusterClient } from './client.ts'
+import { fetchClusterStatus, type ClusterClient } from './client.ts'
 import { CliError, ReplicationPendingError } from './errors.ts'
 import { Progress } from './terminal.ts'
 import { waitUntil } from './wait.ts'

@@ -3,8 +3,15 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJob } from '../http/common/response-schemas.ts'
-import { tryFetch, isNetworkError, parseProblem, toCliError, retryPauseMs } from './client.ts'
-import type { ClusterClient, Problem } from './client.ts'
+import {
+  tryFetch,
+  isNetworkError,
+  parseProblem,
+  toCliError,
+  retryPauseMs,
+  type ClusterClient,
+  type Problem,
+} from './client.ts'
 import { getErrorCode, CliError, getErrorMessage } from './errors.ts'
 import { withProgress } from './files.ts'
 import { Progress, formatSize } from './terminal.ts'

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks'
-import { Progress } from './terminal.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Progress } from './terminal.ts'
 
 /** Fast enough to feel instant, and cheap even when polling 25 nodes. */
 const pollIntervalMs = 50

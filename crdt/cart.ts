@@ -6,14 +6,34 @@ import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
 import type { OrderId, Tag, UserId } from '../node/util/ids.ts'
 import { createOutcomeOperations, createEditOperations, createSoldOperations } from './changes.ts'
-import { peekLineage, decodeFrame, encodeFrame } from './encoding.ts'
-import type { Frame } from './encoding.ts'
-import { forwardedOperation, intentOperation } from './operations.ts'
-import type { CartEntry, Operation } from './operations.ts'
-import { hashAfter, toLines } from './operation-set.ts'
 import { findMissingOperations, isCoveredBySummary, createCompactedOperations } from './compaction.ts'
-import { addedSizeBytes, emptyState, encodeFull, openState, record, tooLarge, winsOver } from './state.ts'
-import type { DocumentState } from './state.ts'
+import { peekLineage, decodeFrame, encodeFrame, type Frame } from './encoding.ts'
+import { hashAfter, toLines } from './operation-set.ts'
+import { forwardedOperation, intentOperation, type CartEntry, type Operation } from './operations.ts'
+import {
+  addedSizeBytes,
+  emptyState,
+  encodeFull,
+  openState,
+  record,
+  tooLarge,
+  winsOver,
+  type DocumentState,
+} from './state.ts'
+import {
+  cartDocumentSizeBytesMax,
+  cartEditSizeBytesMax,
+  compactionGrowthFactor,
+  compactionSizeBytesMin,
+  type CartContents,
+  type CartEdit,
+  type CartLine,
+  type Checkout,
+  type MergeResult,
+  type OrderIntent,
+  type OrderOutcome,
+  type RequestKey,
+} from './types.ts'
 import {
   append,
   applyToScratch,
@@ -22,24 +42,8 @@ import {
   hasAll,
   isAppending,
   chooseClientId,
+  type CheckedUpdate,
 } from './updates.ts'
-import type { CheckedUpdate } from './updates.ts'
-import {
-  cartDocumentSizeBytesMax,
-  cartEditSizeBytesMax,
-  compactionGrowthFactor,
-  compactionSizeBytesMin,
-} from './types.ts'
-import type {
-  CartContents,
-  CartEdit,
-  CartLine,
-  Checkout,
-  MergeResult,
-  OrderIntent,
-  OrderOutcome,
-  RequestKey,
-} from './types.ts'
 
 export type {
   CartContents,

@@ -1,14 +1,17 @@
 /** Translates edits and order outcomes into CRDT operations. */
 import { SoukError, assert } from '../node/util/errors.ts'
-import { parseSku } from '../node/util/ids.ts'
-import type { OrderId, Tag } from '../node/util/ids.ts'
-import { outcomeOperation, entryOperation, tombstoneOperation, soldOperation } from './operations.ts'
-import type { Operation } from './operations.ts'
+import { parseSku, type OrderId, type Tag } from '../node/util/ids.ts'
 import { hashEdit } from './hash.ts'
-import type { OperationSet } from './operation-set.ts'
 import { writerPattern } from './names.ts'
-import { cartEntriesMax, quantityMax } from './types.ts'
-import type { CartEdit, OrderOutcome, RequestKey } from './types.ts'
+import type { OperationSet } from './operation-set.ts'
+import {
+  outcomeOperation,
+  entryOperation,
+  tombstoneOperation,
+  soldOperation,
+  type Operation,
+} from './operations.ts'
+import { cartEntriesMax, quantityMax, type CartEdit, type OrderOutcome, type RequestKey } from './types.ts'
 
 function checkEdit(edit: CartEdit): void {
   if (edit.kind === 'clear') return

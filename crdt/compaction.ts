@@ -1,18 +1,17 @@
 /** Compaction of a cart document, and merging across lineages. */
 import { SoukError } from '../node/util/errors.ts'
 import type { Tag } from '../node/util/ids.ts'
-import { shortenHash } from './summaries.ts'
-import type { Summary } from './summaries.ts'
+import { isKeyedTag, splitDot } from './names.ts'
+import { OperationSet } from './operation-set.ts'
 import {
   summaryOperation,
   entryOperation,
   forwardedOperation,
   intentOperation,
   tombstoneOperation,
+  type Operation,
 } from './operations.ts'
-import type { Operation } from './operations.ts'
-import { OperationSet } from './operation-set.ts'
-import { isKeyedTag, splitDot } from './names.ts'
+import { shortenHash, type Summary } from './summaries.ts'
 import { compactedHashesMax, requestKeyHours, retainedKeysMax } from './types.ts'
 
 /** Returns the dots that have an explicit tombstone or sale, whether or not their entry has arrived. */

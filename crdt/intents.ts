@@ -1,10 +1,8 @@
+import { isCleanText, parseOrderId, parseSku, parseUserId, type OrderId, type Tag } from '../node/util/ids.ts'
 /** Canonical JSON of order intents and outcomes: equal values always serialize to equal text. */
 import { invalidDocument } from './encoding.ts'
-import { isCleanText, parseOrderId, parseSku, parseUserId } from '../node/util/ids.ts'
-import type { OrderId, Tag } from '../node/util/ids.ts'
-import { contactSchema, orderDetailFields } from './order-details.ts'
-import type { OrderDetails } from './order-details.ts'
 import { dotPattern, tagPattern } from './names.ts'
+import { contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
 import type { IntentLine, OrderIntent, OrderOutcome } from './types.ts'
 
 /** An order outcome as the cart stores it. The tags of a placed order are stored separately, as sales. */

@@ -1,11 +1,9 @@
 import { RunningDigest } from '../node/util/digest.ts'
 import type { Digest, OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
-import type { Summary } from './summaries.ts'
-import { isRemovedInSummary } from './summaries.ts'
-import { mapNames } from './operations.ts'
-import type { CartEntry, Operation, OperationValue, MapName } from './operations.ts'
 import type { RecordedOutcome } from './intents.ts'
 import { isKeyedTag, splitDot, splitKeyedTag } from './names.ts'
+import { mapNames, type CartEntry, type Operation, type OperationValue, type MapName } from './operations.ts'
+import { isRemovedInSummary, type Summary } from './summaries.ts'
 import type { CartContents, CartLine, Checkout, OrderIntent } from './types.ts'
 
 /** Tie-break for conflicting outcomes, which only a bug could cause. `placed` wins, so sold entries stay sold. */

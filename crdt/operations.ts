@@ -1,14 +1,24 @@
+import {
+  parseOrderId,
+  parseSku,
+  parseUserId,
+  type OrderId,
+  type Sku,
+  type Tag,
+  type UserId,
+} from '../node/util/ids.ts'
 import { invalidDocument } from './encoding.ts'
-import { parseOrderId, parseSku, parseUserId } from '../node/util/ids.ts'
-import type { OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
-import type { Summary } from './summaries.ts'
-import { formatSummary, parseSummary } from './summaries.ts'
 import { hashEdit, sha256Base64 } from './hash.ts'
-import { canonicalIntent, canonicalOutcome, parseIntent, parseOutcome } from './intents.ts'
-import type { RecordedOutcome } from './intents.ts'
+import {
+  canonicalIntent,
+  canonicalOutcome,
+  parseIntent,
+  parseOutcome,
+  type RecordedOutcome,
+} from './intents.ts'
 import { dotPattern, keyedTagPattern, lineagePattern, tagPattern } from './names.ts'
-import { quantityMax } from './types.ts'
-import type { OrderIntent, OrderOutcome } from './types.ts'
+import { formatSummary, parseSummary, type Summary } from './summaries.ts'
+import { quantityMax, type OrderIntent, type OrderOutcome } from './types.ts'
 
 /**
  * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation identically.

@@ -1,10 +1,10 @@
 import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
-import { encodeFrame, generationMax } from './encoding.ts'
-import type { Frame } from './encoding.ts'
-import type { Operation } from './operations.ts'
-import { OperationSet } from './operation-set.ts'
+import { encodeFrame, generationMax, type Frame } from './encoding.ts'
 import { lineagePattern } from './names.ts'
+import { OperationSet } from './operation-set.ts'
+import type { Operation } from './operations.ts'
+import { cartDocumentSizeBytesMax } from './types.ts'
 import {
   applyToScratch,
   checkPresent,
@@ -13,7 +13,6 @@ import {
   unusedClientId,
   writeOperations,
 } from './updates.ts'
-import { cartDocumentSizeBytesMax } from './types.ts'
 
 /** A Yjs document together with its parsed operations. A merge may replace the whole object. */
 export type DocumentState = {

@@ -1,6 +1,6 @@
 import { invalidDocument } from './encoding.ts'
-import { compactedHashesMax } from './types.ts'
 import { dotPattern, keyedTagPattern, splitDot } from './names.ts'
+import { compactedHashesMax } from './types.ts'
 
 /** What a compacted document remembers of the operations that compaction dropped. */
 export type Summary = {

@@ -1,9 +1,8 @@
 /** Every Yjs struct of a cart sets one key of a root map, so an update can be validated before Yjs applies it. */
 import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
-import { mapNames, parseOperation } from './operations.ts'
-import type { Operation, MapName } from './operations.ts'
 import { sha256 } from './hash.ts'
+import { mapNames, parseOperation, type Operation, type MapName } from './operations.ts'
 
 /** Upper bound on the structs in an update; even the shortest operations reach 1 MiB first. */
 const structsMax = 40_000

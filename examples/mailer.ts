@@ -7,8 +7,7 @@
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createTransport } from 'nodemailer'
-import type { NodemailerError } from 'nodemailer'
+import { createTransport, type NodemailerError } from 'nodemailer'
 
 type Money = { readonly amount: number; readonly currency: string; readonly digits: number }
 type Order = {

@@ -1,9 +1,8 @@
-import { ServerResponse } from 'node:http'
-import type { IncomingMessage, OutgoingHttpHeaders, Server } from 'node:http'
+import { ServerResponse, type IncomingMessage, type OutgoingHttpHeaders, type Server } from 'node:http'
 import { Server as Listener } from 'node:net'
 import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promises'
-import type { ConnectionLimiter } from './security/connection-limiter.ts'
 import { closeGraceMs } from './common/limits.ts'
+import type { ConnectionLimiter } from './security/connection-limiter.ts'
 
 /** An event loop iteration this short, with no new connection, shows that the accept queue is empty. */
 const idleIterationMs = 0.05

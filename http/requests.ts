@@ -1,9 +1,8 @@
-import { getTraceId } from '../node/util/trace.ts'
-import type { Trace } from '../node/util/trace.ts'
+import { getTraceId, type Trace } from '../node/util/trace.ts'
+import { compressResponse } from './common/compression.ts'
 import type { Route } from './common/metrics.ts'
 import { inTrace, newTrace, parseTraceparent } from './common/trace.ts'
 import type { AppContext } from './context.ts'
-import { compressResponse } from './common/compression.ts'
 import type { RequestEnv } from './security/serve.ts'
 
 /** Handles a Fetch API request. */

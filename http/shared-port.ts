@@ -1,6 +1,5 @@
 import { once } from 'node:events'
-import { isIPv6 } from 'node:net'
-import type { Server } from 'node:net'
+import { isIPv6, type Server } from 'node:net'
 import type { Logger } from '../node/util/clock.ts'
 import { closePort } from './graceful-shutdown.ts'
 

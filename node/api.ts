@@ -1,8 +1,8 @@
 import type { ClusterNode } from './core/node.ts'
+import type { ShopTimeline } from './shop/events/timeline.ts'
 import type { application } from './shop/modules.ts'
 import type { ClusterTime } from './util/clock.ts'
 import type { UserId } from './util/ids.ts'
-import type { ShopTimeline } from './shop/events/timeline.ts'
 
 /** What `http/` may call: the services of all modules, and a few facts of the core. Expected errors are SoukErrors. */
 export type NodeApi = ReturnType<typeof createApi>

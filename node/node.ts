@@ -1,5 +1,4 @@
-import { createApi } from './api.ts'
-import type { NodeApi } from './api.ts'
+import { createApi, type NodeApi } from './api.ts'
 import type { Combined } from './core/module.ts'
 import { ClusterNode } from './core/node.ts'
 import type { CoreOptions } from './core/options.ts'

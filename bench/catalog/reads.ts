@@ -1,7 +1,15 @@
 import { Agent, request } from 'node:http'
 import { join } from 'node:path'
-import { benchmark, fillCatalog, getJson, load, onCluster, repeat, startServer } from '../harness.ts'
-import type { Load } from '../harness.ts'
+import {
+  benchmark,
+  fillCatalog,
+  getJson,
+  load,
+  onCluster,
+  repeat,
+  startServer,
+  type Load,
+} from '../harness.ts'
 import { median } from '../report.ts'
 
 const connections = 32

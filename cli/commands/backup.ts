@@ -1,7 +1,7 @@
 import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { saveFile } from '../files.ts'
-import { defineCommand } from '../command.ts'
 
 /** Enough to download 100 GB at 10 Mbit/s. */
 const timeoutMs = 24 * 3_600_000

@@ -1,6 +1,6 @@
 import { ClusterClient, clusterFlags } from '../client.ts'
-import { bashScript, zshScript } from '../completion.ts'
 import { defineCommand } from '../command.ts'
+import { bashScript, zshScript } from '../completion.ts'
 
 /** `souk completion`: prints a shell completion script, or the node names for it. */
 export const command = defineCommand({

@@ -1,9 +1,9 @@
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { duration } from '../../node/process/flag-values.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { updateMember } from '../members.ts'
-import { defineCommand } from '../command.ts'
 import { waitWithProgress } from '../wait.ts'
 
 /** Returns why the node can't be stopped yet, or null if it can. */

@@ -1,8 +1,8 @@
 import type { ClusterEvent } from '../../node/shop/monitoring/event.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand } from '../command.ts'
 import { followEvents } from '../follow.ts'
 import { print } from '../terminal.ts'
-import { defineCommand } from '../command.ts'
 
 /** The number of events that a node retains. */
 const limit = 200

@@ -1,7 +1,7 @@
 import { UsageError } from '../../node/process/command-line.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
-import { printFile, saveFile } from '../files.ts'
 import { defineCommand } from '../command.ts'
+import { printFile, saveFile } from '../files.ts'
 
 const timeoutMs = 24 * 3_600_000
 const paths = { catalog: '/api/admin/export', orders: '/api/admin/orders/export' } as const

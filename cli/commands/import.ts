@@ -1,8 +1,8 @@
 import type { ImportResponse } from '../../http/common/response-schemas.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { importFile } from '../upload.ts'
-import { defineCommand } from '../command.ts'
 
 /** More lines would not fit on a screen. `--json` prints all of them. */
 const linesShownMax = 50

@@ -1,10 +1,9 @@
 import { randomUUID } from 'node:crypto'
-import { duration } from '../../node/process/flag-values.ts'
 import { UsageError } from '../../node/process/command-line.ts'
+import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand, type CommandResult } from '../command.ts'
 import { formatTable } from '../terminal.ts'
-import { defineCommand } from '../command.ts'
-import type { CommandResult } from '../command.ts'
 
 type ApiKey = {
   readonly name: string

@@ -1,5 +1,5 @@
-import { print } from '../terminal.ts'
 import { defineCommand } from '../command.ts'
+import { print } from '../terminal.ts'
 
 /** `souk recover`: forces a new cluster from a surviving node after a permanent loss of quorum. */
 export const command = defineCommand({

@@ -1,9 +1,9 @@
 import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
+import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '../members.ts'
 import { Progress } from '../terminal.ts'
-import { defineCommand } from '../command.ts'
 
 /** `souk remove`: removes a member permanently and waits for its hand-off. */
 export const command = defineCommand({

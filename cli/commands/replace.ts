@@ -1,7 +1,7 @@
 import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
-import { updateMember, retryWhileReplicating } from '../members.ts'
 import { defineCommand } from '../command.ts'
+import { updateMember, retryWhileReplicating } from '../members.ts'
 
 /** `souk replace`: allows an empty node to join under the name of a dead member. */
 export const command = defineCommand({

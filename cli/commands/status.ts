@@ -1,9 +1,9 @@
-import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { duration } from '../../node/process/flag-values.ts'
+import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { tryFetch, ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
+import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { formatTable } from '../terminal.ts'
-import { defineCommand } from '../command.ts'
 import { waitWithProgress } from '../wait.ts'
 
 function formatRole({ primary, voter, draining }: MemberStatus): string {

@@ -1,15 +1,6 @@
 import type { Context } from 'hono'
 import { html, raw } from 'hono/html'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
-import type { AdminVisit } from './login.ts'
-import { adminPage } from './login.ts'
-import { problemKinds } from '../common/problems.ts'
-import type { Html, View } from '../ui/layout.ts'
-import { readMultipart, seeOther } from '../ui/pages.ts'
-import { alert, hidden } from '../ui/components.ts'
-import type { AppContext } from '../context.ts'
-import { getBuiltInMessages } from '../i18n/messages.ts'
-import type { MessageKey } from '../i18n/messages.ts'
 import {
   brandSetting,
   brandFormSizeBytesMax,
@@ -18,8 +9,16 @@ import {
   logoTypes,
   themeSetting,
   checkBrand,
+  type Brand,
+  type ResolvedBrand,
 } from '../brand/brand.ts'
-import type { Brand, ResolvedBrand } from '../brand/brand.ts'
+import { problemKinds } from '../common/problems.ts'
+import type { AppContext } from '../context.ts'
+import { getBuiltInMessages, type MessageKey } from '../i18n/messages.ts'
+import { alert, hidden } from '../ui/components.ts'
+import type { Html, View } from '../ui/layout.ts'
+import { readMultipart, seeOther } from '../ui/pages.ts'
+import { adminPage, type AdminVisit } from './login.ts'
 
 type BrandFormValues = { readonly [name: string]: string }
 

@@ -1,11 +1,10 @@
 /** Components shared by admin pages. */
 import { html, raw } from 'hono/html'
-import { isSoukError } from '../../node/util/errors.ts'
-import type { ErrorCode } from '../../node/util/errors.ts'
+import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
 import { problemKinds } from '../common/problems.ts'
+import type { AppContext } from '../context.ts'
 import { formatTime } from '../ui/format.ts'
 import type { Html, View } from '../ui/layout.ts'
-import type { AppContext } from '../context.ts'
 
 const minuteMs = 60_000
 const dayMs = 86_400_000

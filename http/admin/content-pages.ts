@@ -1,26 +1,25 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
-import { check } from '../common/input.ts'
-import { productFormSizeBytesMax } from '../common/limits.ts'
-import { problemKinds } from '../common/problems.ts'
-import type { AdminVisit } from './login.ts'
-import { adminPage } from './login.ts'
-import { slugify } from './products/draft.ts'
-import { plainTextToHtml } from './products/plain-text.ts'
-import type { Html, View } from '../ui/layout.ts'
-import { readForm, seeOther } from '../ui/pages.ts'
-import { alert, hidden, table } from '../ui/components.ts'
-import type { AppContext } from '../context.ts'
 import {
   contentPageHref,
   contentPagesSetting,
   contentPagesMax,
   contentPagesSchema,
   titleLengthMax,
+  type ContentPage,
 } from '../brand/content-page.ts'
-import type { ContentPage } from '../brand/content-page.ts'
+import { check } from '../common/input.ts'
+import { productFormSizeBytesMax } from '../common/limits.ts'
+import { problemKinds } from '../common/problems.ts'
+import type { AppContext } from '../context.ts'
 import { findPage, requirePage } from '../storefront/content-pages.ts'
+import { alert, hidden, table } from '../ui/components.ts'
+import type { Html, View } from '../ui/layout.ts'
+import { readForm, seeOther } from '../ui/pages.ts'
+import { adminPage, type AdminVisit } from './login.ts'
+import { slugify } from './products/draft.ts'
+import { plainTextToHtml } from './products/plain-text.ts'
 
 const listPath = '/admin/pages'
 

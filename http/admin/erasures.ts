@@ -1,13 +1,12 @@
 import { html } from 'hono/html'
 import type { ErasureReport } from '../../node/shop/erasure/erasure.ts'
+import { erasePerson, erasureBody } from '../api/admin/erasures.ts'
 import { check } from '../common/input.ts'
+import { descriptionList, hidden } from '../ui/components.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readForm } from '../ui/pages.ts'
-import { descriptionList, hidden } from '../ui/components.ts'
-import type { AdminVisit } from './login.ts'
-import { adminPage } from './login.ts'
+import { adminPage, type AdminVisit } from './login.ts'
 import { orderHref } from './orders/components.ts'
-import { erasePerson, erasureBody } from '../api/admin/erasures.ts'
 
 const path = '/admin/erasures'
 

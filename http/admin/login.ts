@@ -2,19 +2,31 @@
 import type { Context } from 'hono'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
-import { parseStaffName, hasPermission, rolesByPermission } from '../security/roles.ts'
-import type { Role, Staff, Permission } from '../security/roles.ts'
-import { render } from '../ui/layout.ts'
-import type { View } from '../ui/layout.ts'
-import { findLandingPath, adminLayout } from '../ui/admin-layout.ts'
-import type { PageResult } from '../ui/pages.ts'
-import { createPageBuilder, readForm, seeOther, visitors, wantsPage, movedPage } from '../ui/pages.ts'
-import { staffProblemView } from '../ui/problem-view.ts'
 import { reportError } from '../common/error-responses.ts'
-import { toQueryString } from '../ui/format.ts'
-import { alert, hidden } from '../ui/components.ts'
 import { waitForVersion } from '../common/versions.ts'
 import type { AppContext } from '../context.ts'
+import {
+  parseStaffName,
+  hasPermission,
+  rolesByPermission,
+  type Role,
+  type Staff,
+  type Permission,
+} from '../security/roles.ts'
+import { findLandingPath, adminLayout } from '../ui/admin-layout.ts'
+import { alert, hidden } from '../ui/components.ts'
+import { toQueryString } from '../ui/format.ts'
+import { render, type View } from '../ui/layout.ts'
+import {
+  createPageBuilder,
+  readForm,
+  seeOther,
+  visitors,
+  wantsPage,
+  movedPage,
+  type PageResult,
+} from '../ui/pages.ts'
+import { staffProblemView } from '../ui/problem-view.ts'
 
 const tokenCookie = 'souk_admin'
 const nameCookie = 'souk_admin_name'

@@ -2,15 +2,13 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import type { NodeApi } from '../../node/api.ts'
 import { isSoukError } from '../../node/util/errors.ts'
-import { parseNodeName } from '../../node/util/ids.ts'
-import type { NodeName } from '../../node/util/ids.ts'
+import { parseNodeName, type NodeName } from '../../node/util/ids.ts'
 import { check, pathId } from '../common/input.ts'
 import { problemKinds } from '../common/problems.ts'
+import { alert, hidden } from '../ui/components.ts'
 import type { View } from '../ui/layout.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
-import { alert, hidden } from '../ui/components.ts'
-import type { AdminVisit } from './login.ts'
-import { adminPage } from './login.ts'
+import { adminPage, type AdminVisit } from './login.ts'
 
 type Action = {
   readonly title: (node: string) => string

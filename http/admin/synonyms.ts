@@ -1,18 +1,18 @@
 import { html } from 'hono/html'
-import { isSoukError } from '../../node/util/errors.ts'
 import {
   synonymGroupsMax,
   synonymLengthMax,
   synonymsPerGroupMax,
   synonyms,
+  type Synonyms,
 } from '../../node/shop/catalog/synonyms.ts'
-import type { Synonyms } from '../../node/shop/catalog/synonyms.ts'
+import { isSoukError } from '../../node/util/errors.ts'
 import { productFormSizeBytesMax } from '../common/limits.ts'
-import { adminPage } from './login.ts'
-import { renderWithError } from './components.ts'
+import { alert, textarea, hidden } from '../ui/components.ts'
 import type { View } from '../ui/layout.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
-import { alert, textarea, hidden } from '../ui/components.ts'
+import { renderWithError } from './components.ts'
+import { adminPage } from './login.ts'
 
 /** Formats synonym groups as text, one group per line. */
 export function formatSynonyms(groups: Synonyms): string {

@@ -1,22 +1,24 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
+import { eventTypes, type EventType } from '../../node/shop/events/event.ts'
+import {
+  webhookNamePattern,
+  type Delivery,
+  type WebhookState,
+  type WebhookView,
+} from '../../node/shop/webhooks/webhook.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import { omitUndefined } from '../../node/util/id-schemas.ts'
-import { eventTypes } from '../../node/shop/events/event.ts'
-import type { EventType } from '../../node/shop/events/event.ts'
-import { webhookNamePattern } from '../../node/shop/webhooks/webhook.ts'
-import type { Delivery, WebhookState, WebhookView } from '../../node/shop/webhooks/webhook.ts'
 import { parseFeedCursor, feedCursorSchema } from '../api/admin/event-serializer.ts'
+import { unknownWebhook, webhookBody, webhookName } from '../api/admin/webhooks.ts'
 import { check, invalidRequest } from '../common/input.ts'
 import { keyField } from '../common/request-schemas.ts'
+import type { AppContext } from '../context.ts'
+import { alert, hidden, table } from '../ui/components.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
-import { alert, hidden, table } from '../ui/components.ts'
-import type { AppContext } from '../context.ts'
-import type { AdminVisit } from './login.ts'
-import { adminPage } from './login.ts'
 import { renderWithError, relativeTime } from './components.ts'
-import { unknownWebhook, webhookBody, webhookName } from '../api/admin/webhooks.ts'
+import { adminPage, type AdminVisit } from './login.ts'
 
 const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'Shop' } as const
 

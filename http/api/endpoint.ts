@@ -3,10 +3,6 @@ import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ErrorCode } from '../../node/util/errors.ts'
 import type { UserId } from '../../node/util/ids.ts'
-import { requireRole } from '../security/auth.ts'
-import { withHomeHeader } from '../security/home-header.ts'
-import { rolesByPermission } from '../security/roles.ts'
-import type { Permission, Role } from '../security/roles.ts'
 import { toErrorResponse } from '../common/error-responses.ts'
 import {
   readHeader,
@@ -19,6 +15,9 @@ import {
 } from '../common/input.ts'
 import { jsonSizeBytesMax } from '../common/limits.ts'
 import type { AppContext } from '../context.ts'
+import { requireRole } from '../security/auth.ts'
+import { withHomeHeader } from '../security/home-header.ts'
+import { rolesByPermission, type Permission, type Role } from '../security/roles.ts'
 
 type HandlerResult = Response | Promise<Response>
 /** Response schemas by media type. */

@@ -1,13 +1,11 @@
 /** Generates the OpenAPI 3.1 document from the schemas that validate the requests. */
-import type { RouteConfig } from '@hono/zod-openapi'
-import { z } from '@hono/zod-openapi'
-import type { ErrorCode } from '../../node/util/errors.ts'
-import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
-import { sessionCookie } from '../security/auth.ts'
+import { z, type RouteConfig } from '@hono/zod-openapi'
+import { errorCodes, type ErrorCode } from '../../node/util/errors.ts'
 import { problemKinds } from '../common/problems.ts'
-import type { AppContext } from '../context.ts'
-import { errorCodes } from '../../node/util/errors.ts'
 import { moneyResponse, cartResponse, orderResponse } from '../common/response-schemas.ts'
+import type { AppContext } from '../context.ts'
+import { sessionCookie } from '../security/auth.ts'
+import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
 
 const problemResponse = z
   .looseObject({

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { Channel, EventStream, ServerSentEvent, StreamClient } from '../common/event-streams.ts'
-import type { AppContext } from '../context.ts'
 import { getIncoming } from '../common/input.ts'
+import type { AppContext } from '../context.ts'
 
 /** The part of an endpoint definition that all event streams share. */
 export const streamEndpoint = {

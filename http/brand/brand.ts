@@ -1,8 +1,8 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 import { z } from '@hono/zod-openapi'
+import type { Setting } from '../../node/shop/settings/setting.ts'
 import { omitUndefined } from '../../node/util/id-schemas.ts'
 import { isCleanText } from '../../node/util/ids.ts'
-import type { Setting } from '../../node/shop/settings/setting.ts'
 import { check, invalidRequest } from '../common/input.ts'
 import { validateMessage } from '../i18n/check.ts'
 

@@ -2,10 +2,8 @@ import type { NodeApi } from '../../node/api.ts'
 import { Emitter } from '../../node/util/emitter.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { I18n } from '../i18n/messages.ts'
-import { brandSetting, resolveBrand, themeSetting } from './brand.ts'
-import type { Brand, ResolvedBrand } from './brand.ts'
-import { contentPagesSetting } from './content-page.ts'
-import type { ContentPage } from './content-page.ts'
+import { brandSetting, resolveBrand, themeSetting, type Brand, type ResolvedBrand } from './brand.ts'
+import { contentPagesSetting, type ContentPage } from './content-page.ts'
 
 /** The current brand, content pages and messages, updated whenever the settings change. */
 export class Branding {

@@ -1,7 +1,7 @@
 /** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
 import { z } from '@hono/zod-openapi'
-import { isCleanText } from '../../node/util/ids.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
+import { isCleanText } from '../../node/util/ids.ts'
 
 /** The maximum number of content pages. */
 export const contentPagesMax = 20

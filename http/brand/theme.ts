@@ -3,12 +3,11 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
+import type { NodeApi } from '../../node/api.ts'
 import type { Logger } from '../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
-import type { NodeApi } from '../../node/api.ts'
 import { parseJson } from '../common/input.ts'
-import { logoSizeBytesMax, themeSetting, checkBrand } from './brand.ts'
-import type { Brand, LogoType } from './brand.ts'
+import { logoSizeBytesMax, themeSetting, checkBrand, type Brand, type LogoType } from './brand.ts'
 
 const logos: { readonly [file: string]: LogoType } = {
   'logo.svg': 'image/svg+xml',

@@ -1,11 +1,18 @@
 /** Reads and validates queries, paths, headers and bodies. Invalid input throws a SoukError. */
 import { createHash } from 'node:crypto'
+import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
-import type { IncomingHttpHeaders } from 'node:http'
 import { SoukError } from '../../node/util/errors.ts'
-import type { CommandId, Handle, OrderId } from '../../node/util/ids.ts'
-import { isCleanText, parseCommandId, parseHandle, parseOrderId } from '../../node/util/ids.ts'
+import {
+  isCleanText,
+  parseCommandId,
+  parseHandle,
+  parseOrderId,
+  type CommandId,
+  type Handle,
+  type OrderId,
+} from '../../node/util/ids.ts'
 import { idempotencyKeyLengthMax, jsonDepthMax, jsonSizeBytesMax } from './limits.ts'
 
 type FieldError = { readonly path: string; readonly message: string }

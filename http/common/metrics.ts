@@ -1,7 +1,6 @@
 import { Counter, Histogram, Registry, collectDefaultMetrics } from '@prometheus-io/client'
 import type { NodeApi } from '../../node/api.ts'
-import { latencyBucketsSeconds } from '../../node/util/metrics.ts'
-import type { Collector } from '../../node/util/metrics.ts'
+import { latencyBucketsSeconds, type Collector } from '../../node/util/metrics.ts'
 import { isForShoppers } from './audience.ts'
 import { problemKinds } from './problems.ts'
 

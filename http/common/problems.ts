@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../../node/util/clock.ts'
-import { isSoukError } from '../../node/util/errors.ts'
-import type { SoukError, ErrorCode, ErrorData } from '../../node/util/errors.ts'
+import { isSoukError, type SoukError, type ErrorCode, type ErrorData } from '../../node/util/errors.ts'
 
 type ProblemKind = {
   readonly status: number

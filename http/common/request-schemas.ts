@@ -1,20 +1,19 @@
 /** The schemas of request queries, headers and bodies. They also generate the OpenAPI document. */
 import { z } from '@hono/zod-openapi'
-import { currencySchema, priceAmountMax } from '../../node/util/money.ts'
-import { idSchema } from '../../node/util/id-schemas.ts'
-import { logLevels } from '../../node/util/log-level.ts'
 import { contactSchema, orderDetailsSchema } from '../../crdt/order-details.ts'
-import { addressSchema } from '../../node/util/postal-address.ts'
+import { shownCartLengthMax } from '../../node/shop/carts/cart.ts'
+import { productFieldsSchema, productStatusSchema } from '../../node/shop/catalog/product.ts'
 import {
   openOrdersSchema,
   orderPaymentSchema,
   orderStatusSchema,
   referenceLengthMax,
 } from '../../node/shop/orders/order.ts'
-import { productFieldsSchema, productStatusSchema } from '../../node/shop/catalog/product.ts'
-import { shownCartLengthMax } from '../../node/shop/carts/cart.ts'
-import type { Handle, Sku } from '../../node/util/ids.ts'
-import { parseHandle, parseSku, parseUserId } from '../../node/util/ids.ts'
+import { idSchema } from '../../node/util/id-schemas.ts'
+import { parseHandle, parseSku, parseUserId, type Handle, type Sku } from '../../node/util/ids.ts'
+import { logLevels } from '../../node/util/log-level.ts'
+import { currencySchema, priceAmountMax } from '../../node/util/money.ts'
+import { addressSchema } from '../../node/util/postal-address.ts'
 import { cursorLengthMax, listLimitDefault, listLimitMax, queryTextLengthMax } from './limits.ts'
 
 const text = { type: 'string' } as const

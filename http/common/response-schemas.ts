@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import { orderDetailsSchema } from '../../crdt/order-details.ts'
-import { addressSchema } from '../../node/util/postal-address.ts'
-import { orderPaymentSchema, orderStatusSchema, refusalReasonSchema } from '../../node/shop/orders/order.ts'
 import { productStatusSchema } from '../../node/shop/catalog/product.ts'
+import { orderPaymentSchema, orderStatusSchema, refusalReasonSchema } from '../../node/shop/orders/order.ts'
+import { addressSchema } from '../../node/util/postal-address.ts'
 
 /** An RFC 3339 timestamp in a response. */
 export const timeField = z.string().openapi({ format: 'date-time' })

@@ -1,9 +1,8 @@
 import type { Context } from 'hono'
-import type { SoukError } from '../../node/util/errors.ts'
 import type { NodeApi } from '../../node/api.ts'
+import type { SoukError } from '../../node/util/errors.ts'
 import { isWorthCompressing, markCompressible } from './compression.ts'
-import type { Problem } from './problems.ts'
-import { toProblem } from './problems.ts'
+import { toProblem, type Problem } from './problems.ts'
 
 type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>
 /** Response headers by name. */

@@ -1,12 +1,11 @@
 import { z } from 'zod'
-import type { Currency } from '../../node/util/currencies.ts'
-import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/orders/order.ts'
 import type { CartView } from '../../node/shop/carts/cart.ts'
+import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/orders/order.ts'
+import type { Currency } from '../../node/util/currencies.ts'
 import type { AppContext } from '../context.ts'
-import { formatRevision } from './versions.ts'
 import { trackingUrl } from './carriers.ts'
-import { cartResponse, orderResponse } from './response-schemas.ts'
-import type { moneyResponse } from './response-schemas.ts'
+import { cartResponse, orderResponse, type moneyResponse } from './response-schemas.ts'
+import { formatRevision } from './versions.ts'
 
 type Money = z.output<typeof moneyResponse>
 

@@ -1,7 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { randomBytes } from 'node:crypto'
-import { traceSchema } from '../../node/util/trace.ts'
-import type { Trace } from '../../node/util/trace.ts'
+import { traceSchema, type Trace } from '../../node/util/trace.ts'
 
 const traces = new AsyncLocalStorage<Trace>()
 

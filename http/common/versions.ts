@@ -1,7 +1,7 @@
 /** Monotonic reads (Souk-Catalog-Version) and optimistic concurrency control (If-Match). */
 import type { Context } from 'hono'
-import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
 import { readHeader } from './input.ts'
 

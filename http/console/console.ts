@@ -1,11 +1,10 @@
 import { html } from 'hono/html'
 import type { ClusterEvent } from '../../node/shop/monitoring/event.ts'
-import { neverSeenMs } from '../../node/shop/monitoring/status.ts'
-import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
+import { neverSeenMs, type ClusterView, type MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { formatDuration } from '../../node/util/format-duration.ts'
-import type { Html, View } from '../ui/layout.ts'
-import { descriptionList } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
+import { descriptionList } from '../ui/components.ts'
+import type { Html, View } from '../ui/layout.ts'
 import { chartsHtml } from './charts.ts'
 
 const eventsMax = 50

@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import { openApiDocument } from '../api/openapi.ts'
-import type { Html, View } from '../ui/layout.ts'
-import { table } from '../ui/components.ts'
 import type { AppContext } from '../context.ts'
+import { table } from '../ui/components.ts'
+import type { Html, View } from '../ui/layout.ts'
 
 type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
   readonly [name: string]: unknown

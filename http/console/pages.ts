@@ -1,9 +1,9 @@
 import { html } from 'hono/html'
 import { SoukError } from '../../node/util/errors.ts'
 import { problemKinds } from '../common/problems.ts'
+import { table } from '../ui/components.ts'
 import type { View } from '../ui/layout.ts'
 import { operators } from '../ui/pages.ts'
-import { table } from '../ui/components.ts'
 import { consoleView } from './console.ts'
 import { docsView } from './docs-page.ts'
 

@@ -1,7 +1,6 @@
 import type { OutputInfo } from 'sharp'
+import { imageWidths, type ImageSize } from '../../node/shop/images/image.ts'
 import { SoukError } from '../../node/util/errors.ts'
-import { imageWidths } from '../../node/shop/images/image.ts'
-import type { ImageSize } from '../../node/shop/images/image.ts'
 import { imagePixelsMax } from '../common/limits.ts'
 
 const sideMax = Math.max(...imageWidths)

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Context } from 'hono'
-import { SoukError } from '../../node/util/errors.ts'
 import { imageNameSchema } from '../../node/shop/images/image.ts'
+import { SoukError } from '../../node/util/errors.ts'
 import { markCompressible } from '../common/compression.ts'
 import type { AppContext } from '../context.ts'
 import { serve } from '../security/serve.ts'

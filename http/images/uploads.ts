@@ -1,7 +1,6 @@
-import { SoukError } from '../../node/util/errors.ts'
 import type { NodeApi } from '../../node/api.ts'
-import { formatImageUrl } from '../../node/shop/images/image.ts'
-import type { ImageSize } from '../../node/shop/images/image.ts'
+import { formatImageUrl, type ImageSize } from '../../node/shop/images/image.ts'
+import { SoukError } from '../../node/util/errors.ts'
 import { uploadsMax } from '../common/limits.ts'
 import { resizeImage } from './resize.ts'
 

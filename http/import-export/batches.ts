@@ -1,15 +1,14 @@
 /** Splits the product changes of an import into batches and commits each batch as one log entry. */
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import type {
-  CatalogChangeResult,
-  CatalogHistoryEntry,
-  ProductChange,
+import {
+  catalogChangeSizeBytesMax,
+  type CatalogChangeResult,
+  type CatalogHistoryEntry,
+  type ProductChange,
 } from '../../node/shop/catalog/product.ts'
-import { catalogChangeSizeBytesMax } from '../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { parseCommandId } from '../../node/util/ids.ts'
-import type { ImportResponse } from '../common/response-schemas.ts'
 import {
   importBatchProductsMax,
   importBatchesInFlightMax,
@@ -20,6 +19,7 @@ import {
   importRetryPauseMs,
   rejectedLinesMax,
 } from '../common/limits.ts'
+import type { ImportResponse } from '../common/response-schemas.ts'
 import type { AppContext } from '../context.ts'
 import type { LineChange, RejectedLine } from './csv/products.ts'
 

@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto'
 import type { NodeApi } from '../../node/api.ts'
 import type { Logger } from '../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
-import type { ImportResponse, ImportJob } from '../common/response-schemas.ts'
 import { retainedImportJobsMax, concurrentImportsMax } from '../common/limits.ts'
 import { toProblemOrInternal } from '../common/problems.ts'
+import type { ImportResponse, ImportJob } from '../common/response-schemas.ts'
 import { PreviewFiles } from './preview-files.ts'
 
 /** The progress counters of an import. `products` is 0 until the whole file has been read. */

@@ -1,6 +1,6 @@
 import type { z } from 'zod'
-import { omitUndefined } from '../../node/util/id-schemas.ts'
 import type { OrderPageQuery } from '../../node/shop/orders/order.ts'
+import { omitUndefined } from '../../node/util/id-schemas.ts'
 import type { orderFilterQuery } from '../common/request-schemas.ts'
 
 type OrderListParams = z.output<typeof orderFilterQuery> &

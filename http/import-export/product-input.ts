@@ -1,6 +1,11 @@
 /** Converts product input from the admin API and forms to catalog changes. */
-import { productDefaults, singleVariantTitle } from '../../node/shop/catalog/product.ts'
-import type { ProductFields, ProductPatch, Variant } from '../../node/shop/catalog/product.ts'
+import {
+  productDefaults,
+  singleVariantTitle,
+  type ProductFields,
+  type ProductPatch,
+  type Variant,
+} from '../../node/shop/catalog/product.ts'
 import type { Currency } from '../../node/util/currencies.ts'
 import { omitUndefined } from '../../node/util/id-schemas.ts'
 import { invalidField } from '../common/input.ts'

@@ -5,8 +5,7 @@ import type { Setting } from '../../node/shop/settings/setting.ts'
 import type { Logger } from '../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { keyShownAgainMs, keysMax } from '../common/limits.ts'
-import { roles } from './roles.ts'
-import type { Staff } from './roles.ts'
+import { roles, type Staff } from './roles.ts'
 import type { TokenSigner } from './tokens.ts'
 
 const keySchema = z.object({

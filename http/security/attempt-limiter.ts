@@ -1,15 +1,14 @@
 import { createHash } from 'node:crypto'
-import { isSoukError } from '../../node/util/errors.ts'
-import type { ErrorCode } from '../../node/util/errors.ts'
+import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
 import { normalizeEmail } from '../../node/util/ids.ts'
-import type { IpLimits } from './ip-limits.ts'
-import { WindowCounter } from './window-counter.ts'
 import {
   attackedAccountFailuresMin,
   attackedAccountLoginFailuresMax,
   loginFailuresMax,
   loginWindowMs,
 } from '../common/limits.ts'
+import type { IpLimits } from './ip-limits.ts'
+import { WindowCounter } from './window-counter.ts'
 
 const hourMs = 3_600_000
 

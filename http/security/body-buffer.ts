@@ -1,13 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { SoukError } from '../../node/util/errors.ts'
 import type { Logger } from '../../node/util/clock.ts'
-import type { Timeouts } from '../common/limits.ts'
-import type { ClientIpResolver } from './client-ip.ts'
-import { ConcurrencyLimiter } from '../common/concurrency-limiter.ts'
-import { StaticError } from './static-errors.ts'
-import type { StaticErrorContext } from './static-errors.ts'
+import { SoukError } from '../../node/util/errors.ts'
 import { ThrottledLog } from '../../node/util/throttled-log.ts'
-import { throttledLogIntervalMs } from '../common/limits.ts'
+import { ConcurrencyLimiter } from '../common/concurrency-limiter.ts'
+import { throttledLogIntervalMs, type Timeouts } from '../common/limits.ts'
+import type { ClientIpResolver } from './client-ip.ts'
+import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
 /** A request handler of Node's HTTP server. */
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void

@@ -1,5 +1,4 @@
-import { isIPv4, isIPv6 } from 'node:net'
-import type { BlockList } from 'node:net'
+import { isIPv4, isIPv6, type BlockList } from 'node:net'
 import ipaddr from 'ipaddr.js'
 import type { Logger } from '../../node/util/clock.ts'
 import type { Incoming } from '../common/input.ts'

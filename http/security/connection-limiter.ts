@@ -1,10 +1,9 @@
 import type { Socket } from 'node:net'
 import type { Logger } from '../../node/util/clock.ts'
-import { connectionsMax, throttledLogIntervalMs } from '../common/limits.ts'
-import type { Timeouts } from '../common/limits.ts'
-import type { ClientIpResolver } from './client-ip.ts'
-import { ConcurrencyLimiter } from '../common/concurrency-limiter.ts'
 import { ThrottledLog } from '../../node/util/throttled-log.ts'
+import { ConcurrencyLimiter } from '../common/concurrency-limiter.ts'
+import { connectionsMax, throttledLogIntervalMs, type Timeouts } from '../common/limits.ts'
+import type { ClientIpResolver } from './client-ip.ts'
 
 type SendProgress = { sentBytes: number; sinceMs: number }
 type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }

@@ -1,9 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { SoukError } from '../../node/util/errors.ts'
-import type { Logger } from '../../node/util/clock.ts'
 import type { NodeApi } from '../../node/api.ts'
-import { StaticError } from './static-errors.ts'
-import type { StaticErrorContext } from './static-errors.ts'
+import type { Logger } from '../../node/util/clock.ts'
+import { SoukError } from '../../node/util/errors.ts'
+import { ThrottledLog } from '../../node/util/throttled-log.ts'
 import {
   requestsInFlightMax,
   tickBudgetMs,
@@ -11,7 +10,7 @@ import {
   throttledLogIntervalMs,
 } from '../common/limits.ts'
 import type { RequestMetrics } from '../common/metrics.ts'
-import { ThrottledLog } from '../../node/util/throttled-log.ts'
+import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
 /** Paths that operators need during an overload. */
 const exemptPaths =

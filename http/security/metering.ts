@@ -2,12 +2,12 @@
 import type { Context } from 'hono'
 import { isSoukError } from '../../node/util/errors.ts'
 import { textLength } from '../common/compression.ts'
+import { getIncoming } from '../common/input.ts'
 import type { AppContext } from '../context.ts'
 import type { Credentials } from './auth.ts'
 import type { Budget } from './budgets.ts'
 import type { Client } from './rate-limiter.ts'
 import type { Cost } from './route-costs.ts'
-import { getIncoming } from '../common/input.ts'
 
 type Handler = (context: Context) => Response | Promise<Response>
 

@@ -1,9 +1,9 @@
 /** Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency key. */
 import type { NodeApi } from '../../node/api.ts'
+import type { PlaceOrderResult, OrderRequest } from '../../node/shop/orders/order.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
-import type { PlaceOrderResult, OrderRequest } from '../../node/shop/orders/order.ts'
 import type { Client, RateLimiter } from './rate-limiter.ts'
 
 /** About 150 bytes each. Recognizing the retry of an evicted order costs a read. */

@@ -2,9 +2,8 @@ import { z } from 'zod'
 import type { ShopEvent } from '../../node/shop/events/event.ts'
 import { userIdSchema } from '../../node/util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../node/util/ids.ts'
-import { signToken, verifyToken } from './tokens.ts'
-import type { TokenSigner } from './tokens.ts'
 import { passwordLinkLifetimeMs } from '../common/limits.ts'
+import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /**
  * The claims of a password reset token. `since` is the account's `sessionsSince`, which a new password advances, so the

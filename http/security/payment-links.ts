@@ -1,12 +1,10 @@
 import { z } from 'zod'
+import { isUnpaid, type OrderRecord } from '../../node/shop/orders/order.ts'
 import { SoukError } from '../../node/util/errors.ts'
 import { orderIdSchema } from '../../node/util/id-schemas.ts'
 import type { OrderId } from '../../node/util/ids.ts'
-import type { OrderRecord } from '../../node/shop/orders/order.ts'
-import { isUnpaid } from '../../node/shop/orders/order.ts'
-import type { TokenSigner } from './tokens.ts'
-import { signToken, verifyToken } from './tokens.ts'
 import { paymentLinkLifetimeMs } from '../common/limits.ts'
+import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** The URLs of the external payment page and of the shop to which it returns shoppers. */
 export type PaymentUrls = { readonly page: string; readonly shop: string }

@@ -1,11 +1,10 @@
 import type { Logger } from '../../node/util/clock.ts'
 import { SoukError } from '../../node/util/errors.ts'
 import type { UserId } from '../../node/util/ids.ts'
-import { fastRequestMs } from './budgets.ts'
-import type { Budget, Budgets, TimeBudget } from './budgets.ts'
-import { TokenBuckets } from './token-buckets.ts'
 import { ThrottledLog } from '../../node/util/throttled-log.ts'
 import { throttledLogIntervalMs } from '../common/limits.ts'
+import { fastRequestMs, type Budget, type Budgets, type TimeBudget } from './budgets.ts'
+import { TokenBuckets } from './token-buckets.ts'
 
 /** The client that a request is charged to: its IP address, and the shopper if there is a session. */
 export type Client = { readonly address: string; readonly user?: UserId | undefined }

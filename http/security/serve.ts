@@ -1,11 +1,10 @@
 import type { Context } from 'hono'
+import { readHeader, invalidRequest, type Incoming } from '../common/input.ts'
+import type { Route } from '../common/metrics.ts'
+import { requireVersion } from '../common/versions.ts'
+import type { AppContext } from '../context.ts'
 import { metered, admit } from './metering.ts'
 import { routeCosts, versionWaitCost } from './route-costs.ts'
-import type { Route } from '../common/metrics.ts'
-import type { AppContext } from '../context.ts'
-import type { Incoming } from '../common/input.ts'
-import { readHeader, invalidRequest } from '../common/input.ts'
-import { requireVersion } from '../common/versions.ts'
 
 /** Hono's per-request `env`. */
 export type RequestEnv = { readonly incoming?: Incoming; route?: Route }

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { SoukError } from '../../node/util/errors.ts'
 import type { NodeApi } from '../../node/api.ts'
+import type { SoukError } from '../../node/util/errors.ts'
 import type { RequestMetrics } from '../common/metrics.ts'
 import { toProblem } from '../common/problems.ts'
 

@@ -1,11 +1,10 @@
 /** Signed tokens for sessions, payment references and password resets. Any node verifies them locally. */
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import type { LogIndex, UserId } from '../../node/util/ids.ts'
 import type { Emitter } from '../../node/util/emitter.ts'
-import { isGuest } from '../../node/util/ids.ts'
-import { LruMap } from '../../node/util/lru.ts'
 import { userIdSchema } from '../../node/util/id-schemas.ts'
+import { isGuest, type LogIndex, type UserId } from '../../node/util/ids.ts'
+import { LruMap } from '../../node/util/lru.ts'
 import { sessionLifetimeMs } from '../common/limits.ts'
 
 /** The purposes of tokens, each with its version prefix. */

@@ -1,13 +1,12 @@
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import { SoukError } from '../../node/util/errors.ts'
+import { contentPageHref, type ContentPage } from '../brand/content-page.ts'
+import type { AppContext } from '../context.ts'
 import { safeDescription } from '../ui/format.ts'
 import type { View } from '../ui/layout.ts'
 import { visitors } from '../ui/pages.ts'
 import { plainText } from '../ui/seo.ts'
-import type { AppContext } from '../context.ts'
-import { contentPageHref } from '../brand/content-page.ts'
-import type { ContentPage } from '../brand/content-page.ts'
 
 type PageRequest = { readonly shop: AppContext; readonly context: Context }
 

@@ -1,7 +1,6 @@
 import { html, raw } from 'hono/html'
-import { hasPermission } from '../security/roles.ts'
-import type { Staff, Permission } from '../security/roles.ts'
 import type { AppContext } from '../context.ts'
+import { hasPermission, type Staff, type Permission } from '../security/roles.ts'
 import type { Layout, Html } from './layout.ts'
 import { noIndex } from './seo.ts'
 

@@ -1,7 +1,7 @@
 import { SoukError } from '../../node/util/errors.ts'
 import { readHeader } from '../common/input.ts'
-import type { AppContext } from '../context.ts'
 import { isUnchanged } from '../common/versions.ts'
+import type { AppContext } from '../context.ts'
 import { serve } from '../security/serve.ts'
 
 /** The CSP for SVG files, which the merchant may have uploaded. It blocks scripts even if the file is opened directly. */

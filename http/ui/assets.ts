@@ -2,10 +2,9 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { LogoType } from '../brand/brand.ts'
-import { paletteStyles } from '../brand/colors.ts'
 import type { Branding } from '../brand/branding.ts'
-import { negotiateEncoding, isWorthCompressing, compressBest } from '../common/compression.ts'
-import type { Encoding } from '../common/compression.ts'
+import { paletteStyles } from '../brand/colors.ts'
+import { negotiateEncoding, isWorthCompressing, compressBest, type Encoding } from '../common/compression.ts'
 import { waitingPage } from './waiting-page.ts'
 
 const types: { readonly [ending: string]: string } = {

@@ -1,6 +1,10 @@
 import { html } from 'hono/html'
-import { formatResizedImageUrl, parseImageUrl, imageWidths } from '../../node/shop/images/image.ts'
-import type { ImageUrlParts } from '../../node/shop/images/image.ts'
+import {
+  formatResizedImageUrl,
+  parseImageUrl,
+  imageWidths,
+  type ImageUrlParts,
+} from '../../node/shop/images/image.ts'
 import type { Html } from './layout.ts'
 
 /** The `sizes` attribute for each use of an image. */

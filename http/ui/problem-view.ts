@@ -1,7 +1,6 @@
 import { html } from 'hono/html'
 import type { SoukError } from '../../node/util/errors.ts'
-import { problemKinds, toProblem } from '../common/problems.ts'
-import type { Problem } from '../common/problems.ts'
+import { problemKinds, toProblem, type Problem } from '../common/problems.ts'
 import type { I18n } from '../i18n/messages.ts'
 import type { View } from './layout.ts'
 

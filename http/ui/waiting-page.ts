@@ -1,5 +1,5 @@
-import { darkPaper, computePalette } from '../brand/colors.ts'
 import type { ResolvedBrand } from '../brand/brand.ts'
+import { darkPaper, computePalette } from '../brand/colors.ts'
 import type { I18n } from '../i18n/messages.ts'
 
 const escapes: { readonly [character: string]: string } = {

@@ -1,19 +1,19 @@
+import type { CounterHelp } from '../util/metrics.ts'
+import type { Changes } from './cluster/changes.ts'
+import type { Fields } from './cluster/fields.ts'
+import type { AnyCommand } from './log/commands.ts'
 /** The interface between the core and the features that run on it. See "Modules" in ARCHITECTURE.md. */
 import type { Rpc, Topic } from './network/messages.ts'
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
 import type { Core } from './wiring.ts'
-import type { Changes } from './cluster/changes.ts'
-import type { Fields } from './cluster/fields.ts'
-import type { AnyCommand } from './log/commands.ts'
-import type { CounterHelp } from '../util/metrics.ts'
 
 export { command } from './log/commands.ts'
 export { collectEffects, effect, failed, succeeded } from './log/outcome.ts'
 export { query } from './log/reads.ts'
+import type { LogIndex, UserId } from '../util/ids.ts'
 import type { StorageDefinition } from './state/layout.ts'
 import type { CoreRows } from './state/rows.ts'
-import type { LogIndex, UserId } from '../util/ids.ts'
 
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
   all: infer All,

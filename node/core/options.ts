@@ -1,12 +1,12 @@
-import type { Limits } from './log/limits.ts'
-import type { Stores } from './state/databases.ts'
-import type { Transport } from './network/port.ts'
-import type { NodeConfig } from '../util/node-config.ts'
 import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '../util/clock.ts'
 import type { MemberId } from '../util/ids.ts'
+import type { NodeConfig } from '../util/node-config.ts'
 import type { Trace } from '../util/trace.ts'
 import type { ClusterRows } from './cluster/members-table.ts'
 import type { HomeLocal } from './homes/context.ts'
+import type { Limits } from './log/limits.ts'
+import type { Transport } from './network/port.ts'
+import type { Stores } from './state/databases.ts'
 
 /** The configuration and the ports that the core is built from. The simulator replaces every port. */
 export type CoreOptions = {

@@ -6,6 +6,7 @@ import { ChangeStreams } from './cluster/changes.ts'
 import { ClusterControlService } from './cluster/control.ts'
 import { DrainTracker } from './cluster/draining.ts'
 import { FailureDetector } from './cluster/failure-detector.ts'
+import type { MessageFields } from './cluster/fields.ts'
 import type { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
 import { Admission } from './cluster/joining/admission.ts'
 import { Discovery } from './cluster/joining/discovery.ts'
@@ -33,7 +34,6 @@ import type { Stores } from './state/databases.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotStore } from './state/snapshots/store.ts'
 import { SnapshotTransfer } from './state/snapshots/transfer.ts'
-import type { MessageFields } from './cluster/fields.ts'
 
 type Options = CoreOptions &
   Environment & {
@@ -112,16 +112,7 @@ export function wireCore(options: Options) {
     core: { ...cluster, scrubber, homes, control, links, siblings },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
-      [
-        consistencyChecker,
-        homes,
-        rebalancer,
-        scrubber,
-
-        links,
-        siblings,
-        cluster.changes,
-      ],
+      [consistencyChecker, homes, rebalancer, scrubber, links, siblings, cluster.changes],
     ].flat(),
   }
 }

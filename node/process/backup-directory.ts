@@ -1,14 +1,12 @@
-import { appendFile, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { readFileSync, readdirSync } from 'node:fs'
+import { appendFile, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { beaconSchema } from '../shop/backup/beacons.ts'
-import type { Beacon } from '../shop/backup/beacons.ts'
-import type { BackupStorage } from '../shop/backup/schedule.ts'
-import { parseOrderId, parseUserId } from '../util/ids.ts'
-import type { NodeName, OrderId, UserId } from '../util/ids.ts'
-import { makeDirectory } from '../core/state/storage.ts'
-import { writeAtomically } from './atomic-write.ts'
 import { ownerOnly } from '../core/sqlite/open.ts'
+import { makeDirectory } from '../core/state/storage.ts'
+import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
+import type { BackupStorage } from '../shop/backup/schedule.ts'
+import { parseOrderId, parseUserId, type NodeName, type OrderId, type UserId } from '../util/ids.ts'
+import { writeAtomically } from './atomic-write.ts'
 
 const filePattern = /^shop-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/

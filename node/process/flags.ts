@@ -1,17 +1,16 @@
 import { BlockList } from 'node:net'
 import { hostname } from 'node:os'
 import { z } from 'zod'
+import type { Address } from '../core/network/address.ts'
 import { defaultCurrencyCode } from '../util/currencies.ts'
 import { zoneSchema } from '../util/id-schemas.ts'
+import { parseNodeName } from '../util/ids.ts'
 import { currencySchema } from '../util/money.ts'
 import type { NodeConfig } from '../util/node-config.ts'
-import { parseNodeName } from '../util/ids.ts'
-import { parseCommandLine, UsageError } from './command-line.ts'
-import type { FlagTable, FlagValues } from './command-line.ts'
+import { parseCommandLine, UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import { duration, hostPort, origins, pageUrl, url, wholeNumber } from './flag-values.ts'
 import { isReachable, deriveNodeUrl, derivePublicAddress } from './reachable.ts'
 import { trustedProxies } from './trusted-proxies.ts'
-import type { Address } from '../core/network/address.ts'
 
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
 export type NodeFlags = ReturnType<typeof checkFlags>

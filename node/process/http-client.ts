@@ -1,10 +1,13 @@
 /** The HTTP client for webhooks, with SSRF protection: private addresses are blocked unless the operator allows them. */
 import { lookup as systemLookup, Resolver } from 'node:dns/promises'
-import { Agent as HttpAgent, request as httpRequest } from 'node:http'
-import type { ClientRequest, IncomingMessage } from 'node:http'
+import {
+  Agent as HttpAgent,
+  request as httpRequest,
+  type ClientRequest,
+  type IncomingMessage,
+} from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
-import { isIP } from 'node:net'
-import type { LookupFunction } from 'node:net'
+import { isIP, type LookupFunction } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
 import type { CheckUrl, OutgoingPost, Post, PostResponse } from '../shop/webhooks/port.ts'

@@ -1,6 +1,6 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
-import { SoukError } from '../util/errors.ts'
 import { Emitter } from '../util/emitter.ts'
+import { SoukError } from '../util/errors.ts'
 
 /** 128 bits, to resist brute force. */
 const keySizeBytesMin = 16

@@ -1,18 +1,17 @@
-/** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
-import { SoukError, StorageError, assert } from '../util/errors.ts'
 import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
 import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
-import type { ClusterId, LogIndex } from '../util/ids.ts'
 import type { Identity } from '../core/log/store.ts'
-import { formatOrderNumber } from '../shop/orders/orders-table.ts'
 import { Applier } from '../core/state/applier.ts'
-import { Metrics } from '../util/metrics.ts'
-import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
 import type { LogStart, RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
-import type { Logger, Random } from '../util/clock.ts'
-import { application } from '../shop/modules.ts'
-import type { ShopStores } from '../shop/modules.ts'
+import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
 import type { ShopTimeline } from '../shop/events/timeline.ts'
+import { application, type ShopStores } from '../shop/modules.ts'
+import { formatOrderNumber } from '../shop/orders/orders-table.ts'
+import type { Logger, Random } from '../util/clock.ts'
+/** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
+import { SoukError, StorageError, assert } from '../util/errors.ts'
+import type { ClusterId, LogIndex } from '../util/ids.ts'
+import { Metrics } from '../util/metrics.ts'
 
 /** Hex digits of the cluster id that the operator must type to confirm. */
 const confirmationDigits = 8

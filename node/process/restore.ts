@@ -1,11 +1,9 @@
 /** `souk restore`: inspects a backup and starts a new cluster from it. */
 import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { verifyBackup } from '../shop/backup/file.ts'
-import type { OpenFile, Summary } from '../shop/backup/file.ts'
-import { restore } from '../shop/restore.ts'
-import type { RestorePorts } from '../shop/restore.ts'
 import { createFileReader } from '../core/state/snapshots/jobs.ts'
+import { verifyBackup, type OpenFile, type Summary } from '../shop/backup/file.ts'
+import { restore, type RestorePorts } from '../shop/restore.ts'
 import { readErasedIds } from './backup-directory.ts'
 import { getImageDirectory, createImageWriter } from './image-directory.ts'
 

@@ -8,17 +8,15 @@
  * - I/O error: exit.
  */
 import { basename } from 'node:path'
-import type { Clock, Logger } from '../util/clock.ts'
-import { CorruptDatabaseError, SoukError, UnlinkedFileError } from '../util/errors.ts'
-import type { StorageError } from '../util/errors.ts'
-import { every, pause } from '../util/timing.ts'
 import { OpenFile } from '../core/sqlite/files.ts'
 import type { OpenedStores } from '../core/state/databases.ts'
-import { storeNames } from '../core/state/storage.ts'
 import { findDamage } from '../core/state/scrubber/integrity.ts'
 import type { Scrubber } from '../core/state/scrubber/scrubber.ts'
-import { CorruptShopError } from '../core/state/storage-monitor.ts'
-import type { StorageMonitor } from '../core/state/storage-monitor.ts'
+import { CorruptShopError, type StorageMonitor } from '../core/state/storage-monitor.ts'
+import { storeNames } from '../core/state/storage.ts'
+import type { Clock, Logger } from '../util/clock.ts'
+import { CorruptDatabaseError, SoukError, UnlinkedFileError, type StorageError } from '../util/errors.ts'
+import { every, pause } from '../util/timing.ts'
 
 const verifyIntervalMs = 1_000
 /** Keeps the first integrity check from competing with startup traffic. */

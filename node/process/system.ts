@@ -2,10 +2,9 @@
 import { randomBytes, randomInt, scrypt, timingSafeEqual } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { promisify } from 'node:util'
-import { destination, pino } from 'pino'
-import type { DestinationStream } from 'pino'
-import { SoukError } from '../util/errors.ts'
+import { destination, pino, type DestinationStream } from 'pino'
 import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../util/clock.ts'
+import { SoukError } from '../util/errors.ts'
 import type { LogLevel, ProcessLog } from '../util/log-level.ts'
 import { Semaphore } from '../util/semaphore.ts'
 

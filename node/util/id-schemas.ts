@@ -1,17 +1,4 @@
 import { z } from 'zod'
-import type {
-  ClusterId,
-  CommandId,
-  Digest,
-  Handle,
-  IncarnationId,
-  MemberId,
-  NodeName,
-  OrderId,
-  Sku,
-  Tag,
-  UserId,
-} from './ids.ts'
 import {
   isCleanText,
   parseCommandId,
@@ -21,6 +8,17 @@ import {
   parseOrderId,
   parseSku,
   parseUserId,
+  type ClusterId,
+  type CommandId,
+  type Digest,
+  type Handle,
+  type IncarnationId,
+  type MemberId,
+  type NodeName,
+  type OrderId,
+  type Sku,
+  type Tag,
+  type UserId,
 } from './ids.ts'
 
 /** Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`. */

@@ -1,5 +1,5 @@
-import { SoukError } from './errors.ts'
 import type { CancelTimer, Clock, Logger } from './clock.ts'
+import { SoukError } from './errors.ts'
 
 /** Awaits `work`, or rejects with `createError()` after `timeoutMs`. It does not cancel the work. */
 export async function withTimeout<T>(

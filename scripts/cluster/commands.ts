@@ -2,6 +2,15 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
+import { fetchClusterStatus, type ClusterClient } from '../../cli/client.ts'
+import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
+import {
+  updateMember,
+  waitForHandOff,
+  isMember,
+  removeMember,
+  retryWhileReplicating,
+} from '../../cli/members.ts'
 import {
   hasData,
   getNode,
@@ -14,24 +23,14 @@ import {
   type ClusterRecord,
   type LocalNode,
 } from './directory.ts'
-import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
-import { progress } from './progress.ts'
+import { createClient } from './http.ts'
 import { withLock } from './lock.ts'
 import type { NodeCommand, Options } from './options.ts'
-import { createClient } from './http.ts'
 import { checkPorts } from './ports.ts'
 import { killNode, livePid, pauseNode, signalNode, waitForExit } from './process.ts'
+import { progress } from './progress.ts'
 import { launch, readyWaitMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
-import { fetchClusterStatus } from '../../cli/client.ts'
-import type { ClusterClient } from '../../cli/client.ts'
-import {
-  updateMember,
-  waitForHandOff,
-  isMember,
-  removeMember,
-  retryWhileReplicating,
-} from '../../cli/members.ts'
 
 /** A graceful shutdown transfers the primary role and shoppers. A node that takes longer is considered hung. */
 const stopWaitMs = 30_000

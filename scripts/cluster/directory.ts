@@ -11,8 +11,8 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { makeDirectory } from '../../node/core/state/storage.ts'
 import { getErrorCode, CliError, getErrorMessage } from '../../cli/errors.ts'
+import { makeDirectory } from '../../node/core/state/storage.ts'
 import { nodeIndexMax } from './options.ts'
 
 /** The contents of cluster.json. */

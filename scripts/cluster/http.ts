@@ -1,5 +1,5 @@
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 
 /** A local node responds in milliseconds. A slower node does not count as ready. */

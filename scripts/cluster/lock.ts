@@ -1,8 +1,8 @@
 import Database from 'better-sqlite3'
 import { getErrorCode, CliError } from '../../cli/errors.ts'
-import { progress } from './progress.ts'
-import { getClusterFiles } from './directory.ts'
 import { waitUntil } from '../../cli/wait.ts'
+import { getClusterFiles } from './directory.ts'
+import { progress } from './progress.ts'
 
 /** The lock is held while nodes start, which takes about a minute for 25 nodes on 2 cores. */
 const lockWaitMs = 120_000

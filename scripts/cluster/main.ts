@@ -1,12 +1,12 @@
-/** Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status. */
-import { getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
 import { describeError, CliError } from '../../cli/errors.ts'
 import { UsageError } from '../../node/process/command-line.ts'
-import { progress } from './progress.ts'
+import { add, down, openCluster, runNodeCommand } from './commands.ts'
+/** Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status. */
+import { getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
 import { parseOptions, usage, type Options } from './options.ts'
+import { progress } from './progress.ts'
 import { clusterStatus, statusJson, statusTable } from './status.ts'
 import { up } from './up.ts'
-import { add, down, openCluster, runNodeCommand } from './commands.ts'
 
 async function runCommand(options: Options): Promise<void> {
   const { command } = options

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net'
 import { getErrorCode, CliError } from '../../cli/errors.ts'
+import { waitUntil } from '../../cli/wait.ts'
 import { listNodes, type ClusterRecord, type LocalNode } from './directory.ts'
 import { livePid } from './process.ts'
-import { waitUntil } from '../../cli/wait.ts'
 
 const host = '127.0.0.1'
 /** On a busy machine, the kernel may take a second to close the sockets of a killed process. */

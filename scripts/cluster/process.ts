@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { getErrorCode, CliError } from '../../cli/errors.ts'
-import type { LocalNode } from './directory.ts'
 import { waitUntil } from '../../cli/wait.ts'
+import type { LocalNode } from './directory.ts'
 
 type ProcessState =
   | { readonly kind: 'running'; readonly pid: number }

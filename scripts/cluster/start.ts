@@ -4,9 +4,11 @@ import { closeSync, existsSync, openSync, readFileSync, renameSync, statSync, wr
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { listVariableWarnings } from '../../cli/commands.ts'
+import { getErrorCode, CliError } from '../../cli/errors.ts'
+import { mapBounded, waitUntil } from '../../cli/wait.ts'
+import { makeDirectory } from '../../node/core/state/storage.ts'
 import { environmentName } from '../../node/process/command-line.ts'
 import { nodeFlags } from '../../node/process/flags.ts'
-import { makeDirectory } from '../../node/core/state/storage.ts'
 import {
   getClusterFiles,
   hasData,
@@ -15,11 +17,9 @@ import {
   type ClusterRecord,
   type LocalNode,
 } from './directory.ts'
-import { getErrorCode, CliError } from '../../cli/errors.ts'
-import { progress } from './progress.ts'
 import { fetchNodeName, isReady } from './http.ts'
 import { livePid, processState, signalNode } from './process.ts'
-import { mapBounded, waitUntil } from '../../cli/wait.ts'
+import { progress } from './progress.ts'
 
 /** The readiness timeout of `start`, `resume` and `add`. */
 export const readyWaitMs = 30_000

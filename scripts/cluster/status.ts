@@ -1,6 +1,6 @@
 import { formatTable } from '../../cli/terminal.ts'
-import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import { fetchClusterView, isReady } from './http.ts'
 import { processState } from './process.ts'
 

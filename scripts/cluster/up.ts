@@ -1,6 +1,10 @@
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { CliError } from '../../cli/errors.ts'
+import { importFile } from '../../cli/upload.ts'
+import { waitUntil } from '../../cli/wait.ts'
 import { targetVoterCount } from '../../node/core/cluster/voters.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import {
   claimDirectory,
   deleteData,
@@ -15,18 +19,14 @@ import {
   type ClusterRecord,
   type LocalNode,
 } from './directory.ts'
-import { CliError } from '../../cli/errors.ts'
-import { progress } from './progress.ts'
 import { createClient, fetchClusterView } from './http.ts'
 import { withLock } from './lock.ts'
 import type { Options } from './options.ts'
 import { checkPorts } from './ports.ts'
 import { killNode, livePid } from './process.ts'
+import { progress } from './progress.ts'
 import { launch, launchAll, listIgnoredVariables, readyWaitUpMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
-import { importFile } from '../../cli/upload.ts'
-import { waitUntil } from '../../cli/wait.ts'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 
 /** Allows for a few log entries per voter change, plus catching up with the catalog. */
 const votersWaitMs = 90_000

@@ -3,8 +3,14 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { mergeResults } from '../../bench/plan.ts'
-import { renderChart, renderMarkdown, computeTargetRatio, withHeadlines } from '../../bench/report.ts'
-import type { Measure, Result } from '../../bench/report.ts'
+import {
+  renderChart,
+  renderMarkdown,
+  computeTargetRatio,
+  withHeadlines,
+  type Measure,
+  type Result,
+} from '../../bench/report.ts'
 import { fitTrend } from '../../bench/soak.ts'
 import { root } from '../repository/sources.ts'
 

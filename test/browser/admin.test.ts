@@ -1,12 +1,11 @@
+import type { BrowserContextOptions, Page } from 'playwright-core'
 /** A merchant's daily tasks in a real browser, and an import with errors. */
 import { describe, expect, test } from 'vitest'
-import type { BrowserContextOptions, Page } from 'playwright-core'
-import { placeGuestOrder } from '../http/admin/admin-client.ts'
 import { asAdmin, fetchFrom, shirt, stock } from '../fixtures/shop.ts'
-import { chromium } from './browser.ts'
-import { logInToAdmin, visitedShop } from './visited-shop.ts'
-import type { Visit } from './visited-shop.ts'
 import { needs } from '../harness/requirements.ts'
+import { placeGuestOrder } from '../http/admin/admin-client.ts'
+import { chromium } from './browser.ts'
+import { logInToAdmin, visitedShop, type Visit } from './visited-shop.ts'
 
 const file = 'Handle,Title,Variant SKU,Variant Price\nlamp,Brass Lamp,LAMP,116.99\nbad,Bad,BAD,free\n'
 

@@ -1,17 +1,16 @@
+import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import type { Page } from 'playwright-core'
 /**
  * Accessibility checks with axe on every storefront and admin page, in light and dark mode. Console errors also fail the
  * test.
  */
 import { describe, expect, test } from 'vitest'
-import type { Page } from 'playwright-core'
-import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
-import type { TestNode } from '../fixtures/shop.ts'
-import { chromium, fillIn } from './browser.ts'
-import { logInToAdmin, visitedShop } from './visited-shop.ts'
-import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { asAdmin, fetchFrom, stock, type TestNode } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
+import { chromium, fillIn } from './browser.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
 const axe = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8')
 

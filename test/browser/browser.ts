@@ -1,9 +1,7 @@
 /** Launches a real browser for tests. npm installs none. Set `SOUK_CHROMIUM` for one that is not on `PATH`. */
 import { existsSync } from 'node:fs'
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import { chromium as launcher } from 'playwright-core'
-import { findProgram, installCommand } from '../harness/requirements.ts'
-import type { Requirement } from '../harness/requirements.ts'
+import { chromium as launcher, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
+import { findProgram, installCommand, type Requirement } from '../harness/requirements.ts'
 import { startSlowNetwork } from './slow-network.ts'
 
 const executablePath =

@@ -1,10 +1,10 @@
+import type { Page } from 'playwright-core'
 /** End-to-end purchases in a real browser against a fake cluster: by keyboard, on a phone, and without JavaScript. */
 import { describe, expect, test } from 'vitest'
-import type { Page } from 'playwright-core'
-import { chromium, fillIn } from './browser.ts'
-import { importSample, visitedShop } from './visited-shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
+import { chromium, fillIn } from './browser.ts'
+import { importSample, visitedShop } from './visited-shop.ts'
 
 /** More tab stops than any page has. */
 const tabsMax = 200

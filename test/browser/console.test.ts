@@ -1,8 +1,8 @@
 /** The console in a real browser at one node's own URL, while that node fails. */
 import { expect, test } from 'vitest'
-import { chromium, launchBrowser, openShop } from './browser.ts'
 import { withCluster } from '../fixtures/real-cluster.ts'
 import { needs } from '../harness/requirements.ts'
+import { chromium, launchBrowser, openShop } from './browser.ts'
 
 const timeLimitMs = 180_000
 /** The page waits 12 s for an unresponsive node. */

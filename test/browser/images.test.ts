@@ -1,12 +1,12 @@
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import sharp from 'sharp'
 /** Image upload and display in a real browser. SOUK_SHOTS=DIR saves a screenshot of each page. */
 import { describe, expect, test } from 'vitest'
-import type { Page } from 'playwright-core'
 import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
-import { join } from 'node:path'
-import sharp from 'sharp'
-import { needs } from '../harness/requirements.ts'
 
 const shots = process.env['SOUK_SHOTS']
 const shot = async (page: Page, name: string): Promise<void> => {

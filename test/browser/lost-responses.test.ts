@@ -1,14 +1,14 @@
+import type { Browser, Page } from 'playwright-core'
 /**
  * The connection repeatedly breaks after the shop has processed a request. Chromium retries once on a reused connection,
  * and the service worker does the rest.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Browser, Page } from 'playwright-core'
-import { LossyProxy } from './lossy-proxy.ts'
-import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
-import { ada } from '../fixtures/shopper.ts'
 import { prepareCluster, until } from '../fixtures/real-cluster.ts'
+import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
+import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
+import { LossyProxy } from './lossy-proxy.ts'
 
 const timeoutMs = 15_000
 const product = '/products/hammered-copper-table-lamp'

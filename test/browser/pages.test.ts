@@ -1,15 +1,15 @@
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
 /**
  * Every kind of page in a real browser against a fake cluster: no script errors, no CSP violations, and no overflow on a
  * phone. SOUK_SHOTS=DIR saves a screenshot of each page.
  */
 import { describe, expect, test } from 'vitest'
-import type { Page } from 'playwright-core'
-import { chromium, fillIn } from './browser.ts'
-import { logInToAdmin, importSample, sampleCatalog, visitedShop } from './visited-shop.ts'
-import { join } from 'node:path'
 import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
+import { chromium, fillIn } from './browser.ts'
+import { logInToAdmin, importSample, sampleCatalog, visitedShop } from './visited-shop.ts'
 
 const desk = { viewport: { width: 1280, height: 900 } }
 const phone = { viewport: { width: 360, height: 740 }, isMobile: true, hasTouch: true }

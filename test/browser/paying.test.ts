@@ -1,15 +1,13 @@
+import { createServer, type Server } from 'node:http'
 /** A whole purchase in a real browser, from the shop to the payment page of `examples/` and back. */
 import type { AddressInfo } from 'node:net'
-import { createServer } from 'node:http'
-import type { Server } from 'node:http'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createPaymentServer } from '../../examples/payment-page.ts'
-import { adminToken, asAdmin, fetchFrom, openShop, stock } from '../fixtures/shop.ts'
-import type { TestShop } from '../fixtures/shop.ts'
+import { adminToken, asAdmin, fetchFrom, openShop, stock, type TestShop } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
-import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
 import { needs } from '../harness/requirements.ts'
+import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
 
 async function listen(server: Server): Promise<number> {
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))

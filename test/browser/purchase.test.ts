@@ -1,15 +1,14 @@
+import type { Browser, Page } from 'playwright-core'
 /**
  * A purchase in a real browser at the cluster's shared port, with a node killed at each step: no error page, no lost input,
  * exactly one order. SOUK_KILLS sets the number of kills (20 for the long run).
  */
 import { expect, test } from 'vitest'
-import type { Browser, Page } from 'playwright-core'
-import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ada } from '../fixtures/shopper.ts'
-import { allAlive, waitForPrimary } from '../processes/cluster-state.ts'
 import { needs } from '../harness/requirements.ts'
+import { allAlive, waitForPrimary } from '../processes/cluster-state.ts'
+import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
 
 const kills = Number(process.env['SOUK_KILLS'] ?? 5)
 /** Each product has four steps, and the checkout has two. */

@@ -1,8 +1,8 @@
 /** The last choice wins, whenever the responses arrive. Each test holds requests back, so none depends on timing. */
 import type { Page, Route } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { needs } from '../harness/requirements.ts'
 import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 

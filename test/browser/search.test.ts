@@ -1,9 +1,9 @@
 /** Search suggestions and variant options in a real browser: by keyboard, on a phone, and without JavaScript. */
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { importSample, visitedShop } from './visited-shop.ts'
-import { needs } from '../harness/requirements.ts'
 
 const phone = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true }
 

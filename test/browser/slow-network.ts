@@ -1,7 +1,6 @@
 /** A SOCKS5 proxy (RFC 1928) that delays all that servers send. Unlike request interception, it also covers service workers. */
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
-import type { AddressInfo, Socket } from 'node:net'
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 
 const noAuthentication = Buffer.from([5, 0])

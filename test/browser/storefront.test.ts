@@ -6,12 +6,12 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { createServer } from 'vite'
 import { expect, onTestFinished, test } from 'vitest'
-import { root } from '../repository/sources.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { startShop } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
+import { root } from '../repository/sources.ts'
 import { chromium, launchBrowser } from './browser.ts'
 import { importSample } from './visited-shop.ts'
-import { needs } from '../harness/requirements.ts'
 
 /** Longer than any step takes on a busy machine. */
 const stepTimeoutMs = 20_000

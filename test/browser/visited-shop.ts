@@ -1,10 +1,17 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, onTestFinished } from 'vitest'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import { afterAll, beforeAll, onTestFinished } from 'vitest'
+import {
+  adminToken,
+  asAdmin,
+  fetchFrom,
+  openShop,
+  type TestNode,
+  type TestShop,
+  type ShopOptions,
+} from '../fixtures/shop.ts'
 import { root } from '../repository/sources.ts'
-import { adminToken, asAdmin, fetchFrom, openShop } from '../fixtures/shop.ts'
-import type { TestNode, TestShop, ShopOptions } from '../fixtures/shop.ts'
 import { launchBrowser, newPage } from './browser.ts'
 
 export const sampleCatalog = join(root, 'scripts/sample-catalog.csv')

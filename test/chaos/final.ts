@@ -1,11 +1,16 @@
 /** Waits for the healed cluster to converge, and records the final state of each node. */
-import type { ChaosCluster } from './harness/cluster.ts'
-import { until } from './harness/cluster.ts'
+import { until, type ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
 import type { CartSeen, OrderSeen, View } from './history.ts'
-import { cartSeen, orderSeen, productSeen } from './workload/responses.ts'
-import type { CartDocument, OrderDocument, SessionDocument } from './workload/responses.ts'
 import { sendRequest } from './workload/http.ts'
+import {
+  cartSeen,
+  orderSeen,
+  productSeen,
+  type CartDocument,
+  type OrderDocument,
+  type SessionDocument,
+} from './workload/responses.ts'
 import type { ChaosShopper } from './workload/shopper.ts'
 
 /** Ample for anti-entropy, which runs every two seconds, and for deciding pending orders. */

@@ -4,6 +4,7 @@
  */
 import { readFileSync, rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { formatMissing } from '../harness/requirements.ts'
 import { checkHistory } from './checkers/all.ts'
 import { abilityNames } from './harness/abilities.ts'
 import { parseHistory } from './history.ts'
@@ -11,7 +12,6 @@ import { faultKinds } from './nemesis/nemesis.ts'
 import { runChaos } from './run.ts'
 import { findShortfalls } from './shortfalls.ts'
 import { renderMarkdown, summarize } from './summary.ts'
-import { formatMissing } from '../harness/requirements.ts'
 
 const usage = `npm run chaos -- [--nodes N] [--minutes M] [--seed S] [--shoppers N]
   --nodes N       nodes of the cluster (default 5, at least 3)

@@ -1,6 +1,5 @@
 /** The checkers find nothing wrong in an empty history, so a run must also show that it tested something. */
-import { cartChangeKinds } from './history.ts'
-import type { History, Kind } from './history.ts'
+import { cartChangeKinds, type History, type Kind } from './history.ts'
 
 /** A shorter run on a busy machine may have no order and no catalog read by chance. */
 const longRunMinutesMin = 1

@@ -2,8 +2,7 @@
 import { cartChanges, lateOrders } from './checkers/availability.ts'
 import type { Violation } from './checkers/violation.ts'
 import type { Abilities } from './harness/abilities.ts'
-import { cartChangeKinds } from './history.ts'
-import type { History, Operation } from './history.ts'
+import { cartChangeKinds, type History, type Operation } from './history.ts'
 import { Timeline } from './timeline.ts'
 
 /** A fault may still affect requests for this long after it began. */

@@ -1,19 +1,18 @@
-/** Failover, retries and confirmations in the CLI's client, against stub servers. */
-import { createServer } from 'node:http'
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { once } from 'node:events'
-import type { AddressInfo } from 'node:net'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+/** Failover, retries and confirmations in the CLI's client, against stub servers. */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { ClusterClient } from '../../cli/client.ts'
+import { loadCommands } from '../../cli/commands.ts'
+import { command as remove } from '../../cli/commands/remove.ts'
 import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
 import { followEvents } from '../../cli/follow.ts'
 import { removeMember } from '../../cli/members.ts'
 import { importFile } from '../../cli/upload.ts'
-import { loadCommands } from '../../cli/commands.ts'
-import { command as remove } from '../../cli/commands/remove.ts'
 
 let tokenFile = ''
 beforeAll(() => {

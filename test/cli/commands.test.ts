@@ -7,18 +7,25 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { CliError } from '../../cli/errors.ts'
+import { ClusterClient } from '../../cli/client.ts'
 import type { CommandResult } from '../../cli/command.ts'
-import { saveFile } from '../../cli/files.ts'
 import { loadCommand, loadCommands } from '../../cli/commands.ts'
+import { CliError } from '../../cli/errors.ts'
+import { saveFile } from '../../cli/files.ts'
 import { parseCommandLine } from '../../node/process/command-line.ts'
-import { adminToken, asAdmin, fetchFrom, openShop, startShop, stock } from '../fixtures/shop.ts'
-import type { TestShop } from '../fixtures/shop.ts'
+import { processHeap } from '../../node/process/idle-gc.ts'
+import {
+  adminToken,
+  asAdmin,
+  fetchFrom,
+  openShop,
+  startShop,
+  stock,
+  type TestShop,
+} from '../fixtures/shop.ts'
 import { waitTimeoutMs } from '../fixtures/simulated-cluster.ts'
 import { souk as program } from '../fixtures/souk.ts'
 import { replace, variant } from '../fixtures/stores.ts'
-import { ClusterClient } from '../../cli/client.ts'
-import { processHeap } from '../../node/process/idle-gc.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'souk-verbs-'))
 const file = (name: string): string => join(directory, name)

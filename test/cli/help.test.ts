@@ -1,9 +1,9 @@
 /** Help, argument parsing and shell completion, all derived from the command definitions. */
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
+import { listVariableWarnings, loadCommand, loadCommands } from '../../cli/commands.ts'
 import { bashScript, zshScript } from '../../cli/completion.ts'
 import { formatOverview, formatCommandHelp } from '../../cli/help.ts'
-import { listVariableWarnings, loadCommand, loadCommands } from '../../cli/commands.ts'
 import { parseCommandLine, UsageError } from '../../node/process/command-line.ts'
 import { needs, program } from '../harness/requirements.ts'
 

@@ -1,11 +1,9 @@
 /** Example-based tests of the cart document. */
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
-import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
-import type { CartEdit, OrderIntent } from '../../crdt/cart.ts'
+import { CartDocument, requestKey, writerId, type CartEdit, type OrderIntent } from '../../crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
-import { isSoukError } from '../../node/util/errors.ts'
-import type { ErrorCode } from '../../node/util/errors.ts'
+import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
 import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'4'.repeat(32)}` as UserId

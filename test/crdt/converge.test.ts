@@ -1,9 +1,8 @@
 /** Property tests of convergence against the reference model (guarantees P4 and P6). */
 import fc from 'fast-check'
 import { test } from 'vitest'
-import { CartSimulation, stepKinds } from './replicas.ts'
-import type { Step } from './replicas.ts'
 import { cases } from '../harness/settings.ts'
+import { CartSimulation, stepKinds, type Step } from './replicas.ts'
 
 const step: fc.Arbitrary<Step> = fc.record({
   kind: fc.constantFrom(...stepKinds) as fc.Arbitrary<Step['kind']>,

@@ -3,12 +3,11 @@ import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import * as Y from 'yjs'
 import { CartDocument, cartDocumentSizeBytesMax } from '../../crdt/cart.ts'
-import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
-import type { Frame } from '../../crdt/encoding.ts'
+import { decodeFrame, encodeFrame, type Frame } from '../../crdt/encoding.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { UserId } from '../../node/util/ids.ts'
-import { decodeFrames, generator, mutate, sampleCart } from './malformed.ts'
 import { cases, seed } from '../harness/settings.ts'
+import { decodeFrames, generator, mutate, sampleCart } from './malformed.ts'
 
 const updates = cases(100_000)
 const user = `a${'2'.repeat(32)}` as UserId

@@ -1,10 +1,14 @@
 /** Seeded generator of malformed, hostile and foreign cart updates, derived from a valid cart. */
 import { strict as assert } from 'node:assert'
 import * as Y from 'yjs'
-import { CartDocument, cartDocumentSizeBytesMax, requestKey, writerId } from '../../crdt/cart.ts'
-import type { CartEdit } from '../../crdt/cart.ts'
-import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
-import type { Frame } from '../../crdt/encoding.ts'
+import {
+  CartDocument,
+  cartDocumentSizeBytesMax,
+  requestKey,
+  writerId,
+  type CartEdit,
+} from '../../crdt/cart.ts'
+import { decodeFrame, encodeFrame, type Frame } from '../../crdt/encoding.ts'
 import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
 
 const order = `o${'c'.repeat(32)}` as OrderId

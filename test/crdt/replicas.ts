@@ -3,12 +3,17 @@
  * that random delivery covers loss, duplication and reordering. Each step is checked against the model.
  */
 import { strict as assert } from 'node:assert'
-import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
-import type { CartEdit, OrderIntent, OrderOutcome } from '../../crdt/cart.ts'
+import {
+  CartDocument,
+  requestKey,
+  writerId,
+  type CartEdit,
+  type OrderIntent,
+  type OrderOutcome,
+} from '../../crdt/cart.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
-import { CartModel } from './model.ts'
-import type { ModelOperation } from './model.ts'
+import { CartModel, type ModelOperation } from './model.ts'
 
 /** One random action of the simulation. */
 export type Step = {

@@ -1,8 +1,7 @@
 /** Compaction keeps the document of a busy cart small. */
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
-import { CartDocument, cartEntriesMax, requestKey, writerId } from '../../crdt/cart.ts'
-import type { CartEdit } from '../../crdt/cart.ts'
+import { CartDocument, cartEntriesMax, requestKey, writerId, type CartEdit } from '../../crdt/cart.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
 

@@ -4,8 +4,14 @@
  */
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
-import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
-import type { CartEdit, CartLine, OrderIntent } from '../../crdt/cart.ts'
+import {
+  CartDocument,
+  requestKey,
+  writerId,
+  type CartEdit,
+  type CartLine,
+  type OrderIntent,
+} from '../../crdt/cart.ts'
 import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'1'.repeat(32)}` as UserId

@@ -8,16 +8,22 @@ import { parse, stringify } from 'yaml'
 import { requestsInFlightMax } from '../../http/common/limits.ts'
 import type { Product } from '../../node/shop/catalog/product.ts'
 import type { Digest, Sku } from '../../node/util/ids.ts'
+import { BackupDisk, restoreHost, takeBackup } from '../fixtures/backups.ts'
+import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
+import { changeCatalog } from '../fixtures/simulated-cluster.ts'
+import { replace, variant } from '../fixtures/stores.ts'
+import { needs, program } from '../harness/requirements.ts'
 import { root } from '../repository/sources.ts'
 import type { Host } from '../sim/machines/host.ts'
-import { BackupDisk, restoreHost, takeBackup } from '../fixtures/backups.ts'
-import { changeCatalog } from '../fixtures/simulated-cluster.ts'
-import { fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
-import type { TestShop } from '../fixtures/shop.ts'
-import { replace, variant } from '../fixtures/stores.ts'
-import { findHighest, isTrue, select, parseSelectors, parseSeries } from './prometheus.ts'
-import type { Readings, Series } from './prometheus.ts'
-import { needs, program } from '../harness/requirements.ts'
+import {
+  findHighest,
+  isTrue,
+  select,
+  parseSelectors,
+  parseSeries,
+  type Readings,
+  type Series,
+} from './prometheus.ts'
 
 type Rule = {
   readonly alert: string

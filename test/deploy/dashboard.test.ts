@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { root } from '../repository/sources.ts'
 import { fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
-import { isTrue, select, parseSelectors, parseSeries } from './prometheus.ts'
-import type { Series } from './prometheus.ts'
+import { root } from '../repository/sources.ts'
+import { isTrue, select, parseSelectors, parseSeries, type Series } from './prometheus.ts'
 
 type Panel = {
   readonly id: number

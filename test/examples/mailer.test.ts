@@ -1,21 +1,18 @@
 /** The example mailer as a real process, between a shop and an SMTP server. */
-import { spawn } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { SMTPServer } from 'smtp-server'
-import type { SMTPServerOptions } from 'smtp-server'
+import { SMTPServer, type SMTPServerOptions } from 'smtp-server'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { ClusterId } from '../../node/util/ids.ts'
 import { forkTimeline } from '../../node/shop/backup/fork.ts'
-import { root } from '../repository/sources.ts'
-import { adminToken, asAdmin, fetchFrom, stockedShop } from '../fixtures/shop.ts'
-import type { TestNode } from '../fixtures/shop.ts'
+import type { ClusterId } from '../../node/util/ids.ts'
+import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../fixtures/shop.ts'
 import { Shopper, ada } from '../fixtures/shopper.ts'
+import { root } from '../repository/sources.ts'
 
 const waitMs = 30_000
 

@@ -5,15 +5,15 @@
 import { hash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { beaconSchema } from '../../node/shop/backup/beacons.ts'
-import { summarySchema } from '../../node/shop/backup/file.ts'
 import { envelopeSchema } from '../../node/core/log/commands.ts'
 import { commandResultSchema } from '../../node/core/log/outcome.ts'
 import { logSchema } from '../../node/core/log/store.ts'
-import { application } from '../../node/shop/modules.ts'
 import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frames.ts'
 import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
+import { beaconSchema } from '../../node/shop/backup/beacons.ts'
+import { summarySchema } from '../../node/shop/backup/file.ts'
+import { application } from '../../node/shop/modules.ts'
 
 /** Returns the JSON Schema of the accepted input, without the descriptions. */
 function toJsonSchema(schema: z.ZodType): unknown {

@@ -12,8 +12,8 @@ import {
   replace,
   tag,
   user,
+  type CommandBody,
 } from '../fixtures/stores.ts'
-import type { CommandBody } from '../fixtures/stores.ts'
 
 const address = {
   name: 'Ada',

@@ -2,8 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { repositoryFiles } from '../repository/sources.ts'
 import { selectProjects } from './projects.ts'
-import { findMissing, formatMissing, program } from './requirements.ts'
-import type { Requirement } from './requirements.ts'
+import { findMissing, formatMissing, program, type Requirement } from './requirements.ts'
 import { runProgram } from './run-program.ts'
 import type { Tier } from './settings.ts'
 

@@ -1,6 +1,11 @@
 /** The output of a test run: failures in full, one line per project, how to replay a failure, and what was skipped. */
-import { DefaultReporter } from 'vitest/node'
-import type { SerializedError, TestModule, TestRunEndReason, TestSpecification } from 'vitest/node'
+import {
+  DefaultReporter,
+  type SerializedError,
+  type TestModule,
+  type TestRunEndReason,
+  type TestSpecification,
+} from 'vitest/node'
 import { formatMissing } from './requirements.ts'
 import { seed, tier } from './settings.ts'
 

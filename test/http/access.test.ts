@@ -2,9 +2,9 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test, vi } from 'vitest'
+import { importSizeBytesMax } from '../../http/common/limits.ts'
 import { problemKinds } from '../../http/common/problems.ts'
 import { errorCodes, SoukError } from '../../node/util/errors.ts'
-import { importSizeBytesMax } from '../../http/common/limits.ts'
 import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../fixtures/shop.ts'
 
 describe('problems', () => {

@@ -3,8 +3,7 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
 import { errorCodes } from '../../node/util/errors.ts'
-import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../fixtures/shop.ts'
-import type { TestResponse } from '../fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestResponse } from '../fixtures/shop.ts'
 
 const problemIn = ({ status, json }: TestResponse): unknown[] => [status, json['type']]
 

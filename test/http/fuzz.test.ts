@@ -1,8 +1,7 @@
 /** Fuzzes every route with seeded input: no response is a 500, and the node keeps serving. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { adminToken, fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
-import type { TestNode } from '../fixtures/shop.ts'
+import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '../fixtures/shop.ts'
 import { cases } from '../harness/settings.ts'
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS']

@@ -1,14 +1,12 @@
 /** Graceful shutdown, as clients on keep-alive connections see it. */
 import { once } from 'node:events'
-import { Agent, createServer, request } from 'node:http'
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import { connect } from 'node:net'
-import type { AddressInfo } from 'node:net'
+import { Agent, createServer, request, type IncomingMessage, type ServerResponse } from 'node:http'
+import { connect, type AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
+import { defaultTimeouts } from '../../http/common/limits.ts'
 import { GracefulShutdown, createResponseClass } from '../../http/graceful-shutdown.ts'
 import { ClientIpResolver } from '../../http/security/client-ip.ts'
 import { ConnectionLimiter } from '../../http/security/connection-limiter.ts'
-import { defaultTimeouts } from '../../http/common/limits.ts'
 import { trustedProxies } from '../../node/process/trusted-proxies.ts'
 
 const quiet = (): void => undefined

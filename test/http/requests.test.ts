@@ -2,9 +2,18 @@
 import { expect, test, vi } from 'vitest'
 import { Payments } from '../../http/security/payment-links.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  signer,
+  startShop,
+  stockedShop,
+  type TestRequest,
+  type TestNode,
+  type TestShop,
+} from '../fixtures/shop.ts'
 import { AdminClient } from './admin/admin-client.ts'
-import { asAdmin, fetchFrom, guest, signer, startShop, stockedShop } from '../fixtures/shop.ts'
-import type { TestRequest, TestNode, TestShop } from '../fixtures/shop.ts'
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736'
 const from = '192.0.2.1'

@@ -2,8 +2,7 @@
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { HttpServer } from '../../http/server.ts'
-import { asAdmin, fetchFrom, openShop, lamp, stock } from '../fixtures/shop.ts'
-import type { TestNode, TestShop } from '../fixtures/shop.ts'
+import { asAdmin, fetchFrom, openShop, lamp, stock, type TestNode, type TestShop } from '../fixtures/shop.ts'
 
 type Got = { status: number; headers: { [name: string]: unknown }; text: string }
 

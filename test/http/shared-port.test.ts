@@ -1,17 +1,13 @@
-/** The port that the nodes of one machine share: which nodes serve it, and what a client sees when one stops. */
-import { createServer, request } from 'node:http'
-import type { IncomingMessage } from 'node:http'
-import { createServer as createNetServer } from 'node:net'
-import type { Server } from 'node:net'
 import { once } from 'node:events'
+/** The port that the nodes of one machine share: which nodes serve it, and what a client sees when one stops. */
+import { createServer, request, type IncomingMessage } from 'node:http'
+import { createServer as createNetServer, type Server } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { SharedPort } from '../../http/shared-port.ts'
-import type { Address } from '../../http/shared-port.ts'
 import type { HttpServer } from '../../http/server.ts'
-import { until } from '../fixtures/real-cluster.ts'
-import { startShop } from '../fixtures/shop.ts'
-import type { TestNode, TestShop } from '../fixtures/shop.ts'
+import { SharedPort, type Address } from '../../http/shared-port.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
+import { until } from '../fixtures/real-cluster.ts'
+import { startShop, type TestNode, type TestShop } from '../fixtures/shop.ts'
 import { linux, needs } from '../harness/requirements.ts'
 
 const canShare = linux.isMet

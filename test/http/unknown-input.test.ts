@@ -1,7 +1,14 @@
 /** The API refuses input that it would otherwise ignore. The first tests walk all operations of the OpenAPI document. */
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, guest, lamp, stockedShop } from '../fixtures/shop.ts'
-import type { TestRequest, TestNode } from '../fixtures/shop.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  lamp,
+  stockedShop,
+  type TestRequest,
+  type TestNode,
+} from '../fixtures/shop.ts'
 import { placeGuestOrder } from './admin/admin-client.ts'
 
 type Operation = {

@@ -1,11 +1,9 @@
 /** The HTTP API of a real three-node cluster behaves the same at every node. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
-import { ApiClient, outcome } from './api-client.ts'
-import type { ApiResponse } from './api-client.ts'
+import { prepareCluster, until, type ClusterInfo } from '../fixtures/real-cluster.ts'
+import { ApiClient, outcome, type ApiResponse } from './api-client.ts'
 import { waitForPrimary, waitForConvergence, fetchStatuses, voterNames } from './cluster-state.ts'
-import { prepareCluster, until } from '../fixtures/real-cluster.ts'
-import type { ClusterInfo } from '../fixtures/real-cluster.ts'
 
 type Prepared = Awaited<ReturnType<typeof prepareCluster>>
 let prepared: Prepared

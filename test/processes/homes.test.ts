@@ -3,14 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { shouldStartRebalancing } from '../../node/core/homes/placement.ts'
+import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
+import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { WebClient } from '../fixtures/web-client.ts'
 import { ApiClient } from './api-client.ts'
 import { BusyShopper, shopWhile } from './busy-shopper.ts'
 import { allAlive, addSampleProducts, fetchStatus } from './cluster-state.ts'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
-import { WebClient } from '../fixtures/web-client.ts'
 
 /** The default keeps the run short. Set SOUK_KILLS=50 for a long run. */
 const kills = Number(process.env['SOUK_KILLS'] ?? 12)

@@ -3,8 +3,7 @@
  * node, and every node ends up with each product exactly once.
  */
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { waitForPrimary, waitForConvergence, fetchStatus } from './cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']

@@ -1,15 +1,12 @@
 /** Seeds a large catalog directly into a stopped node's databases, because importing 100,000 products takes a minute. */
 import { randomBytes } from 'node:crypto'
-import { commandVersion } from '../../node/core/log/commands.ts'
-import type { Command } from '../../node/core/log/commands.ts'
-import type { ProductChange, ProductFields } from '../../node/shop/catalog/product.ts'
+import { commandVersion, type Command } from '../../node/core/log/commands.ts'
 import { applyEntry } from '../../node/core/state/apply.ts'
-import { createIncarnationId } from '../../node/util/ids.ts'
-import type { CommandId, Handle, Sku } from '../../node/util/ids.ts'
 import { openStores } from '../../node/core/state/databases.ts'
-import type { CommandBody } from '../fixtures/stores.ts'
-import type { OpenedStores } from '../fixtures/stores.ts'
+import type { ProductChange, ProductFields } from '../../node/shop/catalog/product.ts'
 import { application } from '../../node/shop/modules.ts'
+import { createIncarnationId, type CommandId, type Handle, type Sku } from '../../node/util/ids.ts'
+import type { CommandBody, OpenedStores } from '../fixtures/stores.ts'
 
 const productsPerVersion = 200
 const words =

@@ -5,14 +5,12 @@
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
-import type { UserId } from '../../node/util/ids.ts'
 import { computeOrderId } from '../../node/shop/orders/checkout.ts'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
+import type { UserId } from '../../node/util/ids.ts'
+import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { fetchOrders, waitForPrimary, waitForConvergence, voterNames } from './cluster-state.ts'
-import { ApiShopper, quantities } from './shopper.ts'
-import type { OrderBody } from './shopper.ts'
+import { ApiShopper, quantities, type OrderBody } from './shopper.ts'
 
 /** The default keeps the run short. Set SOUK_KILLS=20 for a long run. */
 const killsWanted = Number(process.env['SOUK_KILLS'] ?? 6)

@@ -4,10 +4,9 @@
  */
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { waitForPrimary, waitForConvergence } from './cluster-state.ts'
-import { ApiClient, outcome } from './api-client.ts'
-import type { ApiResponse } from './api-client.ts'
 import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { ApiClient, outcome, type ApiResponse } from './api-client.ts'
+import { waitForPrimary, waitForConvergence } from './cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 /** How many times the current primary is paused. */

@@ -4,9 +4,8 @@ import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
+import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
 
 const remedy = 'this directory is an old copy'
 

@@ -2,8 +2,7 @@
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { fetchStatus } from './cluster-state.ts'
 

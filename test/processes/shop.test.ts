@@ -3,12 +3,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
-import { withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { root } from '../repository/sources.ts'
 import { ApiClient } from './api-client.ts'
 import { fetchOrders, waitForPrimary, waitForConvergence, fetchStatus, voterNames } from './cluster-state.ts'
 import { ApiShopper, quantities } from './shopper.ts'
-import { root } from '../repository/sources.ts'
 
 async function importSample(cluster: TestCluster, node: string): Promise<void> {
   const response = await fetch(cluster.url(node, '/api/admin/import'), {

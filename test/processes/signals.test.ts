@@ -1,15 +1,14 @@
 /** How a node handles signals, a closed terminal and an unwritable log. */
-import { spawn } from 'node:child_process'
-import type { ChildProcess, StdioOptions } from 'node:child_process'
+import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { until } from '../fixtures/real-cluster.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
-import { root } from '../repository/sources.ts'
+import { until } from '../fixtures/real-cluster.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
+import { root } from '../repository/sources.ts'
 
 type StandaloneNode = {
   /** The shell command that starts the node. */

@@ -1,8 +1,8 @@
 /** In a two-node cluster both nodes store every order, so either disk may be lost, but neither node takes orders alone. */
 import { expect, test } from 'vitest'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'
 import { fetchStatus, fetchStatuses, voterNames } from './cluster-state.ts'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
 
 test('a two-node cluster stores orders on both nodes, waits while one is down, and needs confirmation to shrink', async () => {
   await withCluster({ nodes: 2 }, async (cluster) => {

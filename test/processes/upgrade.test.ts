@@ -5,13 +5,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { root } from '../repository/sources.ts'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { WebClient } from '../fixtures/web-client.ts'
+import { needs, type Requirement } from '../harness/requirements.ts'
+import { root } from '../repository/sources.ts'
 import { BusyShopper, shopWhile } from './busy-shopper.ts'
 import { allAlive, fetchOrders, addSampleProducts, waitForConvergence } from './cluster-state.ts'
-import { needs, type Requirement } from '../harness/requirements.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 /** Includes the time for npm to install the previous release. */

@@ -8,8 +8,8 @@ import { clusterFlags } from '../../cli/client.ts'
 import { systemRoutes } from '../../http/api/cluster/system.ts'
 import { environmentName } from '../../node/process/command-line.ts'
 import { nodeFlags } from '../../node/process/flags.ts'
-import { analyzeSource, repositoryFiles, root } from './sources.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
+import { analyzeSource, repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const [image, compose, manifests, unit] = [

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { logSchema } from '../../node/core/log/store.ts'
 import { openMemory } from '../../node/core/sqlite/open.ts'
-import { findUnboundedSteps } from '../fixtures/query-plans.ts'
 import { application } from '../../node/shop/modules.ts'
+import { findUnboundedSteps } from '../fixtures/query-plans.ts'
 
 /** Tables with a small fixed bound on their rows. */
 const smallTables =

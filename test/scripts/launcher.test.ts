@@ -12,6 +12,9 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { CliError } from '../../cli/errors.ts'
+import { UsageError } from '../../node/process/command-line.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import {
   claimDirectory,
   deleteData,
@@ -25,9 +28,6 @@ import {
   withMoreNodes,
   writeRecord,
 } from '../../scripts/cluster/directory.ts'
-import { CliError } from '../../cli/errors.ts'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
-import { UsageError } from '../../node/process/command-line.ts'
 import { lockDifference } from '../../scripts/cluster/installed.ts'
 import { withLock } from '../../scripts/cluster/lock.ts'
 import { parseOptions } from '../../scripts/cluster/options.ts'

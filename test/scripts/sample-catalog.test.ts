@@ -1,6 +1,6 @@
+import { readFileSync } from 'node:fs'
 /** The sample catalog that a new cluster starts with. */
 import { parse } from 'csv-parse/sync'
-import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 
 type Row = Record<

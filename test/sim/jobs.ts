@@ -1,8 +1,6 @@
-import { fork } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
+import { fork, type ChildProcess } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { runSeed } from './run-seed.ts'
-import type { SeedReport } from './run-seed.ts'
+import { runSeed, type SeedReport } from './run-seed.ts'
 
 const program = fileURLToPath(new URL('job.ts', import.meta.url))
 

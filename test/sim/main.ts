@@ -6,8 +6,7 @@ import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { findMissedCoverage } from './coverage.ts'
 import { runSeeds } from './jobs.ts'
-import { runSeed } from './run-seed.ts'
-import type { SeedReport } from './run-seed.ts'
+import { runSeed, type SeedReport } from './run-seed.ts'
 import type { SimulationResult } from './simulation.ts'
 
 const usage = `npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N seeds starting at S, J at a time

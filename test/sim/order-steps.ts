@@ -6,17 +6,17 @@
  * also fails if some step was never hit. `--way W --victim V --after KIND --at N` replays one case.
  */
 import { parseArgs } from 'node:util'
+import { computeOrderId } from '../../node/shop/orders/checkout.ts'
 import type { OrderRecord, PlaceOrderResult } from '../../node/shop/orders/order.ts'
 import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
 import { noPrimary } from '../../node/util/timing.ts'
-import { computeOrderId } from '../../node/shop/orders/checkout.ts'
 import { storedCart } from '../fixtures/stored-cart.ts'
 import { InvariantChecker } from './checkers/checkers.ts'
+import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from './checkers/convergence.ts'
 import { Client } from './clients/client.ts'
 import { Cluster } from './machines/cluster.ts'
 import { Killed } from './machines/disk.ts'
 import type { Host, SimIncarnation } from './machines/host.ts'
-import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from './checkers/convergence.ts'
 
 const victims = ['home', 'primary', 'both', 'home and primary in one'] as const
 type Victim = (typeof victims)[number]

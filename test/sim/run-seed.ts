@@ -1,6 +1,5 @@
 import { Killed } from './machines/disk.ts'
-import { runSimulation } from './simulation.ts'
-import type { SimulationResult } from './simulation.ts'
+import { runSimulation, type SimulationResult } from './simulation.ts'
 
 /** The result of one seed. `failures` has its violations and unhandled rejections. */
 export type SeedReport = {

@@ -1,21 +1,9 @@
+import { productionLimits } from '../../node/core/log/limits.ts'
 /** One seeded run: a cluster serves clients while the nemesis injects faults, then heals and is checked. */
 import type { UserId } from '../../node/util/ids.ts'
-import { BackupClient } from './clients/backup-client.ts'
-import { Cashier } from './clients/cashier.ts'
-import { AccountOwner } from './clients/account-owner.ts'
-import { PrivacyOfficer } from './clients/privacy-officer.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { InvariantChecker } from './checkers/checkers.ts'
 import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
-import { checkCutLink } from './checkers/cut-link.ts'
-import { checkImages } from './checkers/image-checks.ts'
-import { ImageUploader } from './clients/image-uploader.ts'
-import { Client } from './clients/client.ts'
-import type { Tally } from './clients/client.ts'
-import { Cluster } from './machines/cluster.ts'
-import type { ClusterOptions } from './machines/cluster.ts'
-import type { Host } from './machines/host.ts'
-import { Nemesis } from './faults/nemesis.ts'
 import {
   checkOrders,
   findUndecidedIntent,
@@ -23,14 +11,24 @@ import {
   findDivergence,
   findPrimaryProblem,
 } from './checkers/convergence.ts'
-import { breaksMajority, findSoleReplicas } from './faults/losses.ts'
-import { seededRandom } from './machines/random.ts'
+import { checkCutLink } from './checkers/cut-link.ts'
+import { checkImages } from './checkers/image-checks.ts'
+import { AccountOwner } from './clients/account-owner.ts'
+import { BackupClient } from './clients/backup-client.ts'
+import { Cashier } from './clients/cashier.ts'
+import { Client, type Tally } from './clients/client.ts'
 import { EventConsumers } from './clients/event-consumers.ts'
-import { restoreTwice } from './faults/second-restore.ts'
-import { Scene } from './faults/scene.ts'
+import { ImageUploader } from './clients/image-uploader.ts'
 import { Merchant } from './clients/merchant.ts'
+import { PrivacyOfficer } from './clients/privacy-officer.ts'
 import { SimShopper } from './clients/shopper.ts'
-import { productionLimits } from '../../node/core/log/limits.ts'
+import { breaksMajority, findSoleReplicas } from './faults/losses.ts'
+import { Nemesis } from './faults/nemesis.ts'
+import { Scene } from './faults/scene.ts'
+import { restoreTwice } from './faults/second-restore.ts'
+import { Cluster, type ClusterOptions } from './machines/cluster.ts'
+import type { Host } from './machines/host.ts'
+import { seededRandom } from './machines/random.ts'
 
 /** The virtual duration of the fault phase. It extends up to the maximum until `runMin` is reached. */
 const faultPhaseMs = 40_000

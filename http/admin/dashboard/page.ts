@@ -1,18 +1,21 @@
 import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
-import { isSoukError } from '../../../node/util/errors.ts'
-import { countedMax } from '../../../node/shop/orders/order.ts'
-import type { OpenOrders, OrderRecord, OrderSummary } from '../../../node/shop/orders/order.ts'
+import {
+  countedMax,
+  type OpenOrders,
+  type OrderRecord,
+  type OrderSummary,
+} from '../../../node/shop/orders/order.ts'
 import type { WebhookView } from '../../../node/shop/webhooks/webhook.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import type { ImportJob } from '../../common/response-schemas.ts'
-import { toQueryString } from '../../ui/format.ts'
-import { defaultAdminName } from '../../security/roles.ts'
-import type { Html, View } from '../../ui/layout.ts'
-import { table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
-import type { AdminVisit } from '../login.ts'
-import { isFailing } from '../webhooks.ts'
-import { adminPage } from '../login.ts'
+import { defaultAdminName } from '../../security/roles.ts'
+import { table } from '../../ui/components.ts'
+import { toQueryString } from '../../ui/format.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import { relativeTime } from '../components.ts'
+import { adminPage, type AdminVisit } from '../login.ts'
 import {
   formatCustomer,
   itemsHtml,
@@ -20,10 +23,9 @@ import {
   orderLink,
   refusalMessages,
 } from '../orders/components.ts'
-import { relativeTime } from '../components.ts'
+import { isFailing } from '../webhooks.ts'
 import { barChart } from './bars.ts'
-import type { DailySales } from './days.ts'
-import { groupByDay, firstHour, sumSales } from './days.ts'
+import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
 
 const daysShown = 30
 const week = 7

@@ -7,15 +7,13 @@ import {
   imageUploadSizeBytesMax,
   productFormSizeBytesMax,
 } from '../../common/limits.ts'
-import { readForm, readMultipart } from '../../ui/pages.ts'
-import type { UploadedImage } from '../../images/uploads.ts'
 import type { AppContext } from '../../context.ts'
-import { adminPage } from '../login.ts'
-import type { AdminVisit } from '../login.ts'
-import type { Image } from './fields.ts'
-import { withImages } from './fields.ts'
-import { imageRow } from './section.ts'
 import { imageTypes } from '../../images/types.ts'
+import type { UploadedImage } from '../../images/uploads.ts'
+import { readForm, readMultipart } from '../../ui/pages.ts'
+import { adminPage, type AdminVisit } from '../login.ts'
+import { withImages, type Image } from './fields.ts'
+import { imageRow } from './section.ts'
 
 /** If `remark` is set, the form is shown again with that message instead of being saved. */
 type ProductForm = { readonly draft: { readonly [name: string]: string }; readonly remark: string | null }

@@ -1,10 +1,9 @@
 /** The image section of the product form. A script adds drag-and-drop and reordering; the rest works without it. */
 import { html } from 'hono/html'
-import type { Html } from '../../ui/layout.ts'
-import { productImage } from '../../ui/image.ts'
-import type { Image } from './fields.ts'
-import { parseImages } from './fields.ts'
 import { imageTypes } from '../../images/types.ts'
+import { productImage } from '../../ui/image.ts'
+import type { Html } from '../../ui/layout.ts'
+import { parseImages, type Image } from './fields.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */
 export function imageRow({ src, alt }: Image, index: number, remark = ''): Html {

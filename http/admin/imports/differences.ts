@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import type { ImportResponse } from '../../common/response-schemas.ts'
-import type { Html } from '../../ui/layout.ts'
-import { table } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
+import { table } from '../../ui/components.ts'
+import type { Html } from '../../ui/layout.ts'
 import { changeHtml } from '../products/changes.ts'
 import { productHref } from '../products/history.ts'
 

@@ -1,16 +1,19 @@
 /** Order components and helpers shared by the admin list, the detail page and printouts. */
 import { html } from 'hono/html'
+import {
+  isUnpaid,
+  type OpenOrders,
+  type OrderRecord,
+  type OrderStatus,
+} from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import type { OrderId } from '../../../node/util/ids.ts'
-import { parseOrderId } from '../../../node/util/ids.ts'
-import type { OpenOrders, OrderRecord, OrderStatus } from '../../../node/shop/orders/order.ts'
-import { isUnpaid } from '../../../node/shop/orders/order.ts'
-import { addressLines } from '../../storefront/accounts/address.ts'
+import { parseOrderId, type OrderId } from '../../../node/util/ids.ts'
 import { trackingUrl } from '../../common/carriers.ts'
 import { invalidRequest } from '../../common/input.ts'
 import { listLimitMax } from '../../common/limits.ts'
-import type { Html } from '../../ui/layout.ts'
 import type { AppContext } from '../../context.ts'
+import { addressLines } from '../../storefront/accounts/address.ts'
+import type { Html } from '../../ui/layout.ts'
 import { describeError } from '../components.ts'
 
 /** The label of each order status in the admin UI. */

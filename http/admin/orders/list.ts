@@ -6,15 +6,15 @@ import type { OrderPage, OrderRecord } from '../../../node/shop/orders/order.ts'
 import { checkQuery } from '../../common/input.ts'
 import { adminOrdersQuery, orderExportQuery } from '../../common/request-schemas.ts'
 import { staleHeaders } from '../../common/serializers.ts'
+import type { AppContext } from '../../context.ts'
+import { exportOrders } from '../../import-export/order-export.ts'
+import { toOrderQuery } from '../../import-export/order-query.ts'
+import { hidden, nextPageLink, select, table } from '../../ui/components.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { seeOther } from '../../ui/pages.ts'
-import { hidden, nextPageLink, select, table } from '../../ui/components.ts'
-import type { AppContext } from '../../context.ts'
-import type { AdminVisit } from '../login.ts'
-import { nonEmptyQuery, adminPage } from '../login.ts'
 import { rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
-import { exportOrders } from '../../import-export/order-export.ts'
+import { nonEmptyQuery, adminPage, type AdminVisit } from '../login.ts'
 import {
   statusBadge,
   formatCustomer,
@@ -23,7 +23,6 @@ import {
   orderLink,
   shipmentHtml,
 } from './components.ts'
-import { toOrderQuery } from '../../import-export/order-query.ts'
 
 type Filter = { readonly [name: string]: string }
 

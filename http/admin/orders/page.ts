@@ -1,22 +1,19 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
+import { orderStepSchema, type OrderReadResult, type OrderRecord } from '../../../node/shop/orders/order.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { OrderReadResult, OrderRecord } from '../../../node/shop/orders/order.ts'
-import { orderStepSchema } from '../../../node/shop/orders/order.ts'
 import { check, computeCommandId, pathOrder } from '../../common/input.ts'
 import { keyField, orderStatusBody } from '../../common/request-schemas.ts'
 import { staleHeaders } from '../../common/serializers.ts'
-import { toQueryString } from '../../ui/format.ts'
 import { formatRevision, parseRevision } from '../../common/versions.ts'
+import type { AppContext } from '../../context.ts'
+import { alert, hidden, table } from '../../ui/components.ts'
+import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
-import { alert, hidden, table } from '../../ui/components.ts'
-import type { AppContext } from '../../context.ts'
-import type { AdminVisit } from '../login.ts'
-import { adminPage } from '../login.ts'
 import { relativeTime } from '../components.ts'
-import { staleNotice } from './list.ts'
+import { adminPage, type AdminVisit } from '../login.ts'
 import {
   addressHtml,
   statusBadge,
@@ -29,6 +26,7 @@ import {
   refusalMessages,
   statusLabels,
 } from './components.ts'
+import { staleNotice } from './list.ts'
 import { paymentCard } from './payment.ts'
 import { carrierField, parseShipment } from './ship.ts'
 

@@ -1,12 +1,11 @@
 /** Forms with which staff record payments and refunds. Souk moves no money; a payment provider or bank does. */
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { isUnpaid, referenceLengthMax } from '../../../node/shop/orders/order.ts'
+import { isUnpaid, referenceLengthMax, type OrderRecord } from '../../../node/shop/orders/order.ts'
 import { formatRevision } from '../../common/versions.ts'
-import type { Html } from '../../ui/layout.ts'
-import { hidden } from '../../ui/components.ts'
 import type { AppContext } from '../../context.ts'
+import { hidden } from '../../ui/components.ts'
+import type { Html } from '../../ui/layout.ts'
 import { orderHref } from './components.ts'
 
 const paymentMessages = {

@@ -1,19 +1,18 @@
 /** Bulk shipping, with one log command per order. Failed orders are shown again with their errors and input. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { OrderId } from '../../../node/util/ids.ts'
 import type { OrderRecord, Shipment } from '../../../node/shop/orders/order.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
 import { carrierNames } from '../../common/carriers.ts'
 import { check, computeCommandId } from '../../common/input.ts'
 import { productFormSizeBytesMax } from '../../common/limits.ts'
 import { shipmentFields } from '../../common/request-schemas.ts'
+import type { AppContext } from '../../context.ts'
+import { alert, hidden, table } from '../../ui/components.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
-import { alert, hidden, table } from '../../ui/components.ts'
-import type { AppContext } from '../../context.ts'
-import type { AdminVisit } from '../login.ts'
-import { adminPage } from '../login.ts'
 import { rowCheckbox, selectAllCheckbox, selectedIds } from '../components.ts'
+import { adminPage, type AdminVisit } from '../login.ts'
 import {
   addressHtml,
   statusBadge,

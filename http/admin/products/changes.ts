@@ -1,9 +1,9 @@
 /** Formats the field-level diffs of the product history for display. */
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/shop/catalog/product.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { sanitize } from '../../ui/format.ts'
 import type { Html } from '../../ui/layout.ts'
-import type { I18n } from '../../i18n/messages.ts'
 
 const none = '(none)'
 const variantField = /^variants\.(.+?)(?:\.(title|options|price))?$/

@@ -3,18 +3,16 @@
  * is the SKU of variant row 0, and `value.0.1` is that row's value for option 1.
  */
 import type { z } from 'zod'
-import type { Money } from '../../../node/util/money.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
-import { formatPrice, parsePrice } from '../../common/price.ts'
-import { productBody } from '../../common/request-schemas.ts'
-import type { ProductBody } from '../../common/request-schemas.ts'
-import { optionColumnsMax } from '../../import-export/csv/columns.ts'
-import { parseImages, formatImages } from '../images/fields.ts'
-import { deriveOptions, variantTitle } from '../../import-export/product-input.ts'
-import { plainTextToHtml } from './plain-text.ts'
-import type { VariantRow } from './variant-matrix.ts'
-import { buildVariantMatrix } from './variant-matrix.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
+import type { Money } from '../../../node/util/money.ts'
+import { formatPrice, parsePrice } from '../../common/price.ts'
+import { productBody, type ProductBody } from '../../common/request-schemas.ts'
+import { optionColumnsMax } from '../../import-export/csv/columns.ts'
+import { deriveOptions, variantTitle } from '../../import-export/product-input.ts'
+import { parseImages, formatImages } from '../images/fields.ts'
+import { plainTextToHtml } from './plain-text.ts'
+import { buildVariantMatrix, type VariantRow } from './variant-matrix.ts'
 
 /** The product form's values by input name. */
 export type Draft = { readonly [name: string]: string }

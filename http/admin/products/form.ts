@@ -1,11 +1,10 @@
 import { html, raw } from 'hono/html'
 import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
-import type { Html } from '../../ui/layout.ts'
-import { hidden, select, table } from '../../ui/components.ts'
 import { optionColumnsMax } from '../../import-export/csv/columns.ts'
+import { hidden, select, table } from '../../ui/components.ts'
+import type { Html } from '../../ui/layout.ts'
 import { imageSection } from '../images/section.ts'
-import type { Draft, Errors } from './draft.ts'
-import { readOptionColumns, findVariantRows, range, variantsMax } from './draft.ts'
+import { readOptionColumns, findVariantRows, range, variantsMax, type Draft, type Errors } from './draft.ts'
 
 /** The number of empty rows for new variants. */
 const spareLines = 1

@@ -3,20 +3,18 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { Product, ProductChange, ProductFields } from '../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import { parseHandle } from '../../../node/util/ids.ts'
+import { parseHandle, type Handle } from '../../../node/util/ids.ts'
+import { commitProductChange } from '../../api/admin/products.ts'
 import { computeCommandId, invalidRequest, pathHandle } from '../../common/input.ts'
 import { problemKinds } from '../../common/problems.ts'
+import type { AppContext } from '../../context.ts'
+import { toProductFields } from '../../import-export/product-input.ts'
+import { alert, hidden, table } from '../../ui/components.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
-import { alert, hidden, table } from '../../ui/components.ts'
-import type { AppContext } from '../../context.ts'
-import type { AdminVisit } from '../login.ts'
-import { adminPage } from '../login.ts'
 import { describeError, relativeTime } from '../components.ts'
 import { readProductForm } from '../images/pages.ts'
-import { toProductFields } from '../../import-export/product-input.ts'
-import type { Draft, Errors } from './draft.ts'
+import { adminPage, type AdminVisit } from '../login.ts'
 import {
   toDraft,
   mapRejectionToInput,
@@ -24,10 +22,11 @@ import {
   normalizeNewlines,
   readDraft,
   generateVariants,
+  type Draft,
+  type Errors,
 } from './draft.ts'
 import { productForm } from './form.ts'
 import { productHistory, productHref, findProductVersion } from './history.ts'
-import { commitProductChange } from '../../api/admin/products.ts'
 
 const newPath = '/admin/new'
 const noErrors: Errors = {}

@@ -1,12 +1,12 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
-import { administrator } from '../endpoint.ts'
-import type { ApiKey, ApiKeys } from '../../security/api-keys.ts'
-import { roles, parseStaffName } from '../../security/roles.ts'
-import { createListSchema } from '../../common/response-schemas.ts'
 import { idempotencyKey, invalidRequest, requireSameAsPath } from '../../common/input.ts'
 import { keyHeader, pathField, readOnlyField } from '../../common/request-schemas.ts'
+import { createListSchema } from '../../common/response-schemas.ts'
+import type { ApiKey, ApiKeys } from '../../security/api-keys.ts'
+import { roles, parseStaffName } from '../../security/roles.ts'
+import { administrator } from '../endpoint.ts'
 
 const role = z
   .enum(roles)

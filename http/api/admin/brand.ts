@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import { administrator } from '../endpoint.ts'
+import { brandBody, brandSetting, brandSchema, brandSizeBytesMax, checkBrand } from '../../brand/brand.ts'
 import { readIfMatch } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
-import { brandBody, brandSetting, brandSchema, brandSizeBytesMax, checkBrand } from '../../brand/brand.ts'
+import { administrator } from '../endpoint.ts'
 
 function brandResponse({ responses, node }: AppContext): Response {
   const { value, revision } = node.settings.read(brandSetting)

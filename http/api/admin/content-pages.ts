@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
-import { administrator } from '../endpoint.ts'
 import { brandSizeBytesMax } from '../../brand/brand.ts'
 import { contentPagesSetting, contentPagesSchema } from '../../brand/content-page.ts'
+import { administrator } from '../endpoint.ts'
 
 const pagesBodySchema = z
   .strictObject({

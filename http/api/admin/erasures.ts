@@ -1,10 +1,9 @@
 /** Erasure of personal data by email. The email is sent in the body because proxies log URLs. */
 import { z } from '@hono/zod-openapi'
-import { openOrdersListedMax } from '../../../node/shop/erasure/erasure.ts'
-import type { ErasureReport } from '../../../node/shop/erasure/erasure.ts'
-import { administrator } from '../endpoint.ts'
-import type { Staff } from '../../security/roles.ts'
+import { openOrdersListedMax, type ErasureReport } from '../../../node/shop/erasure/erasure.ts'
 import type { AppContext } from '../../context.ts'
+import type { Staff } from '../../security/roles.ts'
+import { administrator } from '../endpoint.ts'
 
 /** The erasure request. The email format is not validated, because an order's contact email is not either. */
 export const erasureBody = z

@@ -1,10 +1,9 @@
 import { z } from '@hono/zod-openapi'
-import { eventTypes } from '../../../node/shop/events/event.ts'
-import type { ShopEvent } from '../../../node/shop/events/event.ts'
+import { eventTypes, type ShopEvent } from '../../../node/shop/events/event.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
-import type { PasswordLinks } from '../../security/password-links.ts'
 import { orderResponse, productResponse } from '../../common/response-schemas.ts'
 import { serializeOrder, serializeProduct } from '../../common/serializers.ts'
+import type { PasswordLinks } from '../../security/password-links.ts'
 
 const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
 const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...subjects])

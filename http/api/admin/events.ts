@@ -1,12 +1,14 @@
 import { z } from '@hono/zod-openapi'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
-import type { PasswordLinks } from '../../security/password-links.ts'
-import { administrator } from '../endpoint.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { EventStream } from '../../common/event-streams.ts'
 import { check } from '../../common/input.ts'
 import { eventsPageDefault, eventsPageMax } from '../../common/limits.ts'
+import { createLimitSchema } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
+import type { PasswordLinks } from '../../security/password-links.ts'
+import { administrator } from '../endpoint.ts'
+import { openStream, streamEndpoint } from '../streams.ts'
 import {
   eventResponse,
   serializeEvent,
@@ -14,8 +16,6 @@ import {
   feedCursorSchema,
   eventTypeFilter,
 } from './event-serializer.ts'
-import { openStream, streamEndpoint } from '../streams.ts'
-import { createLimitSchema } from '../../common/request-schemas.ts'
 
 const feedQuery = z.object({
   after: feedCursorSchema

@@ -1,8 +1,8 @@
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { administrator } from '../endpoint.ts'
-import { catalogHistoryResponse, createListSchema } from '../../common/response-schemas.ts'
 import { pathHandle } from '../../common/input.ts'
 import { historyQuery, pageQuery } from '../../common/request-schemas.ts'
+import { catalogHistoryResponse, createListSchema } from '../../common/response-schemas.ts'
+import { administrator } from '../endpoint.ts'
 
 const historyEndpoint = {
   responses: { 200: createListSchema(catalogHistoryResponse) },

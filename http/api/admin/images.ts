@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import { administrator } from '../endpoint.ts'
 import { readBytes, requireBody, requireType } from '../../common/input.ts'
 import { imageUploadSizeBytesMax } from '../../common/limits.ts'
 import { imageTypes } from '../../images/types.ts'
+import { administrator } from '../endpoint.ts'
 
 const uploadedImageSchema = z
   .object({

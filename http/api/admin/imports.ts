@@ -1,12 +1,12 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { administrator } from '../endpoint.ts'
-import { importResponse, importJobResponse, createListSchema } from '../../common/response-schemas.ts'
 import { bodyChunks, idempotencyKey, requireBody, requireType } from '../../common/input.ts'
 import { importSizeBytesMax } from '../../common/limits.ts'
 import { changeHeaders, exportQuery, importQuery } from '../../common/request-schemas.ts'
+import { importResponse, importJobResponse, createListSchema } from '../../common/response-schemas.ts'
 import { exportCatalog } from '../../import-export/catalog-export.ts'
 import { receiveImport } from '../../import-export/import.ts'
+import { administrator } from '../endpoint.ts'
 import { eventStreamResponse, streamEndpoint } from '../streams.ts'
 
 const importTypes = ['text/csv', 'application/jsonl'] as const

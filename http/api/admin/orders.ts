@@ -1,19 +1,9 @@
 import { z } from '@hono/zod-openapi'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { OrderId } from '../../../node/util/ids.ts'
-import { parseUserId } from '../../../node/util/ids.ts'
 import type { NodeApi } from '../../../node/api.ts'
-import type { OrderChange, OrderStep } from '../../../node/shop/orders/order.ts'
-import { orderStepSchema } from '../../../node/shop/orders/order.ts'
-import { administrator } from '../endpoint.ts'
-import {
-  cartResponse,
-  orderResponse,
-  orderReadResponse,
-  orderListResponse,
-  staleHeader,
-} from '../../common/response-schemas.ts'
+import { orderStepSchema, type OrderChange, type OrderStep } from '../../../node/shop/orders/order.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { parseUserId, type OrderId } from '../../../node/util/ids.ts'
 import { invalidRequest, pathId, pathOrder } from '../../common/input.ts'
 import {
   adminOrdersQuery,
@@ -21,7 +11,13 @@ import {
   orderStatusBody,
   changeHeaders,
 } from '../../common/request-schemas.ts'
-import { readIfMatch, parseRevision } from '../../common/versions.ts'
+import {
+  cartResponse,
+  orderResponse,
+  orderReadResponse,
+  orderListResponse,
+  staleHeader,
+} from '../../common/response-schemas.ts'
 import {
   serializeCart,
   serializeOrder,
@@ -29,8 +25,10 @@ import {
   orderHeaders,
   toOrderPageResponse,
 } from '../../common/serializers.ts'
+import { readIfMatch, parseRevision } from '../../common/versions.ts'
 import { exportOrders } from '../../import-export/order-export.ts'
 import { toOrderQuery } from '../../import-export/order-query.ts'
+import { administrator } from '../endpoint.ts'
 
 const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).extend({
   'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),

@@ -2,16 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ProductChange, ProductOutcome } from '../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import type { CommandId, Handle } from '../../../node/util/ids.ts'
-import { parseHandle } from '../../../node/util/ids.ts'
-import {
-  serializeProductList,
-  toProductResponse,
-  productList,
-  extractCatalogVersion,
-} from '../store/catalog.ts'
-import { administrator } from '../endpoint.ts'
-import { productResponse } from '../../common/response-schemas.ts'
+import { parseHandle, type CommandId, type Handle } from '../../../node/util/ids.ts'
 import {
   computeCommandId,
   idempotencyKey,
@@ -26,9 +17,17 @@ import {
   productBody,
   productPatchBody,
 } from '../../common/request-schemas.ts'
-import type { Staff } from '../../security/roles.ts'
+import { productResponse } from '../../common/response-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { toProductFields, toProductPatch } from '../../import-export/product-input.ts'
+import type { Staff } from '../../security/roles.ts'
+import { administrator } from '../endpoint.ts'
+import {
+  serializeProductList,
+  toProductResponse,
+  productList,
+  extractCatalogVersion,
+} from '../store/catalog.ts'
 
 /** A product's ETag is the catalog version that last changed it. */
 function parseEtag(tag: string): number | null {

@@ -5,8 +5,8 @@ import {
   synonymsPerGroupMax,
   synonyms,
 } from '../../../node/shop/catalog/synonyms.ts'
-import { administrator } from '../endpoint.ts'
 import { productSizeBytesMax } from '../../common/limits.ts'
+import { administrator } from '../endpoint.ts'
 
 const synonymsBodySchema = z
   .strictObject({

@@ -1,17 +1,18 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { SoukError } from '../../../node/util/errors.ts'
 import {
   validateUrl,
   webhookEventsMax,
   webhookNamePattern,
   webhookUrlLengthMax,
+  type Delivery,
+  type WebhookView,
 } from '../../../node/shop/webhooks/webhook.ts'
-import type { Delivery, WebhookView } from '../../../node/shop/webhooks/webhook.ts'
-import { administrator } from '../endpoint.ts'
-import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './event-serializer.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import { pathId, requireSameAsPath } from '../../common/input.ts'
 import { pathField, readOnlyField } from '../../common/request-schemas.ts'
+import { administrator } from '../endpoint.ts'
+import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './event-serializer.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = z

@@ -1,11 +1,10 @@
 import { z } from '@hono/zod-openapi'
 import type { ClusterEvent } from '../../../node/shop/monitoring/event.ts'
-import type { Endpoint } from '../endpoint.ts'
-import { anybody } from '../endpoint.ts'
-import { clusterEventsResponse } from './response-schemas.ts'
 import type { ServerSentEvent } from '../../common/event-streams.ts'
-import { openStream, streamEndpoint } from '../streams.ts'
 import { timestampSchema, pageQuery } from '../../common/request-schemas.ts'
+import { anybody, type Endpoint } from '../endpoint.ts'
+import { openStream, streamEndpoint } from '../streams.ts'
+import { clusterEventsResponse } from './response-schemas.ts'
 
 const clusterEventsQuery = z.object({
   after: timestampSchema.optional().describe('Only events after this `at`'),

@@ -1,16 +1,16 @@
 import { z } from '@hono/zod-openapi'
 import { omitUndefined, idSchema } from '../../../node/util/id-schemas.ts'
 import { parseNodeName } from '../../../node/util/ids.ts'
+import { pathId } from '../../common/input.ts'
+import { logLevelBody } from '../../common/request-schemas.ts'
 import { administrator, anybody } from '../endpoint.ts'
+import { clusterEvents } from './events.ts'
 import {
   clusterResponse,
   clusterHistoryResponse,
   primaryTransferResponse,
   memberResponse,
 } from './response-schemas.ts'
-import { pathId } from '../../common/input.ts'
-import { logLevelBody } from '../../common/request-schemas.ts'
-import { clusterEvents } from './events.ts'
 
 const primaryTransferBody = z
   .strictObject({

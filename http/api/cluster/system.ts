@@ -1,10 +1,10 @@
 import { z } from '@hono/zod-openapi'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { Collector } from '../../../node/util/metrics.ts'
-import { administrator, anybody } from '../endpoint.ts'
 import { logLevelBody } from '../../common/request-schemas.ts'
-import { openApiDocument } from '../openapi.ts'
 import type { AppContext } from '../../context.ts'
+import { administrator, anybody } from '../endpoint.ts'
+import { openApiDocument } from '../openapi.ts'
 
 const readyQuery = z.object({
   orders: z.string().optional().describe('If present, also require that orders can be committed'),

@@ -1,15 +1,10 @@
 /** The JSON API for guests, accounts and sessions, and the operations that it shares with the HTML pages. */
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
-import type { UserId } from '../../../node/util/ids.ts'
-import { isGuest } from '../../../node/util/ids.ts'
-import { anybody, shopper } from '../endpoint.ts'
-import type { Shopper } from '../../security/auth.ts'
-import { withHomeHeader } from '../../security/home-header.ts'
-import type { SessionClaims } from '../../security/tokens.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { isGuest, type UserId } from '../../../node/util/ids.ts'
 import { computeCommandId, idempotencyKey, getIncoming } from '../../common/input.ts'
 import {
   accountBody,
@@ -21,9 +16,13 @@ import {
   resetBody,
   flagSchema,
 } from '../../common/request-schemas.ts'
-import type { AppContext } from '../../context.ts'
-import { addressRoutes } from './addresses.ts'
 import { nodeResponse } from '../../common/response-schemas.ts'
+import type { AppContext } from '../../context.ts'
+import type { Shopper } from '../../security/auth.ts'
+import { withHomeHeader } from '../../security/home-header.ts'
+import type { SessionClaims } from '../../security/tokens.ts'
+import { anybody, shopper } from '../endpoint.ts'
+import { addressRoutes } from './addresses.ts'
 
 /** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
 function serializeSession(token: string | null, session: Omit<AuthenticatedUser, 'sessionsSince'>): object {

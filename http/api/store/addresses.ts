@@ -1,11 +1,11 @@
 import { z } from '@hono/zod-openapi'
+import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
-import { shopper } from '../endpoint.ts'
-import { addressResponse } from '../../common/response-schemas.ts'
 import { requireSameAsPath } from '../../common/input.ts'
 import { addressBody } from '../../common/request-schemas.ts'
+import { addressResponse } from '../../common/response-schemas.ts'
+import { shopper } from '../endpoint.ts'
 
 const addressListResponse = z.object({ items: z.array(addressResponse) })
 

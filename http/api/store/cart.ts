@@ -1,17 +1,15 @@
 import { createHash } from 'node:crypto'
-import type { Context } from 'hono'
 import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { quantityMax, type CartChange, type CartChangeResult } from '../../../node/shop/carts/cart.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import type { Sku, UserId } from '../../../node/util/ids.ts'
-import { parseSku } from '../../../node/util/ids.ts'
-import type { CartChange, CartChangeResult } from '../../../node/shop/carts/cart.ts'
-import { shopper } from '../endpoint.ts'
-import { cartResponse } from '../../common/response-schemas.ts'
+import { parseSku, type Sku, type UserId } from '../../../node/util/ids.ts'
 import { idempotencyKey } from '../../common/input.ts'
 import { keyHeader, skuField } from '../../common/request-schemas.ts'
-import type { AppContext } from '../../context.ts'
+import { cartResponse } from '../../common/response-schemas.ts'
 import { serializeCart, serializeCartErrorChanges } from '../../common/serializers.ts'
-import { quantityMax } from '../../../node/shop/carts/cart.ts'
+import type { AppContext } from '../../context.ts'
+import { shopper } from '../endpoint.ts'
 
 const addItemBody = z
   .strictObject({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })

@@ -1,18 +1,18 @@
 /** The public catalog API. For speed, responses concatenate the stored product JSON instead of parsing it. */
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { NodeApi } from '../../../node/api.ts'
 import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { anybody } from '../endpoint.ts'
-import { createListSchema, productResponse, moneyResponse } from '../../common/response-schemas.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { pathHandle } from '../../common/input.ts'
 import { productsQuery, suggestionsQuery } from '../../common/request-schemas.ts'
+import { createListSchema, productResponse, moneyResponse } from '../../common/response-schemas.ts'
 import { serializeProduct } from '../../common/serializers.ts'
-import type { AppContext } from '../../context.ts'
-import { suggest } from './suggestions.ts'
 import { isUnchanged } from '../../common/versions.ts'
+import type { AppContext } from '../../context.ts'
+import { anybody } from '../endpoint.ts'
+import { suggest } from './suggestions.ts'
 
 const facetSchema = z.array(z.object({ name: z.string(), count: z.int() }))
 const amount = z.int().describe('Minor units')

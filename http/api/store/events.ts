@@ -1,10 +1,10 @@
-import { isGuest } from '../../../node/util/ids.ts'
-import { shopper } from '../endpoint.ts'
-import type { ServerSentEvent } from '../../common/event-streams.ts'
-import { serializeCart, serializeOrderForShopper } from '../../common/serializers.ts'
-import { streamEndpoint, eventStreamResponse } from '../streams.ts'
 import { cartEvent } from '../../../node/shop/carts/cart.ts'
 import { orderEvent } from '../../../node/shop/orders/order.ts'
+import { isGuest } from '../../../node/util/ids.ts'
+import type { ServerSentEvent } from '../../common/event-streams.ts'
+import { serializeCart, serializeOrderForShopper } from '../../common/serializers.ts'
+import { shopper } from '../endpoint.ts'
+import { streamEndpoint, eventStreamResponse } from '../streams.ts'
 
 function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
   return { event, data: JSON.stringify(data) }

@@ -1,19 +1,17 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { OrderRecord, PlaceOrderResult, OrderReadResult } from '../../../node/shop/orders/order.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import { shopper, shopperOrAdministrator } from '../endpoint.ts'
+import { idempotencyKey, invalidRequest, pathOrder, getIncoming } from '../../common/input.ts'
+import { keyHeader, orderBody, ordersQuery } from '../../common/request-schemas.ts'
 import {
   orderResponse,
   orderReadResponse,
   orderListResponse,
   staleHeader,
 } from '../../common/response-schemas.ts'
-import { idempotencyKey, invalidRequest, pathOrder, getIncoming } from '../../common/input.ts'
-import { keyHeader, orderBody, ordersQuery } from '../../common/request-schemas.ts'
-import type { AppContext } from '../../context.ts'
 import {
   serializeCart,
   serializeOrderChanges,
@@ -23,6 +21,8 @@ import {
   toOrderPageResponse,
   withPaymentUrl,
 } from '../../common/serializers.ts'
+import type { AppContext } from '../../context.ts'
+import { shopper, shopperOrAdministrator } from '../endpoint.ts'
 
 /** Returns the error that explains why the order was refused. */
 async function toRefusalError(

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import { isUnpaid } from '../../../node/shop/orders/order.ts'
-import { anybody } from '../endpoint.ts'
 import { moneyResponse, orderResponse } from '../../common/response-schemas.ts'
 import { serializeOrder, serializeMoney } from '../../common/serializers.ts'
+import { anybody } from '../endpoint.ts'
 
 const visibleOrderSchema = orderResponse.pick({ number: true, status: true, lines: true, total: true })
 const paymentResponseSchema = visibleOrderSchema

@@ -2,8 +2,8 @@ import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { FacetCount, SearchFallback } from '../../../node/shop/catalog/queries.ts'
 import type { Money } from '../../../node/util/money.ts'
-import { serializeMoney } from '../../common/serializers.ts'
 import { findLowestPrice } from '../../common/price.ts'
+import { serializeMoney } from '../../common/serializers.ts'
 
 const productsMax = 6
 const categoriesMax = 3

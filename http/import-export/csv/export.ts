@@ -2,8 +2,8 @@
 import { stringify } from 'csv-stringify/sync'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import { InvariantError } from '../../../node/util/errors.ts'
-import { listColumns, noOptionName, noOptionValue } from './columns.ts'
 import { formatPrice } from '../../common/price.ts'
+import { listColumns, noOptionName, noOptionValue } from './columns.ts'
 
 type Variant = Product['variants'][number]
 

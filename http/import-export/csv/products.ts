@@ -6,16 +6,14 @@ import type {
   ProductStatus,
   Variant,
 } from '../../../node/shop/catalog/product.ts'
-import { priceAmountMax } from '../../../node/util/money.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import type { Handle, Sku } from '../../../node/util/ids.ts'
-import { isCleanText, parseHandle, parseSku } from '../../../node/util/ids.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { isCleanText, parseHandle, parseSku, type Handle, type Sku } from '../../../node/util/ids.ts'
+import { priceAmountMax } from '../../../node/util/money.ts'
 import { importProductsMax } from '../../common/limits.ts'
 import { parsePrice } from '../../common/price.ts'
 import { deriveOptions, variantTitle } from '../product-input.ts'
-import type { Header } from './columns.ts'
-import { noOptionName, noOptionValue, optionNameColumn, optionValueColumn } from './columns.ts'
+import { noOptionName, noOptionValue, optionNameColumn, optionValueColumn, type Header } from './columns.ts'
 import type { CsvFile } from './records.ts'
 
 /** An input line that was skipped, and why. */

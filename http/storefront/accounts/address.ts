@@ -1,11 +1,10 @@
 /** Form fields, validation and formatting of postal addresses. */
 import { html } from 'hono/html'
-import type { Address } from '../../../node/util/postal-address.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { field } from '../../ui/fields.ts'
-import type { Errors, FormState, FormValues } from '../../ui/fields.ts'
-import type { Html } from '../../ui/layout.ts'
+import type { Address } from '../../../node/util/postal-address.ts'
 import type { I18n } from '../../i18n/messages.ts'
+import { field, type Errors, type FormState, type FormValues } from '../../ui/fields.ts'
+import type { Html } from '../../ui/layout.ts'
 import {
   countryName,
   countryOptions,

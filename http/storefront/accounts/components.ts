@@ -1,12 +1,11 @@
 /** Components shared by the login, registration and password forms. */
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
-import { itemCountCookie } from '../cart/item-count.ts'
 import { accountBody } from '../../common/request-schemas.ts'
-import { field } from '../../ui/fields.ts'
-import type { Errors, FormState } from '../../ui/fields.ts'
+import type { I18n } from '../../i18n/messages.ts'
+import { field, type Errors, type FormState } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
-import type { I18n } from '../../i18n/messages.ts'
+import { itemCountCookie } from '../cart/item-count.ts'
 import { bestEffort } from './prefill.ts'
 
 const passwordLengthMin = 8

@@ -1,7 +1,7 @@
 /** Country codes, their localized names and their postal conventions. */
 import { html, raw } from 'hono/html'
-import type { Html } from '../../ui/layout.ts'
 import type { I18n } from '../../i18n/messages.ts'
+import type { Html } from '../../ui/layout.ts'
 
 /** ISO 3166-1 alpha-2. `Intl` can translate these codes but cannot list them. */
 const codes =

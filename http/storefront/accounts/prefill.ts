@@ -1,11 +1,11 @@
 /** Best-effort lookups that prefill forms with a shopper's stored details. */
 import { setTimeout } from 'node:timers/promises'
+import type { Contact } from '../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { isGuest } from '../../../node/util/ids.ts'
-import type { Contact } from '../../../crdt/order-details.ts'
-import type { Shopper } from '../../security/auth.ts'
 import type { AppContext } from '../../context.ts'
+import type { Shopper } from '../../security/auth.ts'
 
 const prefillTimeoutMs = 500
 

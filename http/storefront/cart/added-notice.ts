@@ -2,9 +2,9 @@
 import { html } from 'hono/html'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { Sku } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../context.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'
-import type { AppContext } from '../../context.ts'
 
 async function noticeFragment({ responses, i18n }: AppContext, content: Html): Promise<Response> {
   const text = await html`<div class="added">

@@ -1,9 +1,9 @@
 import type { Context } from 'hono'
 import { generateCookie } from 'hono/cookie'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { getIncoming } from '../../common/input.ts'
 import { sessionLifetimeMs } from '../../common/limits.ts'
 import type { AppContext } from '../../context.ts'
-import { getIncoming } from '../../common/input.ts'
 
 /**
  * Returns the Set-Cookie value with the cart's item count. A script shows the count in the header, so pages need no RPC to

@@ -1,15 +1,15 @@
+import type { z } from '@hono/zod-openapi'
 /** Facet filters for product lists, shared by the storefront and the admin UI. */
 import { html, raw } from 'hono/html'
-import type { z } from '@hono/zod-openapi'
 import type { FacetCount, ProductFacets } from '../../../node/shop/catalog/queries.ts'
-import { formatPrice, parsePrice } from '../../common/price.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
 import { invalidRequest } from '../../common/input.ts'
+import { formatPrice, parsePrice } from '../../common/price.ts'
 import type { productsQuery } from '../../common/request-schemas.ts'
+import type { I18n } from '../../i18n/messages.ts'
+import { hidden } from '../../ui/components.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html } from '../../ui/layout.ts'
-import { hidden } from '../../ui/components.ts'
-import type { I18n } from '../../i18n/messages.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
 
 /** The active filters, as URL query parameters. */
 export type Filter = { readonly [name: string]: string }

@@ -3,23 +3,28 @@ import { html } from 'hono/html'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { FacetCount, ProductPage, ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { toProductQuery } from '../../api/store/catalog.ts'
 import { checkQuery } from '../../common/input.ts'
 import { listLimitDefault, listLimitMax } from '../../common/limits.ts'
+import { findLowestPrice } from '../../common/price.ts'
 import { productsQuery } from '../../common/request-schemas.ts'
+import type { I18n } from '../../i18n/messages.ts'
+import { hidden, select } from '../../ui/components.ts'
 import { toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { visitors } from '../../ui/pages.ts'
-import type { Visit } from '../../ui/pages.ts'
-import { hidden, select } from '../../ui/components.ts'
-import type { I18n } from '../../i18n/messages.ts'
-import type { Filter, FacetPanel } from './filters.ts'
-import { activeFilters, facetPanel, parseFilterParams, toFilter } from './filters.ts'
+import { visitors, type Visit } from '../../ui/pages.ts'
+import {
+  activeFilters,
+  facetPanel,
+  parseFilterParams,
+  toFilter,
+  type Filter,
+  type FacetPanel,
+} from './filters.ts'
 import { formatListPrice } from './price.ts'
 import { productPage } from './product-page.ts'
-import { toProductQuery } from '../../api/store/catalog.ts'
 import { suggestionsList } from './suggestions.ts'
-import { findLowestPrice } from '../../common/price.ts'
 
 const suggestedCategoriesMax = 12
 

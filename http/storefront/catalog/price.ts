@@ -1,5 +1,5 @@
-import type { I18n } from '../../i18n/messages.ts'
 import type { ProductPrice } from '../../common/price.ts'
+import type { I18n } from '../../i18n/messages.ts'
 
 /** Formats a list price, as "from X" if the variants differ in price. */
 export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPrice): string {

@@ -1,20 +1,24 @@
 /** The product detail page. The server resolves the variant, so the page also works without JavaScript. */
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import { singleVariantTitle } from '../../../node/shop/catalog/product.ts'
+import { singleVariantTitle, type Product } from '../../../node/shop/catalog/product.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { parseHandle } from '../../../node/util/ids.ts'
+import { activeProduct, isActive } from '../../api/store/catalog.ts'
+import type { AppContext } from '../../context.ts'
+import type { I18n } from '../../i18n/messages.ts'
+import { alert, hidden } from '../../ui/components.ts'
 import { toQueryString, safeDescription } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
-import { alert, hidden } from '../../ui/components.ts'
-import type { AppContext } from '../../context.ts'
-import type { I18n } from '../../i18n/messages.ts'
-import { selectVariant, findVariantImage, formatSelection } from './options.ts'
-import type { VariantSelection, OptionChoice } from './options.ts'
-import { activeProduct, isActive } from '../../api/store/catalog.ts'
+import {
+  selectVariant,
+  findVariantImage,
+  formatSelection,
+  type VariantSelection,
+  type OptionChoice,
+} from './options.ts'
 
 const productPath = (handle: string): string => `/products/${encodeURIComponent(handle)}`
 

@@ -1,10 +1,10 @@
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
 import { contentPageHref } from '../../brand/content-page.ts'
-import { toQueryString } from '../../ui/format.ts'
 import { markCompressible } from '../../common/compression.ts'
 import type { AppContext } from '../../context.ts'
 import { serve } from '../../security/serve.ts'
+import { toQueryString } from '../../ui/format.ts'
 
 /** The sitemap protocol allows 50,000 URLs per file; 10,000 render in a few milliseconds. */
 const urlsPerPage = 10_000

@@ -1,14 +1,13 @@
 import { html } from 'hono/html'
+import { suggest, type Suggestions } from '../../api/store/suggestions.ts'
 import { checkQuery } from '../../common/input.ts'
 import { suggestionsQuery } from '../../common/request-schemas.ts'
+import type { I18n } from '../../i18n/messages.ts'
 import { toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
-import type { I18n } from '../../i18n/messages.ts'
 import { formatListPrice } from './price.ts'
-import type { Suggestions } from '../../api/store/suggestions.ts'
-import { suggest } from '../../api/store/suggestions.ts'
 
 /** Lets the browser reuse earlier suggestions when the shopper deletes a letter. */
 const maxAgeSeconds = 60

@@ -1,9 +1,9 @@
 /** Storefront components that display an order. */
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { addressHtml } from '../accounts/address.ts'
-import type { Html } from '../../ui/layout.ts'
 import type { I18n } from '../../i18n/messages.ts'
+import type { Html } from '../../ui/layout.ts'
+import { addressHtml } from '../accounts/address.ts'
 
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, { status }: Pick<OrderRecord, 'status'>): Html {

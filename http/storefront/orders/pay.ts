@@ -1,11 +1,11 @@
 /** Links and redirects to the external payment page, and notices about the payment status. */
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { requireOrder } from '../../api/store/orders.ts'
 import { pathOrder } from '../../common/input.ts'
+import type { AppContext } from '../../context.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { seeOther, visitors } from '../../ui/pages.ts'
-import type { AppContext } from '../../context.ts'
-import { requireOrder } from '../../api/store/orders.ts'
 
 /** Renders "Pay now" if the order is payable, as a link, because the CSP blocks forms that lead to another site. */
 export function payLink({ i18n, payments }: AppContext, order: OrderRecord, isButton = true): Html | '' {

@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { trackingUrl } from '../../common/carriers.ts'
-import type { Html } from '../../ui/layout.ts'
 import type { I18n } from '../../i18n/messages.ts'
+import type { Html } from '../../ui/layout.ts'
 
 /** Renders an order's carrier and tracking number for the shopper. */
 export function shipmentHtml(i18n: I18n, { shipment }: Pick<OrderRecord, 'shipment'>): Html | '' {

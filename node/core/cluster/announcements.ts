@@ -1,10 +1,10 @@
-import { every } from '../../util/timing.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { isFarAhead } from '../raft/types.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { every } from '../../util/timing.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
-import { announcementSchema, announcementTopic } from './messages.ts'
+import { isFarAhead } from '../raft/types.ts'
 import type { Dependencies } from './dependencies.ts'
+import { announcementSchema, announcementTopic } from './messages.ts'
 
 /** Announcements are repeated for members that missed one. */
 const announceIntervalMs = 1_000

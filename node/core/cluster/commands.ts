@@ -1,13 +1,11 @@
 /** The commands that create a cluster and change its members. */
 import { z } from 'zod'
+import { memberIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, MemberId } from '../../util/ids.ts'
 import { commonFeatureLevel, command } from '../log/commands.ts'
-import { succeeded, failed, effect } from '../log/outcome.ts'
-import type { ApplyOutcome } from '../log/outcome.ts'
-import type { MemberJoin, MemberRecord } from './member.ts'
+import { succeeded, failed, effect, type ApplyOutcome } from '../log/outcome.ts'
+import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecord } from './member.ts'
 import type { ClusterRows } from './members-table.ts'
-import { memberIdSchema } from '../../util/id-schemas.ts'
-import { memberJoinSchema, memberRecordSchema } from './member.ts'
 
 /** Reports that the member list has changed. */
 export const membersChanged = effect()

@@ -1,15 +1,15 @@
-import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
-import type { RequestOf, ResponseOf } from '../network/messages.ts'
-import type { CommandDefinition } from '../log/commands.ts'
+import { Emitter } from '../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName, Term } from '../../util/ids.ts'
 import type { LogLevel } from '../../util/log-level.ts'
-import { Emitter } from '../../util/emitter.ts'
-import { waitUntilDispensable } from './removal-guard.ts'
-import { joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
+import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
+import type { CommandDefinition } from '../log/commands.ts'
+import type { RequestOf, ResponseOf } from '../network/messages.ts'
 import { removeMember, retireMember, updateMember } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
+import { joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
 import type { Primary } from './primary-tracker.ts'
+import { waitUntilDispensable } from './removal-guard.ts'
 
 /** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
 const transferTimeoutMs = 4_000

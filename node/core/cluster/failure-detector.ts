@@ -1,11 +1,11 @@
 import { emptyDigest } from '../../util/digest.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { alignedDelayMs } from '../../util/timing.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { alignedDelayMs } from '../../util/timing.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
 import type { PeerInfo } from '../network/port.ts'
-import { heartbeatSchema, heartbeatTopic } from './messages.ts'
 import type { Dependencies } from './dependencies.ts'
+import { heartbeatSchema, heartbeatTopic } from './messages.ts'
 
 const heartbeatIntervalMs = 1_000
 /** Above this size the interval grows with the cluster. Otherwise the heartbeats of 25 members keep two cores busy. */

@@ -1,6 +1,6 @@
 import { LagTracker } from '../../util/lag.ts'
-import type { BacklogSource } from './replication.ts'
 import type { Dependencies } from './dependencies.ts'
+import type { BacklogSource } from './replication.ts'
 
 /** Reports the committed entries that a voter or learner has not applied, even while it waits for a snapshot. */
 export function createLogBacklog(

@@ -1,13 +1,12 @@
-import type { LogStore } from '../log/store.ts'
-import type { MemberRecord } from './member.ts'
-import { effectiveCapacity } from './capacity/overload.ts'
-import type { PlacementMember } from './capacity/overload.ts'
-import type { TimelineTable } from './timelines/timelines-table.ts'
+import { Emitter } from '../../util/emitter.ts'
 import type { ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
 import type { LogRows } from '../log/rows.ts'
+import type { LogStore } from '../log/store.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
-import { Emitter } from '../../util/emitter.ts'
+import { effectiveCapacity, type PlacementMember } from './capacity/overload.ts'
+import type { MemberRecord } from './member.ts'
+import type { TimelineTable } from './timelines/timelines-table.ts'
 
 /** The part of `shop.db` that the cluster module uses. */
 export type ClusterRows = LogRows & {

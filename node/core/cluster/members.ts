@@ -1,15 +1,14 @@
-import type { Placement } from './members-table.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { RejectionMonitor } from './joining/rejection-monitor.ts'
-import { TrustedSources } from './joining/trusted-sources.ts'
-import type { MemberRecord, NodeAddress } from './member.ts'
-import type { MemberList } from './messages.ts'
 import { StorageError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, NodeName } from '../../util/ids.ts'
-import { membersRpc } from './messages.ts'
 import { collectEffects } from '../log/outcome.ts'
 import { membersChanged } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
+import { RejectionMonitor } from './joining/rejection-monitor.ts'
+import { TrustedSources } from './joining/trusted-sources.ts'
+import type { MemberRecord, NodeAddress } from './member.ts'
+import type { Placement } from './members-table.ts'
+import { membersRpc, type MemberList } from './messages.ts'
 
 const memberListTimeoutMs = 1_500
 /** Short, because a node serves users' data as incomplete until it has received a list. */

@@ -8,10 +8,10 @@ import {
   zoneSchema,
 } from '../../util/id-schemas.ts'
 import { logLevels } from '../../util/log-level.ts'
+import { rpc, topic } from '../network/messages.ts'
 import { backlogsSchema } from './backlog.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
-import { rpc, topic } from '../network/messages.ts'
 
 const index = z.int().min(0)
 const term = z.int().min(0)

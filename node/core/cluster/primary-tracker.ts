@@ -1,10 +1,10 @@
 import { Emitter } from '../../util/emitter.ts'
+import type { MemberId, Term } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import type { RaftMessage } from '../raft/types.ts'
-import type { MemberId, Term } from '../../util/ids.ts'
 import { ignoreDiskFull } from '../sqlite/disk-full.ts'
-import { snapshotRequestRpc } from './messages.ts'
 import type { Dependencies } from './dependencies.ts'
+import { snapshotRequestRpc } from './messages.ts'
 
 /** Polling is needed because an announcement expires without an event. */
 const pollIntervalMs = 500

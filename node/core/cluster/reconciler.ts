@@ -1,13 +1,13 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
-import { describeSelf } from './member.ts'
 import type { CommandId, MemberId } from '../../util/ids.ts'
-import { nextVoterChange } from './voters.ts'
-import { WeightController } from './capacity/weights.ts'
-import type { RaftDriver } from '../log/driver.ts'
 import { every, noPrimary } from '../../util/timing.ts'
-import { snapshotRequestRpc } from './messages.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import { WeightController } from './capacity/weights.ts'
 import { createCluster, createClusterSchema } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
+import { describeSelf } from './member.ts'
+import { snapshotRequestRpc } from './messages.ts'
+import { nextVoterChange } from './voters.ts'
 
 /** The reconciler also runs after each applied batch, so a membership change in progress does not wait for a tick. */
 const reconcileIntervalMs = 200

@@ -1,11 +1,10 @@
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
-import type { MemberRecord } from './member.ts'
-import { findPulling, formatReports, formatUnavailable } from './backlog.ts'
-import type { BacklogReport } from './backlog.ts'
-import { backlogsRpc } from './messages.ts'
+import { findPulling, formatReports, formatUnavailable, type BacklogReport } from './backlog.ts'
 import type { Dependencies } from './dependencies.ts'
+import type { MemberRecord } from './member.ts'
+import { backlogsRpc } from './messages.ts'
 
 /** Longer than failure detection takes. After this the caller gets the progress and must retry. */
 const waitMs = 5_000

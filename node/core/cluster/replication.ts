@@ -1,8 +1,8 @@
 import { assert } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { Backlog, DataKind } from './backlog.ts'
-import { backlogsRpc } from './messages.ts'
 import type { Dependencies } from './dependencies.ts'
+import { backlogsRpc } from './messages.ts'
 
 /** A module's report on one kind of data. */
 export type BacklogSource = {

@@ -1,6 +1,6 @@
-import type { HomeAssignment } from './messages.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import type { HomeAssignment } from './messages.ts'
 
 /** A user's home assignment and last activity, in cluster time. */
 export type AssignmentRow = {

@@ -1,12 +1,12 @@
-import type { HomeLocal } from './context.ts'
-import { isHigher } from './selection.ts'
-import type { UserId } from '../../util/ids.ts'
-import type { HomeAssignment } from './messages.ts'
-import type { AssignmentRow } from './assignments-table.ts'
-import { LruMap } from '../../util/lru.ts'
-import type { GroupCommit } from '../sqlite/group-commit.ts'
 import type { ClusterTime } from '../../util/clock.ts'
+import type { UserId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
+import type { GroupCommit } from '../sqlite/group-commit.ts'
+import type { AssignmentRow } from './assignments-table.ts'
+import type { HomeLocal } from './context.ts'
+import type { HomeAssignment } from './messages.ts'
+import { isHigher } from './selection.ts'
 
 /** Cached assignments, about 200 bytes each. Evicted ones are read from disk or looked up again. */
 const cachedAssignmentsMax = 20_000

@@ -1,5 +1,5 @@
-import type { Environment } from '../../util/environment.ts'
 import type { ClusterTime } from '../../util/clock.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { Trace } from '../../util/trace.ts'
 import type { CatalogHooks } from '../catalog-hooks.ts'

@@ -1,9 +1,9 @@
-import type { LogIndex, MemberId } from '../../util/ids.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { PlacementVersions } from '../cluster/failure-detector.ts'
-import type { HomeContext } from './context.ts'
+import type { LogIndex, MemberId } from '../../util/ids.ts'
 import { completeHandOff } from '../cluster/commands.ts'
+import type { PlacementVersions } from '../cluster/failure-detector.ts'
 import type { AssignmentStore } from './assignments.ts'
+import type { HomeContext } from './context.ts'
 import type { UserData } from './user-data.ts'
 
 type Homes = { readonly assignments: AssignmentStore; readonly data: UserData }

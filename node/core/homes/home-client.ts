@@ -1,11 +1,11 @@
-import { pause } from '../../util/timing.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
+import { pause } from '../../util/timing.ts'
 import type { Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
+import { LivenessProbe } from './liveness-probe.ts'
 import type { HomeRequest } from './messages.ts'
 import { classifyFailure } from './retry-policy.ts'
-import { LivenessProbe } from './liveness-probe.ts'
 
 /** The deadline of a client's request, including retries. A takeover takes at most a second. */
 const requestTimeoutMs = 8_000

@@ -4,11 +4,11 @@ import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import { getTraceId } from '../../util/trace.ts'
 import type { Rpc } from '../network/messages.ts'
-import type { HomeContext } from './context.ts'
 import type { AssignmentStore } from './assignments.ts'
-import type { UserData } from './user-data.ts'
+import type { HomeContext } from './context.ts'
 import type { HomeRequest } from './messages.ts'
 import { notHome } from './retry-policy.ts'
+import type { UserData } from './user-data.ts'
 
 /** Backpressure: about half a second of work for a busy node. */
 const forwardedMax = 500

@@ -1,28 +1,30 @@
-import { every } from '../../util/timing.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { selectHome, isHigher } from './selection.ts'
-import { HandOffTracker } from './hand-off.ts'
-import { HomeClient } from './home-client.ts'
-import type { HomeCaller } from './home-client.ts'
-import { HomeService } from './home-service.ts'
-import type { HomeHandler } from './home-service.ts'
-import { noUserData } from './user-data.ts'
-import type { UserData } from './user-data.ts'
-import { serverSet } from './placement.ts'
-import type { Load } from './placement.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
-import type { Placement } from '../cluster/members-table.ts'
-import type { HomeAssignment, HomeRequest } from './messages.ts'
-import type { RequestOf, ResponseOf, Rpc } from '../network/messages.ts'
-import { homeAssignmentSchema, homeAssumeRpc, homeLookupRpc, pingRpc } from './messages.ts'
-import type { NodeAddress } from '../cluster/member.ts'
-import type { HomeContext } from './context.ts'
-import { HomeLookup } from './lookup.ts'
 import { LruMap } from '../../util/lru.ts'
-import { AssignmentStore } from './assignments.ts'
-import { GroupCommit } from '../sqlite/group-commit.ts'
+import { every } from '../../util/timing.ts'
 import { effectiveCapacity } from '../cluster/capacity/overload.ts'
+import type { NodeAddress } from '../cluster/member.ts'
+import type { Placement } from '../cluster/members-table.ts'
+import type { RequestOf, ResponseOf, Rpc } from '../network/messages.ts'
+import { GroupCommit } from '../sqlite/group-commit.ts'
+import { AssignmentStore } from './assignments.ts'
+import type { HomeContext } from './context.ts'
+import { HandOffTracker } from './hand-off.ts'
+import { HomeClient, type HomeCaller } from './home-client.ts'
+import { HomeService, type HomeHandler } from './home-service.ts'
+import { HomeLookup } from './lookup.ts'
+import {
+  homeAssignmentSchema,
+  homeAssumeRpc,
+  homeLookupRpc,
+  pingRpc,
+  type HomeAssignment,
+  type HomeRequest,
+} from './messages.ts'
+import { serverSet, type Load } from './placement.ts'
+import { selectHome, isHigher } from './selection.ts'
+import { noUserData, type UserData } from './user-data.ts'
 
 /** Rounds per search. Each round excludes a member or learns a higher assignment, so a few suffice. */
 const roundsMax = 4

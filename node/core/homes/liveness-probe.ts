@@ -1,7 +1,7 @@
+import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
-import type { CancelTimer } from '../../util/clock.ts'
 import { pingRpc } from './messages.ts'
 
 /** While a response is outstanding, the member is pinged at this interval. */

@@ -1,12 +1,9 @@
-import { isHigher } from './selection.ts'
-import type { LookupResponse } from './selection.ts'
-import type { SoukError } from '../../util/errors.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { isSoukError, type SoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
-import type { HomeAssignment } from './messages.ts'
 import type { ResponseOf } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
-import { homeAssumeRpc, homeLookupRpc } from './messages.ts'
+import { homeAssumeRpc, homeLookupRpc, type HomeAssignment } from './messages.ts'
+import { isHigher, type LookupResponse } from './selection.ts'
 
 /** What an unresponsive member costs a lookup. A closed port fails at once. */
 const lookupTimeoutMs = 500

@@ -3,9 +3,8 @@
  * scores −w / ln h (Schindelhauer and Schomaker, 2005, "Weighted distributed hash tables").
  */
 import { hash } from 'node:crypto'
-import { effectiveCapacity } from '../cluster/capacity/overload.ts'
-import type { PlacementMember } from '../cluster/capacity/overload.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
+import { effectiveCapacity, type PlacementMember } from '../cluster/capacity/overload.ts'
 
 /** As many bits as a double holds exactly. */
 const hashBits = 52

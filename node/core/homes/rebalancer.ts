@@ -1,17 +1,17 @@
+import { isSoukError } from '../../util/errors.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
+import type { AssignmentRow } from './assignments-table.ts'
+import type { HomeContext } from './context.ts'
+import type { Homes } from './homes.ts'
 import {
   fewestUsers,
   shouldStartRebalancing,
   shouldContinueRebalancing,
   isMuchBusier,
   leastLoaded,
+  type Load,
 } from './placement.ts'
-import type { Load } from './placement.ts'
-import { isSoukError } from '../../util/errors.ts'
-import type { MemberId, UserId } from '../../util/ids.ts'
-import type { AssignmentRow } from './assignments-table.ts'
-import type { HomeContext } from './context.ts'
-import type { Homes } from './homes.ts'
 
 const rebalanceIntervalMs = 1_000
 /** Users that a draining node moves per tick. Each costs two RPCs and two writes. */

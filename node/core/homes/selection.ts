@@ -1,7 +1,6 @@
 import type { MemberId } from '../../util/ids.ts'
 import type { HomeAssignment } from './messages.ts'
-import type { Load } from './placement.ts'
-import { leastLoaded } from './placement.ts'
+import { leastLoaded, type Load } from './placement.ts'
 
 /** Compares assignments by (epoch, home). The order is total, so all nodes agree on which assignment wins. */
 export function compareAssignments(one: HomeAssignment, other: HomeAssignment): number {

@@ -1,5 +1,5 @@
-import type { CatalogVersion, Digest } from '../../util/ids.ts'
 import { emptyDigest } from '../../util/digest.ts'
+import type { CatalogVersion, Digest } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
 

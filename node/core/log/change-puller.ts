@@ -1,9 +1,9 @@
+import type { CancelTimer } from '../../util/clock.ts'
 import type { Environment } from '../../util/environment.ts'
 import { isSoukError } from '../../util/errors.ts'
+import type { LogIndex, MemberId } from '../../util/ids.ts'
 import { LagTracker } from '../../util/lag.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
-import type { LogIndex, MemberId } from '../../util/ids.ts'
-import type { CancelTimer } from '../../util/clock.ts'
 import type { LogClient } from './client.ts'
 
 const pullTimeoutMs = 2_000

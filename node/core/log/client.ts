@@ -1,19 +1,22 @@
-import { commandVersion } from './commands.ts'
-import type { Command, CommandBody, CommandDefinition, AppliedEntry } from './commands.ts'
-import type { CommandResult } from './outcome.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
-import { randomCommandId } from '../../util/ids.ts'
-import type { CommandId, LogIndex, MemberId, Term } from '../../util/ids.ts'
-import { WaiterMap } from './pending.ts'
-import { nextTimestampMs } from './cluster-time.ts'
-import { VoterReads } from './reads.ts'
-import type { LogClientOptions, QueryDefinition, QueryOptions } from './reads.ts'
-import { Emitter } from '../../util/emitter.ts'
-import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/timing.ts'
 import type { CancelTimer } from '../../util/clock.ts'
-import { isDiskFull } from '../sqlite/disk-full.ts'
-import { proposeRpc } from './messages.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
+import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '../../util/ids.ts'
+import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/timing.ts'
+import { isDiskFull } from '../sqlite/disk-full.ts'
+import { nextTimestampMs } from './cluster-time.ts'
+import {
+  commandVersion,
+  type Command,
+  type CommandBody,
+  type CommandDefinition,
+  type AppliedEntry,
+} from './commands.ts'
+import { proposeRpc } from './messages.ts'
+import type { CommandResult } from './outcome.ts'
+import { WaiterMap } from './pending.ts'
+import { VoterReads, type LogClientOptions, type QueryDefinition, type QueryOptions } from './reads.ts'
 
 /** The default timeout of a proposal: longer than an election, shorter than a browser's timeout. */
 const proposeTimeoutMs = 5_000

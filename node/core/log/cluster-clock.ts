@@ -1,7 +1,7 @@
-import type { LogRows } from './rows.ts'
-import { advanceClusterTimeMs, initialClusterTimeMs, followClusterTimeMs } from './cluster-time.ts'
 import type { Clock, Logger, ClusterTime } from '../../util/clock.ts'
 import { ignoreDiskFull } from '../sqlite/disk-full.ts'
+import { advanceClusterTimeMs, initialClusterTimeMs, followClusterTimeMs } from './cluster-time.ts'
+import type { LogRows } from './rows.ts'
 
 /** How often cluster time is persisted when nothing else does it: on a non-voter, or in an idle log. */
 export const clusterTimePersistIntervalMs = 10 * 60_000

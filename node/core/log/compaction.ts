@@ -1,8 +1,7 @@
-/** The log compaction policy (Raft dissertation, section 5.1.3). */
-import { productionLogLimits } from './limits.ts'
-import type { LogLimits } from './limits.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import type { MemberProgress } from '../raft/types.ts'
+/** The log compaction policy (Raft dissertation, section 5.1.3). */
+import { productionLogLimits, type LogLimits } from './limits.ts'
 import type { LogStore } from './store.ts'
 
 /** The log is also compacted above this size, beyond which a compressed snapshot is faster than replaying it. */

@@ -1,10 +1,10 @@
+import type { Clock, Logger } from '../../util/clock.ts'
+import type { SoukError } from '../../util/errors.ts'
+import type { MemberId, Term } from '../../util/ids.ts'
 import type { Raft } from '../raft/raft.ts'
 import type { RaftInput } from '../raft/types.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
-import type { SoukError } from '../../util/errors.ts'
-import type { MemberId, Term } from '../../util/ids.ts'
 import type { LogStore } from './store.ts'
-import type { Clock, Logger } from '../../util/clock.ts'
 
 /** The maximum delay between disk probes. Each failure costs a reload of the log. */
 const retryDelayMaxMs = 4_000

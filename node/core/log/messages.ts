@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { commandIdSchema, text } from '../../util/id-schemas.ts'
-import { commandResultSchema } from './outcome.ts'
 import { rpc } from '../network/messages.ts'
+import { commandResultSchema } from './outcome.ts'
 
 const index = z.int().min(0)
 

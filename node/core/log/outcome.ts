@@ -1,6 +1,5 @@
 import { z } from 'zod'
-import { errorCodes } from '../../util/errors.ts'
-import type { ErrorCode, ErrorData } from '../../util/errors.ts'
+import { errorCodes, type ErrorCode, type ErrorData } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 
 /** Validates the result of a command. Results are stored by command id, so that a retry gets the same one. */

@@ -1,7 +1,7 @@
-import type { ProposalResult, RaftEffects } from '../raft/types.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, Term } from '../../util/ids.ts'
 import { outcomeUnknown, overloaded, noPrimary } from '../../util/timing.ts'
+import type { ProposalResult, RaftEffects } from '../raft/types.ts'
 
 type RejectionReason = Extract<ProposalResult, { accepted: false }>['reason']
 type LogPosition = { readonly index: LogIndex; readonly term: Term }

@@ -1,14 +1,14 @@
-import type { Environment } from '../../util/environment.ts'
 import type { z } from 'zod'
+import type { Environment } from '../../util/environment.ts'
 import { SoukError, isSoukError, assert } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
+import { Watermark, noPrimary, withTimeout } from '../../util/timing.ts'
 import type { RpcRouter } from '../network/rpc.ts'
+import type { ClusterClock } from './cluster-clock.ts'
 import type { CommandChecks } from './commands.ts'
 import type { RaftDriver } from './driver.ts'
-import type { ClusterClock } from './cluster-clock.ts'
-import type { LogRows } from './rows.ts'
-import { Watermark, noPrimary, withTimeout } from '../../util/timing.ts'
 import { readIndexRpc, voterQueryRpc } from './messages.ts'
+import type { LogRows } from './rows.ts'
 
 /** The timeout of one attempt at one voter. */
 const queryAttemptTimeoutMs = 700

@@ -3,8 +3,8 @@ import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
-import { DeduplicationTable } from './deduplication.ts'
 import { VersionTable } from './catalog-versions.ts'
+import { DeduplicationTable } from './deduplication.ts'
 
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }

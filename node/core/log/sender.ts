@@ -1,6 +1,6 @@
-import type { RaftEffects, RaftMessage } from '../raft/types.ts'
 import type { LogIndex, MemberId } from '../../util/ids.ts'
 import type { Transport } from '../network/port.ts'
+import type { RaftEffects, RaftMessage } from '../raft/types.ts'
 
 type Outgoing = RaftEffects['messages'][number]
 

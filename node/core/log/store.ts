@@ -4,8 +4,8 @@ import type { HardState, LogEntry, LogReader, RaftConfig } from '../raft/types.t
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { zeroFreePages } from '../sqlite/free-pages.ts'
 import type { Schema } from '../sqlite/open.ts'
-import { LogTail, entrySizeBytes } from './tail.ts'
 import type { KnownIncarnation, Incarnation, RecoveryRecord } from './incarnations.ts'
+import { LogTail, entrySizeBytes } from './tail.ts'
 
 /** The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations. */
 export const logSchema: Schema = {

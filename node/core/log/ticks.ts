@@ -1,5 +1,5 @@
-import type { Environment } from '../../util/environment.ts'
 import type { CancelTimer } from '../../util/clock.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { NodeConfig } from '../../util/node-config.ts'
 import type { RaftInput, RaftOptions } from '../raft/types.ts'
 

@@ -2,10 +2,9 @@
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { isIP, isIPv4, isIPv6 } from 'node:net'
-import { multiaddr } from '@multiformats/multiaddr'
-import type { Multiaddr } from '@multiformats/multiaddr'
-import { SoukError } from '../../util/errors.ts'
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { Clock } from '../../util/clock.ts'
+import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { Semaphore } from '../../util/semaphore.ts'
 

@@ -4,11 +4,10 @@ import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { toMemberId, toPeerId } from './identity.ts'
 import type { Libp2pNode } from './libp2p-node.ts'
+import { ping } from './patches/yamux.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { PeerTable } from './peer-table.ts'
-import { lanes } from './port.ts'
-import type { Lane } from './port.ts'
-import { ping } from './patches/yamux.ts'
+import { lanes, type Lane } from './port.ts'
 import { StreamPipe } from './stream.ts'
 
 /** Time allowed for flushing queued frames before a closing connection is aborted. */

@@ -1,11 +1,11 @@
+import { z } from 'zod'
 /** Wire framing between nodes: a 4-byte big-endian length followed by that many bytes of JSON. */
 import { SoukError, errorCodes, isSoukError } from '../../util/errors.ts'
-import { z } from 'zod'
 import { compiled, memberIdSchema, text } from '../../util/id-schemas.ts'
+import { tryParseJson } from '../../util/json.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import { helloSchema, proofSchema } from './handshake.ts'
 import { raftMessageSchema } from './raft-messages.ts'
-import { tryParseJson } from '../../util/json.ts'
 
 /** Maximum frame size: a full append batch or snapshot chunk plus its envelope. */
 export const frameSizeBytesMax = 8 * 1024 * 1024

@@ -3,8 +3,8 @@
  * peer ids, which Noise has authenticated, so no other peer can replay it and it needs no nonce.
  */
 import { z } from 'zod'
-import { SoukError } from '../../util/errors.ts'
 import type { Emitter } from '../../util/emitter.ts'
+import { SoukError } from '../../util/errors.ts'
 import { clusterIdSchema, incarnationIdSchema, memberIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 

@@ -4,8 +4,7 @@ import { privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from 
 import type { Ed25519PrivateKey, PeerId, PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
 import { assert } from '../../util/errors.ts'
-import { parseMemberId } from '../../util/ids.ts'
-import type { MemberId } from '../../util/ids.ts'
+import { parseMemberId, type MemberId } from '../../util/ids.ts'
 
 /** Generates an identity. `privateKey` is in libp2p's protobuf encoding. */
 export function createIdentity(): { memberId: MemberId; privateKey: Uint8Array } {

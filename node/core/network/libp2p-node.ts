@@ -1,18 +1,16 @@
 import type { GossipSub } from '@chainsafe/libp2p-gossipsub'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
-import { tcp } from '@libp2p/tcp'
-import type { TCPSocketOptions } from '@libp2p/tcp'
+import { tcp, type TCPSocketOptions } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import type { MemberId } from '../../util/ids.ts'
-import type { GossipPeerFilter } from './gossip/peers.ts'
-import type { PendingConnections } from './pending-connections.ts'
 import { parseRemoteAddress, toMultiaddr } from './address.ts'
-import { gossipService } from './gossip/gossip.ts'
-import type { RejectionScorer } from './gossip/gossip.ts'
+import { gossipService, type RejectionScorer } from './gossip/gossip.ts'
+import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { toMemberId } from './identity.ts'
 import { patchedNoise } from './patches/noise.ts'
 import { patchedYamux } from './patches/yamux.ts'
+import type { PendingConnections } from './pending-connections.ts'
 
 /** Maximum number of unauthenticated connections: twice what 25 nodes on one host open when restarting together. */
 export const unauthenticatedConnectionsMax = 100

@@ -1,13 +1,19 @@
+import type { z } from 'zod'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
-import type { z } from 'zod'
-import { errorFromWire, errorToWire } from './frames.ts'
-import type { Frame, ParsedFrame, WireError, RawRequest } from './frames.ts'
+import {
+  errorFromWire,
+  errorToWire,
+  type Frame,
+  type ParsedFrame,
+  type WireError,
+  type RawRequest,
+} from './frames.ts'
 import type { Hello, Proof } from './handshake.ts'
+import type { PeerConnection } from './peer-connection.ts'
+import type { PeerTable } from './peer-table.ts'
 import type { Lane } from './port.ts'
 import { PendingRequests, notSentError } from './requests.ts'
-import type { PeerTable } from './peer-table.ts'
-import type { PeerConnection } from './peer-connection.ts'
 
 /** The result of sending a frame. `full` signals backpressure: the frame was not queued. */
 export type PipeResult = 'queued' | 'full' | 'too-large'

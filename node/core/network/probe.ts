@@ -1,9 +1,8 @@
 /** A TCP probe for fast crash detection. Only a refused connection proves that no process listens. */
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { parseAddress, type Address, type DnsResolver } from './address.ts'
 import type { ProbeResult } from './port.ts'
-import { parseAddress } from './address.ts'
-import type { Address, DnsResolver } from './address.ts'
 
 /** A timeout is inconclusive, so failover is then left to the election timeout. */
 const probeTimeoutMs = 500

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { RaftMessage } from '../raft/types.ts'
 import { text } from '../../util/id-schemas.ts'
+import type { RaftMessage } from '../raft/types.ts'
 
 const index = z.int().min(0)
 const term = z.int().min(0)

@@ -1,5 +1,5 @@
-import type { MemberId } from '../../util/ids.ts'
 import type { CancelTimer, Clock, Logger, Random } from '../../util/clock.ts'
+import type { MemberId } from '../../util/ids.ts'
 
 /** Jitter for the first dials, so that nodes that start together don't all dial at once. */
 const initialJitterMs = 100

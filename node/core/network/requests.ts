@@ -1,9 +1,8 @@
+import type { z } from 'zod'
+import type { CancelTimer, Clock, Logger } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
-import type { z } from 'zod'
-import { errorFromWire, formatIssues } from './frames.ts'
-import type { WireError, RawRequest } from './frames.ts'
-import type { CancelTimer, Clock, Logger } from '../../util/clock.ts'
+import { errorFromWire, formatIssues, type WireError, type RawRequest } from './frames.ts'
 import type { Pipe } from './link.ts'
 
 /** Maximum outstanding requests per link, about one second of peak load. Further requests fail with `overloaded`. */

@@ -1,11 +1,17 @@
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { MemberId } from '../../util/ids.ts'
-import { frameSizeBytesMax, FrameReader, encodeFrame, lengthSizeBytes, parseFrame } from './frames.ts'
-import type { Lane } from './port.ts'
-import type { Frame } from './frames.ts'
-import type { Link, Pipe, PipeResult } from './link.ts'
+import {
+  frameSizeBytesMax,
+  FrameReader,
+  encodeFrame,
+  lengthSizeBytes,
+  parseFrame,
+  type Frame,
+} from './frames.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
+import type { Link, Pipe, PipeResult } from './link.ts'
 import type { PeerTable } from './peer-table.ts'
+import type { Lane } from './port.ts'
 
 /** How many full frames may be queued before a further frame of each kind is dropped. */
 const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {

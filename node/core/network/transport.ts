@@ -1,19 +1,8 @@
 import type { Connection } from '@libp2p/interface'
+import type { CancelTimer, Clock, Logger, Random } from '../../util/clock.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { RaftMessage } from '../raft/types.ts'
-import type { Hello, ProofSigner } from './handshake.ts'
-import type { PeerRequest } from './messages.ts'
-import type {
-  GossipTraffic,
-  RequestOptions,
-  PeerInfo,
-  ProbeResult,
-  Transport,
-  TransportHandlers,
-} from './port.ts'
-import { GossipPeerFilter } from './gossip/peers.ts'
-import { PendingConnections } from './pending-connections.ts'
 import {
   DnsResolver,
   resolveDialTargets,
@@ -22,25 +11,39 @@ import {
   parseRemoteAddress,
   parseAddress,
   resolveAll,
+  type Lookup,
 } from './address.ts'
-import { Gossip, RejectionScorer } from './gossip/gossip.ts'
-import { GossipTrafficCounter } from './gossip/traffic.ts'
 import { ConnectionTracker } from './connections.ts'
+import { Gossip, RejectionScorer } from './gossip/gossip.ts'
+import { publishOnLanes } from './gossip/lanes.ts'
+import { GossipPeerFilter } from './gossip/peers.ts'
+import { topicName } from './gossip/topics.ts'
+import { GossipTrafficCounter } from './gossip/traffic.ts'
+import type { Hello, ProofSigner } from './handshake.ts'
 import { decodePrivateKey } from './identity.ts'
-import { createLibp2pNode, dialTimeoutMs, unauthenticatedConnectionsMax } from './libp2p-node.ts'
-import type { Libp2pNode } from './libp2p-node.ts'
+import {
+  createLibp2pNode,
+  dialTimeoutMs,
+  unauthenticatedConnectionsMax,
+  type Libp2pNode,
+} from './libp2p-node.ts'
 import { findListenHosts } from './listen.ts'
-import type { Lookup } from './address.ts'
-import { PeerTable } from './peer-table.ts'
+import type { PeerRequest } from './messages.ts'
 import type { PeerConnection } from './peer-connection.ts'
+import { PeerTable } from './peer-table.ts'
+import { PendingConnections } from './pending-connections.ts'
+import type {
+  GossipTraffic,
+  RequestOptions,
+  PeerInfo,
+  ProbeResult,
+  Transport,
+  TransportHandlers,
+} from './port.ts'
 import { probe } from './probe.ts'
-import { Reconnector } from './reconnect.ts'
-import type { Peer } from './reconnect.ts'
+import { Reconnector, type Peer } from './reconnect.ts'
 import { Router } from './relay/router.ts'
 import { notSentError } from './requests.ts'
-import { publishOnLanes } from './gossip/lanes.ts'
-import { topicName } from './gossip/topics.ts'
-import type { CancelTimer, Clock, Logger, Random } from '../../util/clock.ts'
 
 export { createIdentity } from './identity.ts'
 

@@ -6,8 +6,7 @@ import { isWellFormedAppend, onAppend, onAppendReply, onHeartbeat, onHeartbeatRe
 import { becomeFollower } from './roles.ts'
 import type { RaftState } from './state.ts'
 import { driveTransfer } from './transfer.ts'
-import { isFarAhead } from './types.ts'
-import type { RaftMessage } from './types.ts'
+import { isFarAhead, type RaftMessage } from './types.ts'
 
 /** Applies the term rules to a peer's message (Raft paper, section 5.1), and dispatches it by kind. */
 export function onMessage(core: RaftState, from: MemberId, message: RaftMessage): void {

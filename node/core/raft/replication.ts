@@ -1,10 +1,10 @@
 /** Log replication and commitment (Raft 5.3 and 5.4.2; modeled on etcd/raft). */
 import { assert } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
-import { committedIndex, reachedByMajority } from './quorum.ts'
 import { decodeConfig } from './config.ts'
 import { entrySizeBytes } from './log.ts'
 import type { Progress } from './progress.ts'
+import { committedIndex, reachedByMajority } from './quorum.ts'
 import type { RaftState } from './state.ts'
 import type { LogEntry, RaftMessage } from './types.ts'
 

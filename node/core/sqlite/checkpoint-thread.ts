@@ -6,8 +6,7 @@ import { constants, setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import Database from 'better-sqlite3'
 import { StorageError, assert } from '../../util/errors.ts'
-import { checkpointStates } from './checkpoints.ts'
-import type { CheckpointJob } from './checkpoints.ts'
+import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
 
 /** Each round checkpoints what was written during the previous one. The WAL restarts only when fully checkpointed. */

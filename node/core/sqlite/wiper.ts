@@ -3,8 +3,8 @@ import { promisify } from 'node:util'
 import type Database from 'better-sqlite3'
 import { assert } from '../../util/errors.ts'
 import type { Checkpointer } from './checkpoints.ts'
-import { WriteAheadLogReader } from './wal-reader.ts'
 import { zeroUnusedBytes } from './unused-bytes.ts'
+import { WriteAheadLogReader } from './wal-reader.ts'
 
 const fdatasyncAsync = promisify(fdatasync)
 

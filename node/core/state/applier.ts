@@ -1,15 +1,14 @@
-import { applyEntry, applyOrReject, rejectEntry } from './apply.ts'
-import type { AppliedEntry, StateMachine } from '../log/commands.ts'
-import type { LogEntry, RaftConfig } from '../raft/types.ts'
+import type { Logger } from '../../util/clock.ts'
 import type { LogIndex } from '../../util/ids.ts'
-import { isDeterministicError, readEntry } from './entries.ts'
-import type { ReadEntry } from './entries.ts'
+import type { Metrics } from '../../util/metrics.ts'
+import { clusterCommands } from '../cluster/commands.ts'
+import type { AppliedEntry, StateMachine } from '../log/commands.ts'
 import type { AppliedState, LogRows } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
+import type { LogEntry, RaftConfig } from '../raft/types.ts'
+import { applyEntry, applyOrReject, rejectEntry } from './apply.ts'
 import type { CommandTable } from './commands.ts'
-import { clusterCommands } from '../cluster/commands.ts'
-import type { Metrics } from '../../util/metrics.ts'
-import type { Logger } from '../../util/clock.ts'
+import { isDeterministicError, readEntry, type ReadEntry } from './entries.ts'
 
 /** Maximum entries per transaction, to avoid blocking the event loop. */
 const applyEntriesMax = 256

@@ -1,16 +1,12 @@
 /** The replicated state machine. Every voter applies the same commands in log order and must get the same results. */
 import { assert } from '../../util/errors.ts'
-import type { LogIndex } from '../../util/ids.ts'
-import { commandVersion } from '../log/commands.ts'
-import type { Command } from '../log/commands.ts'
-import { notApplicable, failed } from '../log/outcome.ts'
-import type { ApplyOutcome } from '../log/outcome.ts'
+import { isRandomCommandId, type LogIndex } from '../../util/ids.ts'
 import { applyClusterTimeMs } from '../log/cluster-time.ts'
-import type { CommandTable } from './commands.ts'
-import { isDeterministicError } from './entries.ts'
-import type { InvalidCommand } from './entries.ts'
+import { commandVersion, type Command } from '../log/commands.ts'
+import { notApplicable, failed, type ApplyOutcome } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
-import { isRandomCommandId } from '../../util/ids.ts'
+import type { CommandTable } from './commands.ts'
+import { isDeterministicError, type InvalidCommand } from './entries.ts'
 
 /** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */
 function advanceClusterTime(tables: LogRows, stampMs: number): void {

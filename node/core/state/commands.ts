@@ -2,8 +2,14 @@ import type { z } from 'zod'
 import { SoukError, assert } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import type { ClusterRows } from '../cluster/members-table.ts'
-import { envelopeSchema, commonFeatureLevel } from '../log/commands.ts'
-import type { AnyCommand, Command, CommandBody, CommandChecks } from '../log/commands.ts'
+import {
+  envelopeSchema,
+  commonFeatureLevel,
+  type AnyCommand,
+  type Command,
+  type CommandBody,
+  type CommandChecks,
+} from '../log/commands.ts'
 import type { CommandResult } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
 

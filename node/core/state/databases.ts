@@ -1,15 +1,22 @@
 /** Opens a node's three databases and verifies that they belong together. */
 import { CorruptDatabaseError, StorageError, StaleDataError } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, MemberId } from '../../util/ids.ts'
+import type { Application } from '../application.ts'
+import { LogStore, createNode } from '../log/store.ts'
+import type { Combined, Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { LocalDatabase } from './local.ts'
-import { LogStore, createNode } from '../log/store.ts'
-import { DirectoryStorage, MemoryStorage, storeNames } from './storage.ts'
-import type { StorageBackend, SerializedStores, StoreName, Connections } from './storage.ts'
 import { ShopDatabase } from './shop.ts'
 import { StorageMonitor } from './storage-monitor.ts'
-import type { Application } from '../application.ts'
-import type { Combined, Module } from '../module.ts'
+import {
+  DirectoryStorage,
+  MemoryStorage,
+  storeNames,
+  type StorageBackend,
+  type SerializedStores,
+  type StoreName,
+  type Connections,
+} from './storage.ts'
 
 /** Options for `openStores`. */
 export type OpenOptions<Modules extends readonly Module[] = readonly Module[]> = {

@@ -1,10 +1,9 @@
 /** Parses log entries. Every voter must interpret an entry identically. */
 import { InvariantError, isSoukError } from '../../util/errors.ts'
 import type { CommandId } from '../../util/ids.ts'
-import { commandVersion, envelopeSchema } from '../log/commands.ts'
-import type { Command } from '../log/commands.ts'
-import type { CommandTable } from './commands.ts'
 import { tryParseJson } from '../../util/json.ts'
+import { commandVersion, envelopeSchema, type Command } from '../log/commands.ts'
+import type { CommandTable } from './commands.ts'
 
 /** A command of a known kind whose body fails validation. */
 export type InvalidCommand = {

@@ -1,7 +1,6 @@
 /** What the modules declare about their storage, combined into the layout of `shop.db` and `local.db`. */
 import { assert } from '../../util/errors.ts'
-import { openMemory } from '../sqlite/open.ts'
-import type { Migration, Schema } from '../sqlite/open.ts'
+import { openMemory, type Migration, type Schema } from '../sqlite/open.ts'
 import { coreBaseline, coreStorage } from './core-schema.ts'
 
 /** Who has the rows: `every-node` puts them into the catalog snapshots of non-voters, so it rules out personal data. */

@@ -1,8 +1,8 @@
-import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { ClusterId, UserId } from '../../util/ids.ts'
+import type { Application } from '../application.ts'
+import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
-import type { Application } from '../application.ts'
 import { addRows } from './rows.ts'
 
 /** `local.db`: the node's data that is not derived from the log. */

@@ -4,18 +4,24 @@
  */
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, LogIndex, MemberId, Term } from '../../util/ids.ts'
-import type { MemberRecord } from '../cluster/member.ts'
-import type { RaftConfig } from '../raft/types.ts'
-import type { Stores, StoreHandles, StoresOf } from './databases.ts'
-import type { RecoveryRecord } from '../log/incarnations.ts'
-import { mergeRecoveryRecords } from '../cluster/incarnations/recovery-record.ts'
-import type { Connection } from '../sqlite/connection.ts'
-import { DirectoryStorage } from './storage.ts'
-import type { StoreName } from './storage.ts'
-import { connect, createStores, readClusterId, readStaleReason } from './databases.ts'
 import type { Application } from '../application.ts'
-import type { Module } from '../module.ts'
+import { mergeRecoveryRecords } from '../cluster/incarnations/recovery-record.ts'
+import type { MemberRecord } from '../cluster/member.ts'
 import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
+import type { RecoveryRecord } from '../log/incarnations.ts'
+import type { Module } from '../module.ts'
+import type { RaftConfig } from '../raft/types.ts'
+import type { Connection } from '../sqlite/connection.ts'
+import {
+  connect,
+  createStores,
+  readClusterId,
+  readStaleReason,
+  type Stores,
+  type StoreHandles,
+  type StoresOf,
+} from './databases.ts'
+import { DirectoryStorage, type StoreName } from './storage.ts'
 
 /** The snapshot position at which the new cluster's log starts. */
 export type LogStart = { readonly index: LogIndex; readonly term: Term; readonly config: RaftConfig }

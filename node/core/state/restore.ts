@@ -1,15 +1,12 @@
 /** The storage side of `souk restore`: creates a new cluster's first databases from a backup. */
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, LogIndex } from '../../util/ids.ts'
-import { createNode } from '../log/store.ts'
-import type { Identity } from '../log/store.ts'
-import type { Connection } from '../sqlite/connection.ts'
-import type { Stores, StoreHandles, StoresOf } from './databases.ts'
-import { DirectoryStorage, MemoryStorage, storeNames } from './storage.ts'
-import type { StoreName } from './storage.ts'
-import { connect, createStores } from './databases.ts'
 import type { Application } from '../application.ts'
+import { createNode, type Identity } from '../log/store.ts'
 import type { Module } from '../module.ts'
+import type { Connection } from '../sqlite/connection.ts'
+import { connect, createStores, type Stores, type StoreHandles, type StoresOf } from './databases.ts'
+import { DirectoryStorage, MemoryStorage, storeNames, type StoreName } from './storage.ts'
 
 /** The databases of a restore in progress. */
 export type RestoringStores = Stores &

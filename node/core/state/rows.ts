@@ -3,8 +3,7 @@ import { MemberTable } from '../cluster/members-table.ts'
 import { TimelineTable } from '../cluster/timelines/timelines-table.ts'
 import { LogRows } from '../log/rows.ts'
 import type { Connection } from '../sqlite/connection.ts'
-import { select } from './layout.ts'
-import type { Declaration, Layout } from './layout.ts'
+import { select, type Declaration, type Layout } from './layout.ts'
 import type { StateDigest } from './messages.ts'
 
 /** The keys that no log entry writes. */

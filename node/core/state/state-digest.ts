@@ -4,12 +4,11 @@
  */
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import type { MemberRecord } from '../cluster/member.ts'
 import type { Digest } from '../../util/ids.ts'
-import { succeeded, effect } from '../log/outcome.ts'
-import { stateDigestSchema } from './messages.ts'
-import type { StateDigest } from './messages.ts'
+import type { MemberRecord } from '../cluster/member.ts'
 import { command } from '../log/commands.ts'
+import { succeeded, effect } from '../log/outcome.ts'
+import { stateDigestSchema, type StateDigest } from './messages.ts'
 import type { ShopDatabase } from './shop.ts'
 
 /** Reports this voter's digest, if it differs from the one that a `state.check` claimed. */

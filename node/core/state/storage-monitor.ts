@@ -1,6 +1,5 @@
 import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
-import { storeNames } from './storage.ts'
-import type { StorageBackend, StoreName, Connections } from './storage.ts'
+import { storeNames, type StorageBackend, type StoreName, type Connections } from './storage.ts'
 
 /** Only `shop.db` is corrupt. It has been marked, and the next start rebuilds it. */
 export class CorruptShopError extends CorruptDatabaseError {}

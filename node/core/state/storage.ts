@@ -15,13 +15,12 @@ import {
 import { basename, dirname, join } from 'node:path'
 import Database from 'better-sqlite3'
 import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../util/errors.ts'
+import { logSchema } from '../log/store.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
-import { logSchema } from '../log/store.ts'
-import { openFile, openMemory, syncDirectory, ownerOnly } from '../sqlite/open.ts'
-import type { Schema } from '../sqlite/open.ts'
-import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
+import { openFile, openMemory, syncDirectory, ownerOnly, type Schema } from '../sqlite/open.ts'
 import type { Layout } from './layout.ts'
+import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
 
 /** The name of one of a node's three databases. */
 export type StoreName = 'log' | 'shop' | 'local'

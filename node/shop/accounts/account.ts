@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { addressSchema } from '../../util/postal-address.ts'
+import type { HomeLocation } from '../../core/homes/homes.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
-import type { HomeLocation } from '../../core/homes/homes.ts'
+import { addressSchema } from '../../util/postal-address.ts'
 
 /** Schema of an account as voters store it. `passwordHash` is a scrypt hash that includes its parameters. */
 export const accountRecordSchema = z.object({

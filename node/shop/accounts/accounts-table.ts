@@ -1,13 +1,12 @@
-import type { CatalogRows } from '../catalog/rows.ts'
-import { emptyDigest } from '../../util/digest.ts'
-import { normalizeEmail } from '../../util/ids.ts'
-import type { Digest, LogIndex, UserId } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
+import type { Core } from '../../core/wiring.ts'
+import { emptyDigest } from '../../util/digest.ts'
+import { normalizeEmail, type Digest, type LogIndex, type UserId } from '../../util/ids.ts'
+import type { CatalogRows } from '../catalog/rows.ts'
 import type { AccountRecord, RevokedToken } from './account.ts'
 import type { AddressTable } from './addresses-table.ts'
 import type { ErasureTable } from './erasures-table.ts'
-import type { Core } from '../../core/wiring.ts'
 import type { RevocationTable } from './revocations-table.ts'
 
 /** What this module's services depend on. */

@@ -1,23 +1,36 @@
-import type { CartService } from '../carts/carts.ts'
-import type { HomeLocation } from '../../core/homes/homes.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { z } from 'zod'
-import { RevocationPuller } from './revocation-puller.ts'
-import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
-import type { AccountRecord, AccountSummary, AuthenticatedUser, UserInfo } from './account.ts'
+import type { HomeLocation } from '../../core/homes/homes.ts'
 import type { CommandDefinition } from '../../core/log/commands.ts'
-import type { AccountContext } from './accounts-table.ts'
-import { isExpiredGuest } from '../carts/guest-expiry.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
-import { createAccountId, createGuestId, isGuest } from '../../util/ids.ts'
-import type { CommandId, LogIndex, UserId } from '../../util/ids.ts'
-import { Revocations } from './revocations.ts'
-import type { CancelTimer } from '../../util/clock.ts'
-import { backoffMs } from '../../util/timing.ts'
-import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
-import { createAccount, recordPasswordReset, linkGuest, revokeSessions, setPassword } from './commands.ts'
 import { query } from '../../core/module.ts'
+import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import {
+  createAccountId,
+  createGuestId,
+  isGuest,
+  type CommandId,
+  type LogIndex,
+  type UserId,
+} from '../../util/ids.ts'
+import { backoffMs } from '../../util/timing.ts'
+import type { CartService } from '../carts/carts.ts'
+import { isExpiredGuest } from '../carts/guest-expiry.ts'
+import {
+  accountRecordSchema,
+  accountSummarySchema,
+  accountsPerPage,
+  type AccountRecord,
+  type AccountSummary,
+  type AuthenticatedUser,
+  type UserInfo,
+} from './account.ts'
+import type { AccountContext } from './accounts-table.ts'
+import { createAccount, recordPasswordReset, linkGuest, revokeSessions, setPassword } from './commands.ts'
+import { RevocationPuller } from './revocation-puller.ts'
+import { Revocations } from './revocations.ts'
 
 /** With one live member in a hundred and server sets of three, all attempts fail about 2% of the time. */
 const guestIdAttemptsMax = 128

@@ -1,13 +1,11 @@
 import { z } from 'zod'
+import { query } from '../../core/module.ts'
 import { SoukError } from '../../util/errors.ts'
 import { userIdSchema } from '../../util/id-schemas.ts'
-import type { UserId } from '../../util/ids.ts'
-import { isGuest } from '../../util/ids.ts'
-import { addressesMax, savedAddressSchema } from './account.ts'
-import type { SavedAddress } from './account.ts'
+import { isGuest, type UserId } from '../../util/ids.ts'
+import { addressesMax, savedAddressSchema, type SavedAddress } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { saveAddress, deleteAddress } from './commands.ts'
-import { query } from '../../core/module.ts'
 
 const addressesQuery = query('addresses', {
   request: z.object({ user: userIdSchema }),

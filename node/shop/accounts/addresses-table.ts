@@ -1,5 +1,5 @@
-import type { UserId } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
+import type { UserId } from '../../util/ids.ts'
 import type { Address } from '../../util/postal-address.ts'
 import type { SavedAddress } from './account.ts'
 

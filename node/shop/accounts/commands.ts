@@ -1,22 +1,21 @@
 import { z } from 'zod'
-import { resetRequestsMax, resetRequestWindowMs, revokedGraceMs } from './session-expiry.ts'
+import { command } from '../../core/log/commands.ts'
+import { succeeded, failed, type ApplyOutcome } from '../../core/log/outcome.ts'
+import { RunningDigest } from '../../util/digest.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { isGuest, type LogIndex, type UserId } from '../../util/ids.ts'
 import {
   addressesMax,
   accountRecordSchema,
   revokedTokenSchema,
   revokedTokensMax,
   savedAddressSchema,
+  type AccountRecord,
+  type SavedAddress,
 } from './account.ts'
-import type { AccountRecord, SavedAddress } from './account.ts'
 import type { AccountRows } from './accounts-table.ts'
 import { accountText, addressText, guestLinkText } from './digest.ts'
-import type { LogIndex, UserId } from '../../util/ids.ts'
-import { isGuest } from '../../util/ids.ts'
-import { RunningDigest } from '../../util/digest.ts'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { succeeded, failed } from '../../core/log/outcome.ts'
-import { command } from '../../core/log/commands.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { resetRequestsMax, resetRequestWindowMs, revokedGraceMs } from './session-expiry.ts'
 
 /** Validates the result of a command that revokes all sessions of an account. */
 export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })

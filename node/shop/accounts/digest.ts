@@ -1,8 +1,8 @@
+import type { RunningDigestSpec } from '../../core/state/layout.ts'
 /** The inputs of the accounts digest. Voters of different releases compare it, so these formats must never change. */
 import type { UserId } from '../../util/ids.ts'
 import type { Address } from '../../util/postal-address.ts'
 import type { AccountRecord, SavedAddress } from './account.ts'
-import type { RunningDigestSpec } from '../../core/state/layout.ts'
 
 /** Returns the digest input for a guest's link to an account. */
 export function guestLinkText(guest: UserId, account: UserId): string {

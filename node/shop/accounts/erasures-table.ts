@@ -1,5 +1,5 @@
-import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
+import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 
 /** The guests and orders that one log entry erased. Their ids are random and contain no personal data. */
 export type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }

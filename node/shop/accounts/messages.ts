@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { orderIdSchema, userIdSchema } from '../../util/id-schemas.ts'
-import { revokedTokenSchema, revokedTokensMax } from './account.ts'
 import { changes } from '../../core/cluster/changes.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { memberListSchema } from '../../core/cluster/messages.ts'
 import { rpc, topic } from '../../core/network/messages.ts'
+import { orderIdSchema, userIdSchema } from '../../util/id-schemas.ts'
+import { revokedTokenSchema, revokedTokensMax } from './account.ts'
 
 const index = z.int().min(0)
 

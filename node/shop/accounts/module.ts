@@ -4,10 +4,10 @@ import { AccountTable } from './accounts-table.ts'
 import { UserService } from './accounts.ts'
 import { AddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
-import { ErasureTable } from './erasures-table.ts'
-import { RevocationTable } from './revocations-table.ts'
-import { accountsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
 import { accountCommands } from './commands.ts'
+import { ErasureTable } from './erasures-table.ts'
+import { accountsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
+import { RevocationTable } from './revocations-table.ts'
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({

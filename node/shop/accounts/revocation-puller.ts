@@ -1,8 +1,8 @@
-import type { ResponseOf } from '../../core/network/messages.ts'
-import type { AccountContext } from './accounts-table.ts'
-import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
-import { Emitter } from '../../util/emitter.ts'
 import { pageEnd } from '../../core/log/change-puller.ts'
+import type { ResponseOf } from '../../core/network/messages.ts'
+import { Emitter } from '../../util/emitter.ts'
+import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import type { AccountContext } from './accounts-table.ts'
 import { accountsMemberList, revocationChanges } from './messages.ts'
 
 /** Logged-out accounts per page, and as many erased ones: at most 3 MB with their guests. */

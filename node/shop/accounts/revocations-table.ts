@@ -1,7 +1,7 @@
-import type { LogIndex, UserId } from '../../util/ids.ts'
-import { LruMap } from '../../util/lru.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
+import type { LogIndex, UserId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
 import type { RevokedToken } from './account.ts'
 
 /** About one megabyte. */

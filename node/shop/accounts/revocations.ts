@@ -1,12 +1,11 @@
-import { revokedGraceMs } from './session-expiry.ts'
-import { revokedTokensMax } from './account.ts'
-import type { RevokedToken } from './account.ts'
 import type { GossipVerdict, MessageOf } from '../../core/network/messages.ts'
-import type { AccountContext } from './accounts-table.ts'
-import { isSoukError } from '../../util/errors.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
-import { revocationsTopic } from './messages.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { revokedTokensMax, type RevokedToken } from './account.ts'
+import type { AccountContext } from './accounts-table.ts'
 import { revokeTokens } from './commands.ts'
+import { revocationsTopic } from './messages.ts'
+import { revokedGraceMs } from './session-expiry.ts'
 
 const retryDelayMs = 1_000
 /** Delay before a node proposes revocations that it received by gossip, in case their origin crashed first. */

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import type { ClusterStores } from '../../core/cluster/members-table.ts'
-import { siblingPollIntervalMs } from '../../core/cluster/timelines/siblings.ts'
-import type { SiblingDetector } from '../../core/cluster/timelines/siblings.ts'
+import { siblingPollIntervalMs, type SiblingDetector } from '../../core/cluster/timelines/siblings.ts'
 import type { Environment } from '../../util/environment.ts'
 import { clusterIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId } from '../../util/ids.ts'

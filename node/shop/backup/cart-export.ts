@@ -1,11 +1,10 @@
+import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import type { Core } from '../../core/wiring.ts'
-import type { CartTable } from '../carts/carts-table.ts'
 import { batches } from '../../util/batches.ts'
 import type { LogIndex, MemberId, NodeName, UserId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
-import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
-import type { CartCopy } from './messages.ts'
-import { backupCartsRpc } from './messages.ts'
+import type { CartTable } from '../carts/carts-table.ts'
+import { backupCartsRpc, type CartCopy } from './messages.ts'
 
 /** Carts scanned per request, which takes a few milliseconds. */
 const cartsScannedMax = 200

@@ -11,8 +11,7 @@ import { z } from 'zod'
 import { formerMemberSchema } from '../../core/cluster/timelines/timelines-table.ts'
 import { SoukError } from '../../util/errors.ts'
 import { clusterIdSchema, nodeNameSchema } from '../../util/id-schemas.ts'
-import { cartCopySchema, shopContentsSchema } from './messages.ts'
-import type { CartCopy } from './messages.ts'
+import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
 
 const magic = Buffer.from('soukbak1')
 const kinds = ['digest', 'carts', 'shop', 'summary', 'picture'] as const

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
 import { rpc } from '../../core/network/messages.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
 
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)

@@ -1,13 +1,12 @@
 import { defineModule } from '../../core/module.ts'
 import { accountsModule } from '../accounts/module.ts'
 import { catalogModule } from '../catalog/module.ts'
+import { eventsModule } from '../events/module.ts'
 import { imagesModule } from '../images/module.ts'
 import { BackupService } from './backups.ts'
 import { BeaconExchange } from './beacons.ts'
-import { BackupScheduler } from './schedule.ts'
-import type { ScheduleSettings } from './schedule.ts'
 import { backupCartsRpc, backupHeartbeat, backupOpenRpc } from './messages.ts'
-import { eventsModule } from '../events/module.ts'
+import { BackupScheduler, type ScheduleSettings } from './schedule.ts'
 
 /** Online backups of the whole shop, on demand and on a schedule. */
 export const backupModule = defineModule({

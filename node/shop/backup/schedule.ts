@@ -1,13 +1,17 @@
 import type { Core } from '../../core/wiring.ts'
+import type { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
-import type { Emitter } from '../../util/emitter.ts'
 import { every } from '../../util/timing.ts'
 import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
-import { shouldTakeBackup, newestBackupAtMs } from './scheduler-choice.ts'
-import type { BackupCandidate, BackupStatus } from './scheduler-choice.ts'
 import { backupHeartbeat } from './messages.ts'
+import {
+  shouldTakeBackup,
+  newestBackupAtMs,
+  type BackupCandidate,
+  type BackupStatus,
+} from './scheduler-choice.ts'
 
 /** Matches the heartbeat interval, since heartbeats carry the backup status. */
 const pollIntervalMs = 1_000

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { userEvent } from '../../core/cluster/user-events.ts'
 import {
   handleSchema,
   nodeNameSchema,
@@ -8,7 +9,6 @@ import {
   userIdSchema,
 } from '../../util/id-schemas.ts'
 import { currencySchema } from '../../util/money.ts'
-import { userEvent } from '../../core/cluster/user-events.ts'
 
 /** Largest quantity of one cart change. */
 export const quantityMax = 999

@@ -1,7 +1,7 @@
-import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
 import type { Core } from '../../core/wiring.ts'
+import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
 
 /** What this module's services depend on. */

@@ -1,29 +1,32 @@
-import { repeatingTask } from '../../util/timing.ts'
+import {
+  requestKey,
+  type CartDocument,
+  type CartLine,
+  type OrderIntent,
+  type OrderOutcome,
+} from '../../../crdt/cart.ts'
+import { notHome } from '../../core/homes/retry-policy.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { requestKey } from '../../../crdt/cart.ts'
-import type { CartDocument, CartLine, OrderIntent, OrderOutcome } from '../../../crdt/cart.ts'
-import type { Lock } from '../../util/keyed-mutex.ts'
-import { checkForSale } from './pricing.ts'
-import { countReplicas } from './replication/sync-plan.ts'
 import type { MemberId, OrderId, Sku, UserId } from '../../util/ids.ts'
+import type { Lock } from '../../util/keyed-mutex.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import { CartActivation } from './activation.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
-import { notHome } from '../../core/homes/retry-policy.ts'
-import { CartAntiEntropy } from './replication/anti-entropy.ts'
-import type { BacklogCounts } from './sync-backlog.ts'
 import { GuestMerger } from './guests.ts'
-import { CartActivation } from './activation.ts'
 import { MergedNotices } from './merged-notices.ts'
-import { CartReplicator } from './replication/replicator.ts'
-import { CartRedactor } from './redaction.ts'
+import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './messages.ts'
 import { applyOrderOutcome } from './order-outcome.ts'
-import { findSales } from './sold-entries.ts'
-import { CartStore } from './store.ts'
-import type { CartTransaction, Change } from './store.ts'
-import { CartViewBuilder } from './view.ts'
+import { checkForSale } from './pricing.ts'
+import { CartRedactor } from './redaction.ts'
+import { CartAntiEntropy } from './replication/anti-entropy.ts'
+import { CartReplicator } from './replication/replicator.ts'
+import { countReplicas } from './replication/sync-plan.ts'
 import { Takeover, pullWaitMs } from './replication/takeover.ts'
-import { cartChangeRpc, cartViewRpc, cartsHeartbeat } from './messages.ts'
-import type { ViewPurpose } from './messages.ts'
+import { findSales } from './sold-entries.ts'
+import { CartStore, type CartTransaction, type Change } from './store.ts'
+import type { BacklogCounts } from './sync-backlog.ts'
+import { CartViewBuilder } from './view.ts'
 
 /** Interval between retries of takeovers that missed their read quorum. */
 const completeIntervalMs = 1_000

@@ -1,15 +1,14 @@
-import { repeatingTask } from '../../util/timing.ts'
 import type { CartDocument } from '../../../crdt/cart.ts'
-import { firstRetainedDay } from './guest-expiry.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
-import { isGuest } from '../../util/ids.ts'
-import type { UserId } from '../../util/ids.ts'
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
-import type { CartContext } from './carts-table.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { isGuest, type UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import type { StoredCart } from './stored-cart.ts'
-import type { CartStore } from './store.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import type { CartContext } from './carts-table.ts'
+import { firstRetainedDay } from './guest-expiry.ts'
 import { guestMergeRpc } from './messages.ts'
+import type { CartStore } from './store.ts'
+import type { StoredCart } from './stored-cart.ts'
 
 const mergeTimeoutMs = 3_000
 /** Interval for merging changes that reach a guest's cart after the login. They are rare, and durable meanwhile. */

@@ -1,7 +1,7 @@
 import type { CartLine } from '../../../crdt/cart.ts'
+import type { Clock } from '../../util/clock.ts'
 import type { Sku, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import type { Clock } from '../../util/clock.ts'
 
 const cartsMax = 10_000
 /** How long a notice is repeated after it was first shown, in case that response was lost. */

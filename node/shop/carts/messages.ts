@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { homeAssignmentSchema, homeRequestFields } from '../../core/homes/messages.ts'
-import { memberIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import { batches } from '../../util/batches.ts'
-import { frameSizeBytesMax } from '../../core/network/frames.ts'
-import { cartChangeSchema, cartViewSchema } from './cart.ts'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
+import { homeAssignmentSchema, homeRequestFields } from '../../core/homes/messages.ts'
+import { frameSizeBytesMax } from '../../core/network/frames.ts'
 import { rpc } from '../../core/network/messages.ts'
+import { batches } from '../../util/batches.ts'
+import { memberIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100

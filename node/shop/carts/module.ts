@@ -2,7 +2,6 @@ import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { CartTable } from './carts-table.ts'
 import { CartService } from './carts.ts'
-import { CartSubscriptions } from './subscriptions.ts'
 import {
   cartChangeRpc,
   cartPullRpc,
@@ -13,6 +12,7 @@ import {
   cartsHeartbeat,
   guestMergeRpc,
 } from './messages.ts'
+import { CartSubscriptions } from './subscriptions.ts'
 
 /** Shopping carts: one CRDT per shopper, served by the home server and replicated to its server set. */
 export const cartsModule = defineModule({

@@ -1,9 +1,9 @@
 import { hash as hashOnce } from 'node:crypto'
-import { orderLinesMax } from './cart.ts'
-import { priceAmountMax } from '../../util/money.ts'
-import type { SkuInfo } from '../catalog/queries.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { Sku } from '../../util/ids.ts'
+import { priceAmountMax } from '../../util/money.ts'
+import type { SkuInfo } from '../catalog/queries.ts'
+import { orderLinesMax } from './cart.ts'
 
 type HashedLine = { readonly sku: string; readonly quantity: number; readonly unitPrice: number }
 

@@ -1,11 +1,10 @@
 import type { CartDocument } from '../../../crdt/cart.ts'
+import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
-import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { CartContext } from './carts-table.ts'
 import type { CartStore } from './store.ts'
-import { hasPersonalData } from './stored-cart.ts'
-import type { StoredCart } from './stored-cart.ts'
+import { hasPersonalData, type StoredCart } from './stored-cart.ts'
 
 const intervalMs = 2_000
 /** Queue limit. Carts beyond it are found again at their next change or by the next scan. */

@@ -3,12 +3,12 @@
  * were sold. The new home server therefore checks them with the voters.
  */
 import { z } from 'zod'
+import { query } from '../../core/module.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { orderIdSchema, tagSchema } from '../../util/id-schemas.ts'
 import type { Tag } from '../../util/ids.ts'
 import { noPrimary, withTimeout } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
-import { query } from '../../core/module.ts'
 
 /** Long enough for an election, and bounded because carts must work without a primary. */
 const timeoutMaxMs = 500

@@ -1,16 +1,19 @@
-import { CartDocument, computeHashAfterEdit, isIntact, newLineage, writerId } from '../../../crdt/cart.ts'
-import type { CartLine } from '../../../crdt/cart.ts'
-import type { UserId } from '../../util/ids.ts'
-import type { CartContent, CartHead, CartRow } from './carts-table.ts'
-import { StoredCart, hasPersonalData } from './stored-cart.ts'
-import type { CartSources } from './stored-cart.ts'
-import type { CartContext } from './carts-table.ts'
-import { SoukError } from '../../util/errors.ts'
-import { KeyedMutex } from '../../util/keyed-mutex.ts'
-import type { Lock } from '../../util/keyed-mutex.ts'
-import { LruMap } from '../../util/lru.ts'
-import { Emitter } from '../../util/emitter.ts'
+import {
+  CartDocument,
+  computeHashAfterEdit,
+  isIntact,
+  newLineage,
+  writerId,
+  type CartLine,
+} from '../../../crdt/cart.ts'
 import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { SoukError } from '../../util/errors.ts'
+import type { UserId } from '../../util/ids.ts'
+import { KeyedMutex, type Lock } from '../../util/keyed-mutex.ts'
+import { LruMap } from '../../util/lru.ts'
+import type { CartContent, CartHead, CartRow, CartContext } from './carts-table.ts'
+import { StoredCart, hasPersonalData, type CartSources } from './stored-cart.ts'
 
 /** About 1 kB each, without the document. */
 const cartsInMemoryMax = 10_000

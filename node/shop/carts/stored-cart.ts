@@ -1,5 +1,5 @@
-import { orderDetailFields } from '../../../crdt/order-details.ts'
 import type { CartDocument, OrderIntent } from '../../../crdt/cart.ts'
+import { orderDetailFields } from '../../../crdt/order-details.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { LruMap } from '../../util/lru.ts'
 import type { CartHead } from './carts-table.ts'

@@ -1,12 +1,11 @@
-import { every } from '../../util/timing.ts'
-import type { CartService } from './carts.ts'
+import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
-import type { CartView } from './cart.ts'
+import { every } from '../../util/timing.ts'
+import { cartEvent, type CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
-import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
+import type { CartService } from './carts.ts'
 import { cartUpdateRpc } from './messages.ts'
-import { cartEvent } from './cart.ts'
 
 /** Interval for checking whether a subscribed cart has a new home server. */
 const pollIntervalMs = 1_000

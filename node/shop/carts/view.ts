@@ -1,11 +1,11 @@
-import { fullTitle } from '../catalog/product.ts'
 import type { CartContents, CartDocument, CartLine } from '../../../crdt/cart.ts'
-import { cartTotal, encodeCartToken } from './pricing.ts'
-import type { Sku, UserId } from '../../util/ids.ts'
-import type { CartItemView, CartView } from './cart.ts'
 import type { NodeAddress } from '../../core/cluster/member.ts'
-import type { CartContext } from './carts-table.ts'
 import { initialCurrency } from '../../util/currencies.ts'
+import type { Sku, UserId } from '../../util/ids.ts'
+import { fullTitle } from '../catalog/product.ts'
+import type { CartItemView, CartView } from './cart.ts'
+import type { CartContext } from './carts-table.ts'
+import { cartTotal, encodeCartToken } from './pricing.ts'
 
 const noContents: CartContents = { lines: [], ordering: [] }
 

@@ -1,8 +1,8 @@
-import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogState } from '../../core/log/catalog-versions.ts'
-import type { CatalogRows } from './rows.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import { canonicalProduct } from './canonical.ts'
+import type { CatalogVersionRecord } from './product.ts'
+import type { CatalogRows } from './rows.ts'
 
 /**
  * What to do with a broadcast or pulled version. Raft terms are irrelevant, because a committed version is immutable.

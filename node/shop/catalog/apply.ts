@@ -1,8 +1,9 @@
+import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
+import { effect, failed, succeeded } from '../../core/module.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName } from '../../util/ids.ts'
-import { formatInstant } from '../../core/log/outcome.ts'
-import { effect, failed, succeeded } from '../../core/module.ts'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
+import { canonicalProduct, haveSameContent } from './canonical.ts'
+import { diffProducts } from './diff.ts'
 import type {
   CatalogChangeResult,
   CatalogHistoryEntry,
@@ -13,10 +14,7 @@ import type {
   ProductOutcome,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-import { diffProducts } from './diff.ts'
-import type { Rejection } from './validation.ts'
-import { validateFields, mergeFields, deduplicateTags } from './validation.ts'
-import { canonicalProduct, haveSameContent } from './canonical.ts'
+import { validateFields, mergeFields, deduplicateTags, type Rejection } from './validation.ts'
 
 /** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024

@@ -1,6 +1,6 @@
-import type { Product, Variant } from './product.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { Digest } from '../../util/ids.ts'
+import type { Product, Variant } from './product.ts'
 
 /** Sorts a variant's options in the product's option order, followed by unknown options by name. */
 function canonicalOptions(

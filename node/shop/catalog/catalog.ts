@@ -1,20 +1,23 @@
-import type { ProductFacetCounts } from './search/facets.ts'
-import type { ProductLists } from './search/lists.ts'
-import type { ProductRanking } from './search/ranking.ts'
-import type { Core } from '../../core/wiring.ts'
-import type { CatalogRows } from './rows.ts'
-import { synonyms } from './synonyms.ts'
-import type { SettingsService } from '../settings/settings.ts'
-import type {
-  CatalogHistoryEntry,
-  CatalogChangeResult,
-  ProductChange,
-  CatalogVersionRecord,
-} from './product.ts'
-import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import { z } from 'zod'
-import { catalogHistoryEntrySchema } from './product.ts'
 import { commandVersion } from '../../core/log/commands.ts'
+import { collectEffects, query } from '../../core/module.ts'
+import { dryRun } from '../../core/state/apply.ts'
+import type { Core } from '../../core/wiring.ts'
+import type { Currency } from '../../util/currencies.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
+import type { CommandId, Handle } from '../../util/ids.ts'
+import { every } from '../../util/timing.ts'
+import type { SettingsService } from '../settings/settings.ts'
+import { versionCreated } from './apply.ts'
+import { changeCatalog } from './commands.ts'
+import {
+  catalogHistoryEntrySchema,
+  type CatalogHistoryEntry,
+  type CatalogChangeResult,
+  type ProductChange,
+  type CatalogVersionRecord,
+} from './product.ts'
 import type {
   CatalogHistoryPage,
   CatalogHistoryQuery,
@@ -22,15 +25,12 @@ import type {
   ProductPage,
   ProductQuery,
 } from './queries.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
-import type { CommandId, Handle } from '../../util/ids.ts'
 import type { CatalogReplicator } from './replicator.ts'
-import type { Currency } from '../../util/currencies.ts'
-import { every } from '../../util/timing.ts'
-import { collectEffects, query } from '../../core/module.ts'
-import { versionCreated } from './apply.ts'
-import { changeCatalog } from './commands.ts'
-import { dryRun } from '../../core/state/apply.ts'
+import type { CatalogRows } from './rows.ts'
+import type { ProductFacetCounts } from './search/facets.ts'
+import type { ProductLists } from './search/lists.ts'
+import type { ProductRanking } from './search/ranking.ts'
+import { synonyms } from './synonyms.ts'
 
 /** How long a read waits for a catalog version that this node does not have yet. */
 const behindWaitMs = 1_500

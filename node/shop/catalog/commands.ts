@@ -1,10 +1,9 @@
 import { z } from 'zod'
+import { command } from '../../core/log/commands.ts'
 import { nodeNameSchema, text } from '../../util/id-schemas.ts'
 import { applyCatalogChange } from './apply.ts'
-import { catalogChangeItemsMax, productChangeSchema } from './product.ts'
-import type { ProductOutcome } from './product.ts'
+import { catalogChangeItemsMax, productChangeSchema, type ProductOutcome } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-import { command } from '../../core/log/commands.ts'
 
 /** Run-length encoding of consecutive equal outcomes, which keeps the stored deduplication result small. */
 type Run = [count: number, outcome: Omit<ProductOutcome, 'handle'>]

@@ -1,5 +1,4 @@
-import type { FieldChange, ProductFields, Variant } from './product.ts'
-import { fieldChangesMax } from './product.ts'
+import { fieldChangesMax, type FieldChange, type ProductFields, type Variant } from './product.ts'
 
 /** Longer values are truncated: the history is for display, not for undo. */
 const textLengthMax = 200

@@ -1,7 +1,7 @@
-import type { CatalogHistoryEntry } from './product.ts'
-import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+import type { CatalogHistoryEntry } from './product.ts'
+import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
 
 /** History entries retained (about 40 MB). Every voter retains the same entries. */
 export const historyEntriesMax = 200_000

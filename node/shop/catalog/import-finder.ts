@@ -1,8 +1,8 @@
-import type { Core } from '../../core/wiring.ts'
 import type { Rpc } from '../../core/network/messages.ts'
+import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
-import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 import { overloaded } from '../../util/timing.ts'
+import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
 /** Short, because the admin UI polls every second. */
 const requestTimeoutMs = 2_000

@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { rpc, topic } from '../../core/network/messages.ts'
 import { digestSchema, text } from '../../util/id-schemas.ts'
 import { catalogVersionSchema } from './product.ts'
-import { rpc, topic } from '../../core/network/messages.ts'
 
 const index = z.int().min(0)
 /** Maximum versions per pull response. Small versions reach this limit before the size limit. */

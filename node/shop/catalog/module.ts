@@ -1,10 +1,10 @@
 import { defineModule } from '../../core/module.ts'
+import { currencyModule } from '../currency/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
+import { changeCatalog } from './commands.ts'
 import { HistoryTable } from './history-table.ts'
 import { ImportFinder } from './import-finder.ts'
-import { ProductTable } from './products-table.ts'
-import { CatalogReplicator } from './replicator.ts'
 import {
   catalogDigestRpc,
   catalogPullRpc,
@@ -12,12 +12,12 @@ import {
   importJobsRpc,
   importPreviewedRpc,
 } from './messages.ts'
-import { changeCatalog } from './commands.ts'
+import { ProductTable } from './products-table.ts'
+import { CatalogReplicator } from './replicator.ts'
 import { ProductColumns } from './search/columns.ts'
 import { ProductFacetCounts } from './search/facets.ts'
 import { ProductLists } from './search/lists.ts'
 import { ProductRanking } from './search/ranking.ts'
-import { currencyModule } from '../currency/module.ts'
 
 /** Products and search. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({

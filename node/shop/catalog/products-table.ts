@@ -1,10 +1,10 @@
-import type { Product } from './product.ts'
-import type { SkuInfo } from './queries.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
 import { assert } from '../../util/errors.ts'
 import type { Handle, Sku } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import type { Connection } from '../../core/sqlite/connection.ts'
 import { toSearchRow, titleKey } from './normalize.ts'
+import type { Product } from './product.ts'
+import type { SkuInfo } from './queries.ts'
 
 /** Capacity of the SKU cache (a few megabytes). */
 const skusMax = 10_000

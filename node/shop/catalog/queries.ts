@@ -1,5 +1,5 @@
-import type { CatalogHistoryEntry } from './product.ts'
 import type { Handle, Sku } from '../../util/ids.ts'
+import type { CatalogHistoryEntry } from './product.ts'
 
 /** The sort order of a product list. `-price` is descending. */
 export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest'

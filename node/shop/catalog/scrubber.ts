@@ -1,13 +1,13 @@
-import { pause } from '../../util/timing.ts'
+import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import type { Core } from '../../core/wiring.ts'
-import type { CatalogRows } from './rows.ts'
+import type { CancelTimer } from '../../util/clock.ts'
 import { RunningDigest, emptyDigest } from '../../util/digest.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
-import type { CatalogState } from '../../core/log/catalog-versions.ts'
-import type { CancelTimer } from '../../util/clock.ts'
+import { pause } from '../../util/timing.ts'
 import { catalogDigestRpc } from './messages.ts'
 import type { CatalogVersionRecord } from './product.ts'
+import type { CatalogRows } from './rows.ts'
 
 /** Delays the first scrub so that it does not compete with startup. */
 const firstDelayMs = 1_000

@@ -1,7 +1,6 @@
 import type { ErrorCode } from '../../util/errors.ts'
-import { productDefaults } from './product.ts'
-import type { ProductFields, ProductPatch, Variant } from './product.ts'
 import type { Handle, Sku } from '../../util/ids.ts'
+import { productDefaults, type ProductFields, type ProductPatch, type Variant } from './product.ts'
 
 /** Why a product change was rejected. */
 export type Rejection = { readonly code: ErrorCode; readonly reason: string }

@@ -1,6 +1,5 @@
 import type { Meta } from '../../core/sqlite/meta.ts'
-import { legacyCurrency } from '../../util/currencies.ts'
-import type { Currency } from '../../util/currencies.ts'
+import { legacyCurrency, type Currency } from '../../util/currencies.ts'
 
 /** The `shop.db` rows of the currency module. */
 export type CurrencyRows = { readonly currency: CurrencyTable }

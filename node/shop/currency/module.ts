@@ -10,12 +10,10 @@ import { bootstrapSchema, joinSchema, memberListSchema } from '../../core/cluste
 import { command } from '../../core/log/commands.ts'
 import { defineModule } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
-import { checkCurrencyFlag, initialCurrency, legacyCurrency } from '../../util/currencies.ts'
-import type { Currency } from '../../util/currencies.ts'
+import { checkCurrencyFlag, initialCurrency, legacyCurrency, type Currency } from '../../util/currencies.ts'
 import { currencyDigitsSchema as digits, currencySchema as code } from '../../util/money.ts'
 import { noPrimary } from '../../util/timing.ts'
-import { CurrencyTable } from './currency-table.ts'
-import type { CurrencyRows } from './currency-table.ts'
+import { CurrencyTable, type CurrencyRows } from './currency-table.ts'
 
 const inBootstrap = fields(bootstrapSchema, { currency: code })
 const inCreate = fields(createClusterSchema, { currency: code, currencyDigits: digits })

@@ -1,16 +1,14 @@
 /** The erasure commands. They identify people only by random ids, and each does a bounded amount of work. */
 import { z } from 'zod'
+import { command } from '../../core/log/commands.ts'
+import { succeeded, type ApplyOutcome } from '../../core/log/outcome.ts'
+import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { isGuest, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
 import { checkAccount, deleteAccount, revocationResultSchema } from '../accounts/commands.ts'
 import type { Erasure, ErasureJob } from '../accounts/erasures-table.ts'
-import { isGuest } from '../../util/ids.ts'
-import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
-import { succeeded } from '../../core/log/outcome.ts'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { isClosed } from '../orders/order.ts'
 import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
 import { ordersPerCommandMax } from './erasure.ts'
-import { command } from '../../core/log/commands.ts'
-import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {
   if (isClosed(order)) tables.orders.erasePersonalData(order.id)

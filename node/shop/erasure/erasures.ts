@@ -1,17 +1,14 @@
 import { z } from 'zod'
+import { query } from '../../core/module.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
-import { normalizeEmail } from '../../util/ids.ts'
-import type { UserId } from '../../util/ids.ts'
+import { normalizeEmail, type UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
-import type { OrderContext } from '../orders/orders-table.ts'
+import { accountByEmail, type UserService } from '../accounts/accounts.ts'
 import { isClosed } from '../orders/order.ts'
-import { foundOrderSchema, openOrdersListedMax, ordersPerCommandMax } from './erasure.ts'
-import type { ErasureReport } from './erasure.ts'
+import type { OrderContext } from '../orders/orders-table.ts'
 import { eraseOrders, eraseAccount, continueErasure } from './commands.ts'
-import { query } from '../../core/module.ts'
-import { accountByEmail } from '../accounts/accounts.ts'
-import type { UserService } from '../accounts/accounts.ts'
+import { foundOrderSchema, openOrdersListedMax, ordersPerCommandMax, type ErasureReport } from './erasure.ts'
 
 /** Contacts scanned per query (about 10 ms). An index would duplicate every e-mail address and slow down every order. */
 const contactsPerQueryMax = 2_000

@@ -1,8 +1,8 @@
 import { defineModule } from '../../core/module.ts'
-import { ordersModule } from '../orders/module.ts'
-import { ErasureService } from './erasures.ts'
-import { eraseAccount, continueErasure, eraseOrders, legacyDeleteAccount } from './commands.ts'
 import { accountsModule } from '../accounts/module.ts'
+import { ordersModule } from '../orders/module.ts'
+import { eraseAccount, continueErasure, eraseOrders, legacyDeleteAccount } from './commands.ts'
+import { ErasureService } from './erasures.ts'
 import { Purger } from './purger.ts'
 
 /** Erasure of personal data (GDPR, article 17). */

@@ -1,7 +1,7 @@
+import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
-import type { Core } from '../../core/wiring.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
 import type { RevocationTable } from '../accounts/revocations-table.ts'
 

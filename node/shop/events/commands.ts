@@ -1,8 +1,8 @@
 import { z } from 'zod'
+import { command } from '../../core/log/commands.ts'
 import { succeeded } from '../../core/log/outcome.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import type { EventTable } from './events-table.ts'
-import { command } from '../../core/log/commands.ts'
 
 /** The `shop.db` tables available to the event feed. */
 export type FeedRows = OrderRows & { readonly events: EventTable }

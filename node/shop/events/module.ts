@@ -1,8 +1,8 @@
 import { defineModule } from '../../core/module.ts'
 import { ordersModule } from '../orders/module.ts'
+import { startFeed } from './commands.ts'
 import { EventTable } from './events-table.ts'
 import { EventFeed } from './feed.ts'
-import { startFeed } from './commands.ts'
 
 /** The event feed: every change of the shop, once and in log order. */
 export const eventsModule = defineModule({

@@ -5,8 +5,7 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import type { ImageName, ImageSize } from './image.ts'
-import { imageSizeBytesMax } from './image.ts'
+import { imageSizeBytesMax, type ImageName, type ImageSize } from './image.ts'
 
 const lengthSizeBytes = 4
 /** Each size takes about 90 bytes of header. */

@@ -1,11 +1,9 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { noPrimary, overloaded } from '../../util/timing.ts'
-import type { ImageContext } from './inventory.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
-import type { ImageInventory } from './inventory.ts'
-import { imageSizeBytesMax } from './image.ts'
-import type { ImageName, ImageSize } from './image.ts'
+import { imageSizeBytesMax, type ImageName, type ImageSize } from './image.ts'
+import type { ImageContext, ImageInventory } from './inventory.ts'
 import { imageGetRpc, imageStoreRpc } from './messages.ts'
 
 /** The timeout is enough to send 4 MB over a slow link between data centers. */

@@ -1,12 +1,11 @@
+import type { Core } from '../../core/wiring.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
-import type { StoredImage } from './storage.ts'
-import { imagesPerPageMax } from './messages.ts'
-import type { ImageName } from './image.ts'
-import type { Core } from '../../core/wiring.ts'
-import type { CatalogRows } from '../catalog/rows.ts'
 import type { CatalogReplicator } from '../catalog/replicator.ts'
-import type { ImageStorage } from './storage.ts'
+import type { CatalogRows } from '../catalog/rows.ts'
+import type { ImageName } from './image.ts'
+import { imagesPerPageMax } from './messages.ts'
+import type { StoredImage, ImageStorage } from './storage.ts'
 
 /** What this module's services depend on. */
 export type ImageContext = Core<CatalogRows> & {

@@ -1,9 +1,8 @@
 import { dayMs } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
-import type { ImageContext } from './inventory.ts'
-import type { ImageInventory } from './inventory.ts'
 import type { ImageName } from './image.ts'
 import type { ImageService } from './images.ts'
+import type { ImageContext, ImageInventory } from './inventory.ts'
 import { findReferences } from './references.ts'
 
 /** Retention of an unreferenced image, in case an administrator undoes a change or has not saved the product yet. */

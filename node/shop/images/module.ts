@@ -3,9 +3,9 @@ import { catalogModule } from '../catalog/module.ts'
 import { ImageService } from './images.ts'
 import { ImageInventory } from './inventory.ts'
 import { ImageMaintenance } from './maintenance.ts'
+import { imageGetRpc, imageListRpc, imageStoreRpc, imagesHeartbeat } from './messages.ts'
 import type { ImageStorage } from './storage.ts'
 import { ImageSync } from './sync.ts'
-import { imageGetRpc, imageListRpc, imageStoreRpc, imagesHeartbeat } from './messages.ts'
 
 /** Content-addressed image files, replicated to every member. */
 export const imagesModule = defineModule({

@@ -1,6 +1,5 @@
+import { findImageNames, type ImageName } from './image.ts'
 import type { ImageContext } from './inventory.ts'
-import { findImageNames } from './image.ts'
-import type { ImageName } from './image.ts'
 
 /** Products read per event loop tick. */
 const productsPerTick = 200

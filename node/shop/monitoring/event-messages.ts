@@ -1,7 +1,7 @@
+import type { Absence } from '../../core/cluster/failure-detector.ts'
+import type { MemberRecord } from '../../core/cluster/member.ts'
 /** Builds the messages of cluster events. */
 import { formatDuration } from '../../util/format-duration.ts'
-import type { MemberRecord } from '../../core/cluster/member.ts'
-import type { Absence } from '../../core/cluster/failure-detector.ts'
 import type { SelfReport } from './event.ts'
 
 type EventKind =

@@ -1,20 +1,20 @@
+import type { Primary } from '../../core/cluster/primary-tracker.ts'
+import type { Core } from '../../core/wiring.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
-import type { SelfReport } from './event.ts'
 import {
   describeReturn,
   describeDeparture,
   describeMemberChanges,
   describeReportChanges,
   explainPrimaryChange,
+  type FormerPrimary,
 } from './event-messages.ts'
-import type { FormerPrimary } from './event-messages.ts'
+import type { SelfReport } from './event.ts'
 import type { ClusterEvents } from './events.ts'
-import type { StatsHistory } from './stats-history.ts'
 import { clusterEventsRpc } from './messages.ts'
-import type { Core } from '../../core/wiring.ts'
-import type { Primary } from '../../core/cluster/primary-tracker.ts'
 import { readSelfReport } from './self-report.ts'
+import type { StatsHistory } from './stats-history.ts'
 
 const pollIntervalMs = 500
 /** How long to wait for the former primary to report why it stepped down. Longer than a typical stall. */

@@ -1,8 +1,7 @@
-import type { Environment } from '../../util/environment.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import { eventsMax } from './event.ts'
-import type { ClusterEvent } from './event.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { EventMessage } from './event-messages.ts'
+import { eventsMax, type ClusterEvent } from './event.ts'
 
 /** The in-memory list of recent cluster events, as observed by this node. */
 export class ClusterEvents {

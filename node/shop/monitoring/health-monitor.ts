@@ -1,9 +1,9 @@
-import { formatDuration } from '../../util/format-duration.ts'
 import type { Environment } from '../../util/environment.ts'
+import { formatDuration } from '../../util/format-duration.ts'
 import { every } from '../../util/timing.ts'
-import type { StatusReporter } from './status.ts'
-import type { Health } from './health.ts'
 import type { ClusterEvents } from './events.ts'
+import type { Health } from './health.ts'
+import type { StatusReporter } from './status.ts'
 
 const pollIntervalMs = 500
 /** A poll this late means that the process stalled, so the elapsed time says nothing about the incident. */

@@ -1,8 +1,8 @@
-import { quorumSize } from '../../core/raft/quorum.ts'
 import type { BacklogReport } from '../../core/cluster/backlog.ts'
-import { targetVoterCount } from '../../core/cluster/voters.ts'
-import { findLagIssue, findReplicationIssues } from './replication-issues.ts'
 import type { Absence } from '../../core/cluster/failure-detector.ts'
+import { targetVoterCount } from '../../core/cluster/voters.ts'
+import { quorumSize } from '../../core/raft/quorum.ts'
+import { findLagIssue, findReplicationIssues } from './replication-issues.ts'
 
 /** Issues that block orders. */
 const blockingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const

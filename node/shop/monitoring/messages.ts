@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
+import { rpc } from '../../core/network/messages.ts'
 import { clusterEventSchema, eventsMax, selfReportSchema } from './event.ts'
 import { historySchema, memberStatsSchema } from './stats.ts'
-import { rpc } from '../../core/network/messages.ts'
 
 /** The member's self-report. Absent when there is nothing to report. */
 export const reportHeartbeat = fields(heartbeatSchema, { report: selfReportSchema.optional() })

@@ -5,10 +5,10 @@ import { EventMonitor } from './event-monitor.ts'
 import { ClusterEvents } from './events.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { reportHeartbeat, statsHeartbeat, clusterEventsRpc } from './messages.ts'
+import { statusCollector } from './metrics.ts'
 import { provideSelfReport } from './self-report.ts'
 import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
-import { statusCollector } from './metrics.ts'
 
 /** Returns the cluster's status and the operator's actions as one service. */
 function createClusterApi(status: StatusReporter, control: ClusterControlService) {

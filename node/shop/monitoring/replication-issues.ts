@@ -1,5 +1,12 @@
-import { countUnavailable, findBehind, formatReports, formatUnavailable } from '../../core/cluster/backlog.ts'
-import type { Backlog, BacklogReport, DataKind } from '../../core/cluster/backlog.ts'
+import {
+  countUnavailable,
+  findBehind,
+  formatReports,
+  formatUnavailable,
+  type Backlog,
+  type BacklogReport,
+  type DataKind,
+} from '../../core/cluster/backlog.ts'
 
 type ReplicationIssue = {
   kind: 'replicating' | 'unavailable'

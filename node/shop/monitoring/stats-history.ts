@@ -1,10 +1,17 @@
 import { createHistogram } from 'node:perf_hooks'
-import { every } from '../../util/timing.ts'
-import { measures, sampleIntervalMs, samplesMax } from './stats.ts'
-import type { Measure, Series, MemberStats, StatsSeries } from './stats.ts'
 import type { Core } from '../../core/wiring.ts'
+import { every } from '../../util/timing.ts'
 import type { OrderTable } from '../orders/orders-table.ts'
 import { statsHeartbeat } from './messages.ts'
+import {
+  measures,
+  sampleIntervalMs,
+  samplesMax,
+  type Measure,
+  type Series,
+  type MemberStats,
+  type StatsSeries,
+} from './stats.ts'
 
 const latencyPercentile = 95
 

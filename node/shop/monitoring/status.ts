@@ -1,14 +1,20 @@
-import type { MemberId, NodeName } from '../../util/ids.ts'
-import type { MemberRecord, NodeAddress } from '../../core/cluster/member.ts'
-import { effectiveCapacity } from '../../core/cluster/capacity/overload.ts'
 import { findPulling } from '../../core/cluster/backlog.ts'
-import { collectReports, computeHealth, findMemberIssues } from './health.ts'
-import type { Health, MemberState, Voter } from './health.ts'
-import { cartsHeartbeat } from '../carts/messages.ts'
+import { effectiveCapacity } from '../../core/cluster/capacity/overload.ts'
+import type { MemberRecord, NodeAddress } from '../../core/cluster/member.ts'
 import type { Core } from '../../core/wiring.ts'
-import type { OrderTable } from '../orders/orders-table.ts'
-import { readSelfReport } from './self-report.ts'
 import { SoukError } from '../../util/errors.ts'
+import type { MemberId, NodeName } from '../../util/ids.ts'
+import { cartsHeartbeat } from '../carts/messages.ts'
+import type { OrderTable } from '../orders/orders-table.ts'
+import {
+  collectReports,
+  computeHealth,
+  findMemberIssues,
+  type Health,
+  type MemberState,
+  type Voter,
+} from './health.ts'
+import { readSelfReport } from './self-report.ts'
 
 /** The `lastSeenMs` of a member that has sent nothing since this node started. */
 export const neverSeenMs = 2_147_483_647

@@ -1,18 +1,22 @@
-/** The state machine of orders. It is deterministic, and each order id gets one final result: placed or refused. */
-import { isClosed, pickPersonalData, omitPersonalData } from './order.ts'
-import { omitUndefined } from '../../util/id-schemas.ts'
-import { fullTitle } from '../catalog/product.ts'
-import { RunningDigest } from '../../util/digest.ts'
-import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
-import { formatInstant } from '../../core/log/outcome.ts'
-import { effect, failed, succeeded } from '../../core/module.ts'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { orderText } from './digest.ts'
-import { checkTransition, computeStatus } from './state-machine.ts'
-import type { OrderRecord, RefusalReason } from './order.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import type { OrderRows } from './orders-table.ts'
+import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
+import { effect, failed, succeeded } from '../../core/module.ts'
+import { RunningDigest } from '../../util/digest.ts'
+import { omitUndefined } from '../../util/id-schemas.ts'
+import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
+import { fullTitle } from '../catalog/product.ts'
 import type { ChangeBody, ShipBody, StatusBody } from './command-bodies.ts'
+import { orderText } from './digest.ts'
+/** The state machine of orders. It is deterministic, and each order id gets one final result: placed or refused. */
+import {
+  isClosed,
+  pickPersonalData,
+  omitPersonalData,
+  type OrderRecord,
+  type RefusalReason,
+} from './order.ts'
+import type { OrderRows } from './orders-table.ts'
+import { checkTransition, computeStatus } from './state-machine.ts'
 
 /** Reports the order that a command created or changed. */
 export const orderChanged = effect<OrderRecord>()

@@ -1,17 +1,28 @@
-import type { OrderRows } from './orders-table.ts'
 import { hash as hashOnce } from 'node:crypto'
-import type { CartDocument, CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../../crdt/cart.ts'
-import { titleLengthMax } from '../../../crdt/cart.ts'
-import { addressLengthMax } from '../../util/postal-address.ts'
-import { fullTitle } from '../catalog/product.ts'
-import { orderIntentSchema, pickPersonalData } from './order.ts'
-import type { OrderRecord, OrderRequest, PersonalData } from './order.ts'
-import { findEvidence, stripIntent } from './refusals.ts'
+import {
+  titleLengthMax,
+  type CartDocument,
+  type CartLine,
+  type IntentLine,
+  type OrderIntent,
+  type OrderOutcome,
+} from '../../../crdt/cart.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import { atShownPrices, cartHash, cartTotal, decodeCartToken } from '../carts/pricing.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../util/ids.ts'
+import { addressLengthMax } from '../../util/postal-address.ts'
+import { atShownPrices, cartHash, cartTotal, decodeCartToken } from '../carts/pricing.ts'
+import { fullTitle } from '../catalog/product.ts'
+import {
+  orderIntentSchema,
+  pickPersonalData,
+  type OrderRecord,
+  type OrderRequest,
+  type PersonalData,
+} from './order.ts'
+import type { OrderRows } from './orders-table.ts'
+import { findEvidence, stripIntent } from './refusals.ts'
 
 /** 128 bits, so that the ids of different keys never collide. */
 const orderIdDigits = 32

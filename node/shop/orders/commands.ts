@@ -1,6 +1,5 @@
-import { orderIntentSchema, orderRecordSchema } from './order.ts'
-import { changeBody, shipBody, statusBody } from './command-bodies.ts'
 import { z } from 'zod'
+import { command } from '../../core/log/commands.ts'
 import { tagSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import {
@@ -12,9 +11,9 @@ import {
   getOrderAtRevision,
   findPlaceResult,
 } from './apply.ts'
-import type { OrderRecord } from './order.ts'
+import { changeBody, shipBody, statusBody } from './command-bodies.ts'
+import { orderIntentSchema, orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
-import { command } from '../../core/log/commands.ts'
 
 const placeBody = z.object({ intent: orderIntentSchema })
 const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })

@@ -1,5 +1,5 @@
-import type { OrderRecord } from './order.ts'
 import type { RunningDigestSpec } from '../../core/state/layout.ts'
+import type { OrderRecord } from './order.ts'
 
 /** Returns the digest input for an order. It omits contact and note, which can be erased. */
 export function orderText(order: OrderRecord): string {

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { cartViewSchema, shownCartLengthMax } from '../carts/cart.ts'
-import { keySchema } from '../carts/messages.ts'
-import { homeRequestFields } from '../../core/homes/messages.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
-import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
 import { changes } from '../../core/cluster/changes.ts'
+import { homeRequestFields } from '../../core/homes/messages.ts'
 import { rpc } from '../../core/network/messages.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { cartViewSchema, shownCartLengthMax } from '../carts/cart.ts'
+import { keySchema } from '../carts/messages.ts'
+import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 
 const index = z.int().min(0)
 

@@ -1,11 +1,11 @@
 import { defineModule } from '../../core/module.ts'
 import { accountsModule } from '../accounts/module.ts'
 import { cartsModule } from '../carts/module.ts'
+import { orderCommands } from './commands.ts'
+import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
 import { OrderTable } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
-import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
-import { orderCommands } from './commands.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({

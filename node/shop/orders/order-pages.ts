@@ -4,9 +4,9 @@
  * here, and its own choice may read or sort the whole table.
  */
 import type { Timeline } from '../../core/cluster/timelines/timeline-rules.ts'
-import type { LogIndex } from '../../util/ids.ts'
 import type { Connection, Value } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+import type { LogIndex } from '../../util/ids.ts'
 import type { OrderPageQuery, OrderRecord } from './order.ts'
 
 /** The most orders that one call examines: some 10 ms, or 30 ms with a text search. */

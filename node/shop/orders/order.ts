@@ -1,12 +1,10 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { orderDetailFields, orderDetailsSchema } from '../../../crdt/order-details.ts'
-import type { OrderDetails } from '../../../crdt/order-details.ts'
-import { orderLinesMax } from '../carts/cart.ts'
-import type { CartView } from '../carts/cart.ts'
+import { orderDetailFields, orderDetailsSchema, type OrderDetails } from '../../../crdt/order-details.ts'
+import { userEvent } from '../../core/cluster/user-events.ts'
 import { orderIdSchema, skuSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
-import { userEvent } from '../../core/cluster/user-events.ts'
+import { orderLinesMax, type CartView } from '../carts/cart.ts'
 
 /** Schema of a shipment. `carrier` is free text; the pages recognize some names. */
 export const shipmentSchema = z.object({

@@ -1,15 +1,22 @@
-import { countedMax, pickPersonalData, omitPersonalData } from './order.ts'
-import type { AccountRows } from '../accounts/accounts-table.ts'
 import type { TimelineTable } from '../../core/cluster/timelines/timelines-table.ts'
-import { emptyDigest } from '../../util/digest.ts'
-import type { Digest, LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
-import { countOrders, readPage, toOrder } from './order-pages.ts'
-import type { OrderRow } from './order-pages.ts'
-import type { OrderPageQuery, OrderPayment, OrderRecord, OrderSummary, OrderUpdate } from './order.ts'
 import type { Core } from '../../core/wiring.ts'
+import { emptyDigest } from '../../util/digest.ts'
+import type { Digest, LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
+import type { AccountRows } from '../accounts/accounts-table.ts'
 import type { CartTable } from '../carts/carts-table.ts'
+import { countOrders, readPage, toOrder, type OrderRow } from './order-pages.ts'
+import {
+  countedMax,
+  pickPersonalData,
+  omitPersonalData,
+  type OrderPageQuery,
+  type OrderPayment,
+  type OrderRecord,
+  type OrderSummary,
+  type OrderUpdate,
+} from './order.ts'
 import type { OutboxTable } from './outbox-table.ts'
 
 /** What this module's services depend on. */

@@ -1,25 +1,14 @@
-import type { CartService } from '../carts/carts.ts'
-import type { Change } from '../carts/store.ts'
-import { followOrderOutcomes } from './outcome-puller.ts'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import type {
-  OrderRecord,
-  PlaceOrderResult,
-  OrderChange,
-  OrderReadResult,
-  OrderPage,
-  OrderRequest,
-  OrderPageQuery,
-  OrderSummary,
-} from './order.ts'
-import type { OrderContext } from './orders-table.ts'
+import type { AppliedEntry } from '../../core/log/commands.ts'
+import { collectEffects } from '../../core/module.ts'
+import { isDiskFull } from '../../core/sqlite/disk-full.ts'
+import { initialCurrency } from '../../util/currencies.ts'
 import { SoukError, rethrowAfterSideEffect, isSoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import { isDiskFull } from '../../core/sqlite/disk-full.ts'
-import { proposeOrder } from './propose.ts'
-import type { OrderResult } from './propose.ts'
-import { Outbox } from './outbox.ts'
+import type { CartService } from '../carts/carts.ts'
+import type { Change } from '../carts/store.ts'
+import { orderChanged } from './apply.ts'
 import {
   validateIntent,
   createIntent,
@@ -30,16 +19,26 @@ import {
   pendingOrder,
   withContact,
 } from './checkout.ts'
-import { trimRefusedIntent } from './refusals.ts'
-import { OrderSubscriptions } from './subscriptions.ts'
-import { OrderReads } from './reads.ts'
-import type { AppliedEntry } from '../../core/log/commands.ts'
-import { initialCurrency } from '../../util/currencies.ts'
-import { collectEffects } from '../../core/module.ts'
-import { orderChanged } from './apply.ts'
 import { changeOrder } from './commands.ts'
 import { orderPlaceRpc } from './messages.ts'
-import { orderEvent } from './order.ts'
+import {
+  orderEvent,
+  type OrderRecord,
+  type PlaceOrderResult,
+  type OrderChange,
+  type OrderReadResult,
+  type OrderPage,
+  type OrderRequest,
+  type OrderPageQuery,
+  type OrderSummary,
+} from './order.ts'
+import type { OrderContext } from './orders-table.ts'
+import { Outbox } from './outbox.ts'
+import { followOrderOutcomes } from './outcome-puller.ts'
+import { proposeOrder, type OrderResult } from './propose.ts'
+import { OrderReads } from './reads.ts'
+import { trimRefusedIntent } from './refusals.ts'
+import { OrderSubscriptions } from './subscriptions.ts'
 
 /** Orders whose last notified revision is remembered, to deduplicate events. */
 const notifiedOrdersMax = 10_000

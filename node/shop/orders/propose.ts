@@ -1,8 +1,8 @@
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
-import type { OrderContext } from './orders-table.ts'
-import type { OrderRecord } from './order.ts'
 import { placeOrder, refuseOrder } from './commands.ts'
+import type { OrderRecord } from './order.ts'
+import type { OrderContext } from './orders-table.ts'
 
 /** A committed order with the tags that it bought, which may come from another home server's intent. */
 export type OrderResult = { readonly order: OrderRecord; readonly tags: readonly Tag[] }

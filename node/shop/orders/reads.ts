@@ -1,17 +1,25 @@
-import { orderPageQuerySchema, orderRecordSchema, orderSummarySchema } from './order.ts'
-import { orderIdSchema, userIdSchema, text } from '../../util/id-schemas.ts'
 import { z } from 'zod'
-import type { OrderRecord, OrderReadResult, OrderPage, OrderPageQuery, OrderSummary } from './order.ts'
+import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { QueryDefinition } from '../../core/log/reads.ts'
-import type { OrderContext } from './orders-table.ts'
+import { query } from '../../core/module.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
+import { orderIdSchema, userIdSchema, text } from '../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
-import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
 import { pendingOrder } from './checkout.ts'
-import type { OrderIntent } from '../../../crdt/cart.ts'
 import { pendingOrdersRpc } from './messages.ts'
-import { query } from '../../core/module.ts'
+import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
+import {
+  orderPageQuerySchema,
+  orderRecordSchema,
+  orderSummarySchema,
+  type OrderRecord,
+  type OrderReadResult,
+  type OrderPage,
+  type OrderPageQuery,
+  type OrderSummary,
+} from './order.ts'
+import type { OrderContext } from './orders-table.ts'
 
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000

@@ -3,8 +3,7 @@
  * order under the same key, but the row needs neither the cart nor the contact.
  */
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { omitPersonalData } from './order.ts'
-import type { OrderRecord } from './order.ts'
+import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
 /** Most lines in the evidence for a refusal, and therefore most price changes that a refusal reports. */

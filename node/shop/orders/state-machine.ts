@@ -1,6 +1,6 @@
+import type { ChangeBody } from './command-bodies.ts'
 /** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
 import type { OrderRecord, OrderStatus } from './order.ts'
-import type { ChangeBody } from './command-bodies.ts'
 
 type History = OrderRecord['history']
 

@@ -1,9 +1,9 @@
+import type { CancelTimer } from '../../util/clock.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { OrderId } from '../../util/ids.ts'
 import type { OrderRecord, OrderUpdate } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import type { OrderReads } from './reads.ts'
-import type { CancelTimer } from '../../util/clock.ts'
 
 /** Kept low, so that these reads don't delay client requests. */
 const concurrentReadsMax = 8

@@ -1,8 +1,8 @@
 import { defineModule } from '../../core/module.ts'
+import { setSetting } from './commands.ts'
+import { settingChanges } from './messages.ts'
 import { SettingsTable } from './settings-table.ts'
 import { SettingsService } from './settings.ts'
-import { settingChanges } from './messages.ts'
-import { setSetting } from './commands.ts'
 
 /** The merchant's settings, replicated to every node. */
 export const settingsModule = defineModule({

@@ -1,6 +1,6 @@
 import type { ClusterRows } from '../../core/cluster/members-table.ts'
-import type { LogIndex } from '../../util/ids.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
+import type { LogIndex } from '../../util/ids.ts'
 
 type SettingRow = { readonly name: string; readonly revision: LogIndex; readonly json: string }
 

@@ -1,14 +1,13 @@
+import type { ChangePuller } from '../../core/log/change-puller.ts'
 import type { Core } from '../../core/wiring.ts'
-import { Watermark } from '../../util/timing.ts'
+import { Emitter } from '../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
-import { Emitter } from '../../util/emitter.ts'
-import type { ChangePuller } from '../../core/log/change-puller.ts'
-import { settingChanges } from './messages.ts'
-import { settingLengthMax } from './setting.ts'
-import type { Setting, SettingValue } from './setting.ts'
-import type { SettingRows } from './settings-table.ts'
+import { Watermark } from '../../util/timing.ts'
 import { setSetting } from './commands.ts'
+import { settingChanges } from './messages.ts'
+import { settingLengthMax, type Setting, type SettingValue } from './setting.ts'
+import type { SettingRows } from './settings-table.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000

@@ -1,8 +1,8 @@
 import { z } from 'zod'
+import { command } from '../../core/log/commands.ts'
 import { succeeded } from '../../core/log/outcome.ts'
 import type { ProgressTable } from './progress-table.ts'
 import { progressSchema, webhooksMax } from './webhook.ts'
-import { command } from '../../core/log/commands.ts'
 
 /** Replaces the progress of all webhooks, which also drops that of deleted webhooks. */
 export const saveProgress = command('webhooks.reached', {

@@ -1,20 +1,24 @@
+import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
-import { matchesTypeFilter } from '../events/event.ts'
-import type { FeedRows } from '../events/commands.ts'
-import type { EventRow } from '../events/events-table.ts'
-import type { EventFeed } from '../events/feed.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { CoalescedTask, every } from '../../util/timing.ts'
-import { formatInstant } from '../../core/log/outcome.ts'
+import type { FeedRows } from '../events/commands.ts'
+import { matchesTypeFilter } from '../events/event.ts'
+import type { EventRow } from '../events/events-table.ts'
+import type { EventFeed } from '../events/feed.ts'
 import type { SettingsService } from '../settings/settings.ts'
+import { saveProgress } from './commands.ts'
 import type { CheckUrl, Post } from './port.ts'
 import type { ProgressTable } from './progress-table.ts'
 import { DeliveryQueue } from './queue.ts'
-import { classifyDelivery } from './sender.ts'
-import type { EventSerializer, WebhookSender } from './sender.ts'
-import { webhookSetting } from './webhook.ts'
-import type { Delivery, WebhookProgress, Webhook, WebhookState } from './webhook.ts'
-import { saveProgress } from './commands.ts'
+import { classifyDelivery, type EventSerializer, type WebhookSender } from './sender.ts'
+import {
+  webhookSetting,
+  type Delivery,
+  type WebhookProgress,
+  type Webhook,
+  type WebhookState,
+} from './webhook.ts'
 
 /** Interval of retries and checkpoints. A new primary redelivers what was sent since the last checkpoint. */
 const tickIntervalMs = 1_000

@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { rpc } from '../../core/network/messages.ts'
 import { text } from '../../util/id-schemas.ts'
 import { deliverySchema, webhookNamePattern, webhookStateSchema, webhooksMax } from './webhook.ts'
-import { rpc } from '../../core/network/messages.ts'
 
 /** Delivery attempts that a node retains in memory per webhook. */
 export const recentDeliveriesMax = 30

@@ -1,12 +1,12 @@
 import { defineModule } from '../../core/module.ts'
 import { eventsModule } from '../events/module.ts'
 import { settingsModule } from '../settings/module.ts'
+import { saveProgress } from './commands.ts'
+import { webhookReportRpc } from './messages.ts'
 import type { CheckUrl, Post } from './port.ts'
 import { ProgressTable } from './progress-table.ts'
 import type { EventSerializer } from './sender.ts'
 import { WebhookService } from './webhooks.ts'
-import { webhookReportRpc } from './messages.ts'
-import { saveProgress } from './commands.ts'
 
 type WebhookPorts = {
   readonly post: Post

@@ -1,6 +1,5 @@
 import { backoffMs } from '../../util/timing.ts'
-import { droppedEventsMax, pendingEventsMax } from './webhook.ts'
-import type { WebhookProgress } from './webhook.ts'
+import { droppedEventsMax, pendingEventsMax, type WebhookProgress } from './webhook.ts'
 
 /** Maximum concurrent deliveries per webhook. */
 export const connectionsMax = 8

@@ -1,5 +1,5 @@
-import type { Environment } from '../../util/environment.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { ShopEvent } from '../events/event.ts'
 import { recentDeliveriesMax } from './messages.ts'
 import type { OutgoingPost, Post } from './port.ts'

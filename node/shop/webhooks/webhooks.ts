@@ -1,14 +1,20 @@
-import { SoukError } from '../../util/errors.ts'
-import { omitUndefined } from '../../util/id-schemas.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
-import { WebhookDispatcher } from './dispatcher.ts'
-import type { WebhookContext } from './dispatcher.ts'
+import { SoukError } from '../../util/errors.ts'
+import { omitUndefined } from '../../util/id-schemas.ts'
+import { WebhookDispatcher, type WebhookContext } from './dispatcher.ts'
+import { webhookReportRpc } from './messages.ts'
 import { WebhookSender } from './sender.ts'
 import { generateSecret } from './signature.ts'
-import { webhookSetting, webhookSecretsMax, webhooksMax } from './webhook.ts'
-import type { Delivery, Webhook, WebhookView, WebhookInput } from './webhook.ts'
-import { webhookReportRpc } from './messages.ts'
+import {
+  webhookSetting,
+  webhookSecretsMax,
+  webhooksMax,
+  type Delivery,
+  type Webhook,
+  type WebhookView,
+  type WebhookInput,
+} from './webhook.ts'
 
 /** How long a rotated secret keeps signing, so that the receiver can switch over. */
 const secretGracePeriodMs = 86_400_000

@@ -3,10 +3,15 @@
  * client's operations against the simulator's `CartModel`.
  */
 import type { NodeName, OrderId, Sku } from '../../../node/util/ids.ts'
-import { CartModel } from '../../sim/clients/cart-model.ts'
-import type { Entry, Stamp } from '../../sim/clients/cart-model.ts'
-import { cartChangeKinds } from '../history.ts'
-import type { CartSeen, History, NodeLine, Operation, OrderSeen } from '../history.ts'
+import { CartModel, type Entry, type Stamp } from '../../sim/clients/cart-model.ts'
+import {
+  cartChangeKinds,
+  type CartSeen,
+  type History,
+  type NodeLine,
+  type Operation,
+  type OrderSeen,
+} from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 import { finalOrders, getOrder, wasPlaced } from './orders.ts'
 import type { Checker, Violation } from './violation.ts'

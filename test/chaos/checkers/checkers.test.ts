@@ -1,13 +1,12 @@
 /** Tests the chaos checkers: no false positives on correct histories, and every corrupted history is caught. */
 import { describe, expect, test } from 'vitest'
+import { seededRandom } from '../../sim/machines/random.ts'
+import { History, parseHistory, type Attempt, type CartSeen, type HistoryLine } from '../history.ts'
+import { findShortfalls } from '../shortfalls.ts'
+import { Timeline } from '../timeline.ts'
 import { checkHistory } from './all.ts'
 import { lateOrders } from './availability.ts'
 import { carts } from './carts.ts'
-import { History, parseHistory } from '../history.ts'
-import type { Attempt, CartSeen, HistoryLine } from '../history.ts'
-import { findShortfalls } from '../shortfalls.ts'
-import { Timeline } from '../timeline.ts'
-import { seededRandom } from '../../sim/machines/random.ts'
 import { PerfectShop } from './good-history.ts'
 import {
   catalogCorruptions,

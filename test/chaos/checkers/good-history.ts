@@ -3,8 +3,9 @@
  * them is a false positive.
  */
 import { cartHash } from '../../../node/shop/carts/pricing.ts'
-import type { UserId } from '../../../node/util/ids.ts'
 import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import { seededRandom, type SeededRandom } from '../../sim/machines/random.ts'
 import type {
   RecordedResponse,
   RecordedRequest,
@@ -16,8 +17,6 @@ import type {
   ProductSeen,
   View,
 } from '../history.ts'
-import { seededRandom } from '../../sim/machines/random.ts'
-import type { SeededRandom } from '../../sim/machines/random.ts'
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
 const skus = ['A', 'B', 'C']

@@ -1,13 +1,18 @@
 /** Corruptions of a history that each violate one guarantee about the catalog, nodes, access control or liveness. */
 import type { Attempt } from '../history.ts'
-import { isFinal, isAttempt, isFullView, isPlaced, findIndexes, replaceOne } from './corruptions.ts'
-import type {
-  CorruptionCase,
-  FinalProducts,
-  FinalProgram,
-  FinalViews,
-  Corruption,
-  ViewLine,
+import {
+  isFinal,
+  isAttempt,
+  isFullView,
+  isPlaced,
+  findIndexes,
+  replaceOne,
+  type CorruptionCase,
+  type FinalProducts,
+  type FinalProgram,
+  type FinalViews,
+  type Corruption,
+  type ViewLine,
 } from './corruptions.ts'
 
 const isBrowse = isAttempt(({ kind, outcome }) => kind === 'catalog.list' && outcome === 'ok')

@@ -11,8 +11,12 @@ import {
   corruptFinalOrders,
   corruptPlacedOrder,
   findPlacedOrderId,
+  type CorruptionCase,
+  type FinalCart,
+  type FinalOrders,
+  type FinalReplicas,
+  type Corruption,
 } from './corruptions.ts'
-import type { CorruptionCase, FinalCart, FinalOrders, FinalReplicas, Corruption } from './corruptions.ts'
 
 export const orderCorruptions: CorruptionCase[] = [
   {

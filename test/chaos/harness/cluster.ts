@@ -5,13 +5,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { targetVoterCount } from '../../../node/core/cluster/voters.ts'
 import type { Recorder, View } from '../history.ts'
-import { sendRequest } from '../workload/http.ts'
-import type { HttpResponse, Request } from '../workload/http.ts'
+import { sendRequest, type HttpResponse, type Request } from '../workload/http.ts'
 import type { Abilities } from './abilities.ts'
-import { Host } from './host.ts'
-import type { HostOptions } from './host.ts'
-import { Namespaces, loopback } from './network.ts'
-import type { CutMode, Network, Pair } from './network.ts'
+import { Host, type HostOptions } from './host.ts'
+import { Namespaces, loopback, type CutMode, type Network, type Pair } from './network.ts'
 
 /** Generous: these waits normally take seconds. */
 const waitTimeoutMs = 90_000

@@ -1,9 +1,9 @@
 /** The context of fault injection: the cluster, a random stream, and helpers that pick targets and record faults. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
+import type { AbilityName } from '../harness/abilities.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
-import type { AbilityName } from '../harness/abilities.ts'
 
 /** A kind of fault. `perform` resolves once it has healed, with false if it was not possible. */
 export type Fault = {

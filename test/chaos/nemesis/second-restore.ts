@@ -4,12 +4,14 @@ import { randomUUID } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { recordTimelines } from '../../sim/checkers/timelines.ts'
-import type { FeedEntry, FeedResponse, TimelineProbe } from '../../sim/checkers/timelines.ts'
-import { until } from '../harness/cluster.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
-import { entry } from '../harness/host.ts'
-import type { Host } from '../harness/host.ts'
+import {
+  recordTimelines,
+  type FeedEntry,
+  type FeedResponse,
+  type TimelineProbe,
+} from '../../sim/checkers/timelines.ts'
+import { until, type ChaosCluster } from '../harness/cluster.ts'
+import { entry, type Host } from '../harness/host.ts'
 import { sendRequest } from '../workload/http.ts'
 
 type EventDocument = {

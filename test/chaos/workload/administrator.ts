@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { RecordedRequest, Kind } from '../history.ts'
-import type { OrderDocument, BodyKind } from './responses.ts'
+import type { ChaosCatalog } from './catalog.ts'
 import type { Client, OperationResult } from './client.ts'
 import type { Request } from './http.ts'
-import type { ChaosCatalog } from './catalog.ts'
+import type { OrderDocument, BodyKind } from './responses.ts'
 
 const thinkMinMs = 150
 const thinkMaxMs = 900

@@ -6,12 +6,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
-import { combineOutcomes } from '../history.ts'
-import type { RecordedRequest, Attempt, Kind, Outcome, Recorder } from '../history.ts'
-import { toRecordedResponse } from './responses.ts'
-import type { BodyKind } from './responses.ts'
-import { sendRequest } from './http.ts'
-import type { HttpResponse, Request } from './http.ts'
+import {
+  combineOutcomes,
+  type RecordedRequest,
+  type Attempt,
+  type Kind,
+  type Outcome,
+  type Recorder,
+} from '../history.ts'
+import { sendRequest, type HttpResponse, type Request } from './http.ts'
+import { toRecordedResponse, type BodyKind } from './responses.ts'
 
 /** The deadline of an operation, including its retries. */
 const giveUpMs = 20_000

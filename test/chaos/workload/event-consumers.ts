@@ -1,13 +1,11 @@
 /** Two integrations: one polls the event feed on any node, and one receives webhooks and fails every third request. */
-import { createServer } from 'node:http'
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Webhook } from 'standardwebhooks'
 import type { SeededRandom } from '../../sim/machines/random.ts'
-import { until } from '../harness/cluster.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
+import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { ReceivedEvent } from '../history.ts'
 import { sendRequest } from './http.ts'
 

@@ -5,10 +5,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { RecordedRequest, CartSeen, Kind } from '../history.ts'
-import type { SessionDocument, BodyKind } from './responses.ts'
+import type { ChaosCatalog } from './catalog.ts'
 import type { Client, OperationSpec, OperationResult } from './client.ts'
 import type { Request } from './http.ts'
-import type { ChaosCatalog } from './catalog.ts'
+import type { SessionDocument, BodyKind } from './responses.ts'
 
 /** The think time between operations. */
 const thinkMinMs = 60

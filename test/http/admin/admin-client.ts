@@ -1,5 +1,4 @@
-import { adminToken, fetchFrom, guest } from '../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../fixtures/shop.ts'
+import { adminToken, fetchFrom, guest, type TestResponse, type TestNode } from '../../fixtures/shop.ts'
 
 const type = 'application/x-www-form-urlencoded'
 type Fields = { readonly [name: string]: string }

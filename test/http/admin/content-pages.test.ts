@@ -1,8 +1,7 @@
 /** Content pages: edited in the admin UI and linked from the storefront footer. */
 import { expect, test, vi } from 'vitest'
 import { contentPagesSetting, contentPagesSchema } from '../../../http/brand/content-page.ts'
-import { asAdmin, fetchFrom, startShop } from '../../fixtures/shop.ts'
-import type { TestNode } from '../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '../../fixtures/shop.ts'
 import { AdminClient } from './admin-client.ts'
 
 const browser = { accept: 'text/html' }

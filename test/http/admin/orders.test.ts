@@ -1,9 +1,8 @@
 /** The admin order pages: search, bulk shipping, printing and error handling. */
 import { describe, expect, test, vi } from 'vitest'
-import { SoukError } from '../../../node/util/errors.ts'
 import { trackingUrl } from '../../../http/common/carriers.ts'
-import { asAdmin, fetchFrom, stockedShop } from '../../fixtures/shop.ts'
-import type { TestNode } from '../../fixtures/shop.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../fixtures/shop.ts'
 import { AdminClient, readFormFields, placeGuestOrder } from './admin-client.ts'
 
 async function setUp(...names: string[]) {

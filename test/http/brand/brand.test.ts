@@ -1,7 +1,14 @@
 /** Branding changes take effect on all nodes without a restart. */
 import { expect, test, vi } from 'vitest'
-import { adminToken, asAdmin, fetchFrom, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../fixtures/shop.ts'
+import {
+  adminToken,
+  asAdmin,
+  fetchFrom,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestNode,
+} from '../../fixtures/shop.ts'
 
 const browser = { accept: 'text/html' }
 const path = '/api/admin/shop'

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { computeIpLimits } from '../../../http/security/ip-limits.ts'
+import { Channel, ChannelRegistry, StreamRegistry } from '../../../http/common/event-streams.ts'
 import {
   heartbeatMs,
   replayEventsMax,
@@ -8,9 +8,8 @@ import {
   sessionCheckMs,
   streamQueueSizeBytesMax,
 } from '../../../http/common/limits.ts'
-import { Channel, ChannelRegistry, StreamRegistry } from '../../../http/common/event-streams.ts'
-import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestNode } from '../../fixtures/shop.ts'
+import { computeIpLimits } from '../../../http/security/ip-limits.ts'
+import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestNode } from '../../fixtures/shop.ts'
 
 const listener = { kind: 'guest', address: '192.0.2.1', subject: 'u', isAuthorized: () => true } as const
 const nothing = (): void => undefined

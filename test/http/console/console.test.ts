@@ -1,6 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { adminToken, fetchFrom, startShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../fixtures/shop.ts'
+import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '../../fixtures/shop.ts'
 import { waitTimeoutMs } from '../../fixtures/simulated-cluster.ts'
 
 const browser = { accept: 'text/html' }

@@ -3,8 +3,14 @@ import sharp from 'sharp'
 import type { Sharp } from 'sharp'
 import { expect, test } from 'vitest'
 import { parseImageUrl } from '../../../node/shop/images/image.ts'
-import { asAdmin, fetchFrom, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../fixtures/shop.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestNode,
+} from '../../fixtures/shop.ts'
 
 const path = '/api/admin/images'
 

@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, openShop, startShop } from '../../fixtures/shop.ts'
-import type { TestNode, Json } from '../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, openShop, startShop, type TestNode, type Json } from '../../fixtures/shop.ts'
 import { cases } from '../../harness/settings.ts'
 
 const currencies = ['USD', 'JPY', 'BHD']

@@ -2,8 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { importBatchProductsMax } from '../../../http/common/limits.ts'
 import { formatPrice, parsePrice } from '../../../http/common/price.ts'
 import { initialCurrency } from '../../../node/util/currencies.ts'
-import { asAdmin, fetchFrom, startShop, stock } from '../../fixtures/shop.ts'
-import type { TestNode } from '../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '../../fixtures/shop.ts'
 
 async function shop(currency = 'USD') {
   const made = await startShop({ nodeConfig: { currency } })

@@ -1,7 +1,15 @@
 /** API keys: a valid key works at every node, and a revoked key at none. */
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, lamp, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestRequest, TestNode } from '../../fixtures/shop.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  lamp,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestRequest,
+  type TestNode,
+} from '../../fixtures/shop.ts'
 import { AdminClient, placeGuestOrder } from '../admin/admin-client.ts'
 
 const keys = '/api/admin/keys'

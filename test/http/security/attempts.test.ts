@@ -1,16 +1,23 @@
 /** Brute-force protection: a guessing client is throttled, while the owner at another IP address is not. */
 import { describe, expect, test } from 'vitest'
-import { computeIpLimits } from '../../../http/security/ip-limits.ts'
-import { WindowCounter } from '../../../http/security/window-counter.ts'
 import {
   adminGuessesMax,
   attackedAccountFailuresMin,
   attackedAccountLoginFailuresMax,
   loginFailuresMax,
 } from '../../../http/common/limits.ts'
+import { computeIpLimits } from '../../../http/security/ip-limits.ts'
+import { WindowCounter } from '../../../http/security/window-counter.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { adminToken, asAdmin, fetchFrom, guest, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestNode } from '../../fixtures/shop.ts'
+import {
+  adminToken,
+  asAdmin,
+  fetchFrom,
+  guest,
+  startShop,
+  stockedShop,
+  type TestNode,
+} from '../../fixtures/shop.ts'
 
 const ada = { email: 'ada@example.org', password: 'correct horse' }
 const stranger = (number: number): string => `192.0.2.${number}`

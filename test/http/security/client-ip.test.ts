@@ -6,8 +6,7 @@ import { ClientIpResolver } from '../../../http/security/client-ip.ts'
 import { computeIpLimits } from '../../../http/security/ip-limits.ts'
 import type { HttpServer } from '../../../http/server.ts'
 import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
-import { startShop } from '../../fixtures/shop.ts'
-import type { LogLine } from '../../fixtures/shop.ts'
+import { startShop, type LogLine } from '../../fixtures/shop.ts'
 
 const logged: LogLine[] = []
 const log = (level: string) => (data: object, message: string) => void logged.push({ level, data, message })

@@ -1,10 +1,9 @@
 import { EventEmitter } from 'node:events'
-import { BlockList } from 'node:net'
-import type { Socket } from 'node:net'
+import { BlockList, type Socket } from 'node:net'
 import { expect, test, vi } from 'vitest'
+import { defaultTimeouts } from '../../../http/common/limits.ts'
 import { ClientIpResolver } from '../../../http/security/client-ip.ts'
 import { ConnectionLimiter } from '../../../http/security/connection-limiter.ts'
-import { defaultTimeouts } from '../../../http/common/limits.ts'
 
 test('the write timeout counts from when the connection opened, also if the first response is one large write', () => {
   const quiet = (): void => undefined

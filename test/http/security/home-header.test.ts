@@ -3,8 +3,16 @@ import { BlockList } from 'node:net'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestRequest, TestShop } from '../../fixtures/shop.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestRequest,
+  type TestShop,
+} from '../../fixtures/shop.ts'
 
 const item = { sku: 'LAMP', quantity: 1 }
 const browser = { accept: 'text/html', 'sec-fetch-site': 'same-origin' }

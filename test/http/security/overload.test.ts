@@ -3,11 +3,10 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { requestsInFlightMax, tickBudgetMs, tickRequestsMin } from '../../../http/common/limits.ts'
-import { LoadShedder } from '../../../http/security/load-shedder.ts'
 import { RequestMetrics } from '../../../http/common/metrics.ts'
+import { LoadShedder } from '../../../http/security/load-shedder.ts'
 import type { HttpServer } from '../../../http/server.ts'
-import { startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestShop } from '../../fixtures/shop.ts'
+import { startShop, stockedShop, type TestShop } from '../../fixtures/shop.ts'
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 

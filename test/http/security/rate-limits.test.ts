@@ -1,16 +1,24 @@
 /** Rate limits for clients without an API key. No budget here refills during a test, so no test depends on timing. */
 import { get } from 'node:http'
 import { describe, expect, test, vi } from 'vitest'
-import { computeBudgets } from '../../../http/security/budgets.ts'
-import type { Budgets } from '../../../http/security/budgets.ts'
+import { computeBudgets, type Budgets } from '../../../http/security/budgets.ts'
 import { RateLimiter } from '../../../http/security/rate-limiter.ts'
 import { routeCosts } from '../../../http/security/route-costs.ts'
 import { TimeSlicer } from '../../../http/security/time-slicer.ts'
 import type { Rate } from '../../../http/security/token-buckets.ts'
-import type { UserId } from '../../../node/util/ids.ts'
 import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
-import { asAdmin, fetchFrom, silent, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestRequest, TestNode, ShopOptions } from '../../fixtures/shop.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  silent,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestRequest,
+  type TestNode,
+  type ShopOptions,
+} from '../../fixtures/shop.ts'
 import { ada } from '../../fixtures/shopper.ts'
 
 const from = '203.0.113.1'

@@ -1,8 +1,7 @@
 /** The permissions of each role for every endpoint and page. Add each new route here with its roles. */
 import { expect, test } from 'vitest'
-import { roles, rolesByPermission } from '../../../http/security/roles.ts'
-import type { Role } from '../../../http/security/roles.ts'
 import { adminPages } from '../../../http/admin/admin.ts'
+import { roles, rolesByPermission, type Role } from '../../../http/security/roles.ts'
 import { asAdmin, fetchFrom, startShop } from '../../fixtures/shop.ts'
 
 type Operation = { readonly security?: readonly { readonly administrator?: readonly Role[] }[] }

@@ -1,7 +1,6 @@
 /** Deliberately slow clients (Slowloris) over real sockets must not affect other clients. */
 import { once } from 'node:events'
-import { connect } from 'node:net'
-import type { Socket } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, expect, test, vi } from 'vitest'
@@ -9,8 +8,15 @@ import type { HttpOptions } from '../../../http/app.ts'
 import { defaultTimeouts } from '../../../http/common/limits.ts'
 import type { HttpServer } from '../../../http/server.ts'
 import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
-import { adminToken, asAdmin, fetchFrom, lamp, stockedShop } from '../../fixtures/shop.ts'
-import type { TestNode, TestShop } from '../../fixtures/shop.ts'
+import {
+  adminToken,
+  asAdmin,
+  fetchFrom,
+  lamp,
+  stockedShop,
+  type TestNode,
+  type TestShop,
+} from '../../fixtures/shop.ts'
 
 /** The shortest timeouts that are reliable on a busy machine. */
 const quick = {

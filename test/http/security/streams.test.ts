@@ -1,10 +1,9 @@
 /** Anonymous event streams cannot use up the slots of accounts and staff. */
 import { expect, test } from 'vitest'
-import { computeIpLimits } from '../../../http/security/ip-limits.ts'
+import { StreamRegistry, type EventStream, type StreamKind } from '../../../http/common/event-streams.ts'
 import { streamsMax } from '../../../http/common/limits.ts'
+import { computeIpLimits } from '../../../http/security/ip-limits.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import { StreamRegistry } from '../../../http/common/event-streams.ts'
-import type { EventStream, StreamKind } from '../../../http/common/event-streams.ts'
 
 const limits = computeIpLimits(1_000)
 const nothing = (): void => undefined

@@ -1,7 +1,16 @@
 /** Password reset: the emailed link is single-use and valid for one hour. */
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, startShop, stockedShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestNode, Json, TestShop, ShopOptions } from '../../fixtures/shop.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestNode,
+  type Json,
+  type TestShop,
+  type ShopOptions,
+} from '../../fixtures/shop.ts'
 import { Shopper } from '../../fixtures/shopper.ts'
 
 const account = { email: 'ada@example.org', password: 'correct horse' }

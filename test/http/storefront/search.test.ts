@@ -1,13 +1,19 @@
 /** Storefront search, filters and variant selection. */
 import { expect, test } from 'vitest'
+import { parseSynonyms, formatSynonyms } from '../../../http/admin/synonyms.ts'
 import { parseFilterParams } from '../../../http/storefront/catalog/filters.ts'
 import { selectVariant, findVariantImage } from '../../../http/storefront/catalog/options.ts'
-import { parseSynonyms, formatSynonyms } from '../../../http/admin/synonyms.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import {
+  adminToken,
+  asAdmin,
+  fetchFrom,
+  stockedShop,
+  type TestResponse,
+  type TestNode,
+} from '../../fixtures/shop.ts'
 import { product, variant } from '../../fixtures/stores.ts'
-import { adminToken, asAdmin, fetchFrom, stockedShop } from '../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../fixtures/shop.ts'
 
 const form = 'application/x-www-form-urlencoded'
 const pages = { accept: 'text/html', 'sec-fetch-site': 'same-origin' }

@@ -1,16 +1,8 @@
 /** Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time. */
 import { html } from 'hono/html'
 import { describe, expect, test } from 'vitest'
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import { parseStaffName } from '../../../http/security/roles.ts'
-import { formatCsvHeader, formatCsvProduct } from '../../../http/import-export/csv/export.ts'
-import { parsePrice } from '../../../http/common/price.ts'
-import type { RowSpool } from '../../../http/import-export/csv/products.ts'
-import { readCsvProducts } from '../../../http/import-export/csv/products.ts'
-import { readCsv } from '../../../http/import-export/csv/records.ts'
 import { check, checkQuery, parseJson } from '../../../http/common/input.ts'
-import { safeDescription } from '../../../http/ui/format.ts'
-import { imageUrl } from '../../../http/ui/image.ts'
+import { parsePrice } from '../../../http/common/price.ts'
 import {
   accountBody,
   adminOrdersQuery,
@@ -19,7 +11,14 @@ import {
   productPatchBody,
   productsQuery,
 } from '../../../http/common/request-schemas.ts'
+import { formatCsvHeader, formatCsvProduct } from '../../../http/import-export/csv/export.ts'
+import { readCsvProducts, type RowSpool } from '../../../http/import-export/csv/products.ts'
+import { readCsv } from '../../../http/import-export/csv/records.ts'
 import { readLines } from '../../../http/import-export/spool.ts'
+import { parseStaffName } from '../../../http/security/roles.ts'
+import { safeDescription } from '../../../http/ui/format.ts'
+import { imageUrl } from '../../../http/ui/image.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
 import { expectLinear } from '../../fixtures/linear.ts'
 import { product } from '../../fixtures/stores.ts'
 

@@ -1,7 +1,6 @@
 /** The shop's public URL (--public-url) differs from the URL of the node that responds. */
 import { expect, test } from 'vitest'
-import { fetchFrom, guest, stockedShop } from '../../fixtures/shop.ts'
-import type { TestNode } from '../../fixtures/shop.ts'
+import { fetchFrom, guest, stockedShop, type TestNode } from '../../fixtures/shop.ts'
 
 async function startNode(publicUrl: string | null): Promise<TestNode> {
   const { app } = await stockedShop({ http: { publicUrl } })

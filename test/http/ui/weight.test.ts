@@ -1,13 +1,11 @@
 /** The transfer size of a first visit, over a real connection. */
 import { readFileSync } from 'node:fs'
-import { request } from 'node:http'
-import type { IncomingHttpHeaders } from 'node:http'
+import { request, type IncomingHttpHeaders } from 'node:http'
 import { join } from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { asAdmin, fetchFrom, openShop, type TestShop } from '../../fixtures/shop.ts'
 import { root } from '../../repository/sources.ts'
-import { asAdmin, fetchFrom, openShop } from '../../fixtures/shop.ts'
-import type { TestShop } from '../../fixtures/shop.ts'
 
 const sizeBytesMax = 60_000
 const catalog = new Uint8Array(readFileSync(join(root, 'scripts/sample-catalog.csv')))

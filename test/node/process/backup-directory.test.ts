@@ -2,9 +2,8 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { createAccountId } from '../../../node/util/ids.ts'
-import type { NodeName } from '../../../node/util/ids.ts'
 import { BackupDirectory, readErasedIds } from '../../../node/process/backup-directory.ts'
+import { createAccountId, type NodeName } from '../../../node/util/ids.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 
 const noon = Date.UTC(2026, 0, 31, 12)

@@ -1,6 +1,5 @@
 /** Webhook posts reach their receivers, and SSRF attempts are blocked. */
-import { createServer } from 'node:http'
-import type { RequestListener } from 'node:http'
+import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { createUrlCheck, isPrivate, createHttpPoster } from '../../../node/process/http-client.ts'

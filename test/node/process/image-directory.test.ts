@@ -2,12 +2,12 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import type { ImageName } from '../../../node/shop/images/image.ts'
 import {
   ImageDirectory,
   getImageDirectory,
   createImageWriter,
 } from '../../../node/process/image-directory.ts'
+import type { ImageName } from '../../../node/shop/images/image.ts'
 
 const name = 'a'.repeat(32) as ImageName
 const other = 'b'.repeat(32) as ImageName

@@ -2,15 +2,19 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { LogEntry } from '../../../node/core/raft/types.ts'
-import { StorageError, isSoukError } from '../../../node/util/errors.ts'
-import type { ClusterId, CommandId, MemberId } from '../../../node/util/ids.ts'
-import { runRecovery } from '../../../node/process/recover.ts'
-import { Applier } from '../../../node/core/state/applier.ts'
-import { Metrics } from '../../../node/util/metrics.ts'
 import { prepareStores } from '../../../node/core/cluster/joining/crash-recovery.ts'
+import { skipAhead } from '../../../node/core/cluster/timelines/timeline-rules.ts'
+import type { LogEntry } from '../../../node/core/raft/types.ts'
+import { Applier } from '../../../node/core/state/applier.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import { openForRecovery } from '../../../node/core/state/recovery.ts'
+import { runRecovery, type RecoveryStores } from '../../../node/process/recover.ts'
+import { skipOrderNumbers } from '../../../node/shop/backup/fork.ts'
+import { application } from '../../../node/shop/modules.ts'
+import type { Logger, Random } from '../../../node/util/clock.ts'
+import { StorageError, isSoukError } from '../../../node/util/errors.ts'
+import type { ClusterId, CommandId, MemberId } from '../../../node/util/ids.ts'
+import { Metrics } from '../../../node/util/metrics.ts'
 import {
   clusterId,
   intent,
@@ -24,14 +28,9 @@ import {
   tag,
   temporaryDirectory,
   user,
+  type CommandBody,
+  type OpenedStores,
 } from '../../fixtures/stores.ts'
-import { skipAhead } from '../../../node/core/cluster/timelines/timeline-rules.ts'
-import type { Logger, Random } from '../../../node/util/clock.ts'
-import type { CommandBody } from '../../fixtures/stores.ts'
-import { application } from '../../../node/shop/modules.ts'
-import type { RecoveryStores } from '../../../node/process/recover.ts'
-import type { OpenedStores } from '../../fixtures/stores.ts'
-import { skipOrderNumbers } from '../../../node/shop/backup/fork.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random

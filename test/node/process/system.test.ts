@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { isSoukError } from '../../../node/util/errors.ts'
 import {
   systemClock,
   systemLogger,
   systemPasswordHasher,
   systemRandom,
 } from '../../../node/process/system.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 
 describe('passwords', () => {
   test('a hash verifies its password and no other, and describes itself', async () => {

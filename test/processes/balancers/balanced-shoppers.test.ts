@@ -4,15 +4,13 @@
  * number of kills.
  */
 import { expect, test } from 'vitest'
-import { BusyShopper, shopWhile } from '../busy-shopper.ts'
-import { allAlive, addSampleProducts, fetchStatus, fetchStatuses } from '../cluster-state.ts'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import type { TestCluster } from '../../fixtures/real-cluster.ts'
-import { startRandomBalancer } from './random-balancer.ts'
-import { shippedBalancers } from './shipped-balancers.ts'
-import type { Balancer } from './shipped-balancers.ts'
+import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { WebClient } from '../../fixtures/web-client.ts'
 import { findMissing } from '../../harness/requirements.ts'
+import { BusyShopper, shopWhile } from '../busy-shopper.ts'
+import { allAlive, addSampleProducts, fetchStatus, fetchStatuses } from '../cluster-state.ts'
+import { startRandomBalancer } from './random-balancer.ts'
+import { shippedBalancers, type Balancer } from './shipped-balancers.ts'
 
 /** By default, each node is killed once, then the primary. Use SOUK_KILLS=50 for the long run. */
 const kills = Number(process.env['SOUK_KILLS'] ?? 3)

@@ -4,8 +4,13 @@
  * key.
  */
 import { once } from 'node:events'
-import { Agent, createServer, request as openRequest } from 'node:http'
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import {
+  Agent,
+  createServer,
+  request as openRequest,
+  type IncomingMessage,
+  type ServerResponse,
+} from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { seededRandom } from '../../sim/machines/random.ts'

@@ -1,7 +1,6 @@
 /** What clients of the shared port see while nodes stop, crash and restart. */
 import { once } from 'node:events'
-import { Agent, request } from 'node:http'
-import type { IncomingMessage } from 'node:http'
+import { Agent, request, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { until, withCluster } from '../../fixtures/real-cluster.ts'

@@ -2,14 +2,11 @@
 import { once } from 'node:events'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { imageUploadSizeBytesMax } from '../../../http/common/limits.ts'
-import { claimBasePort } from '../../fixtures/ports.ts'
-import type { BasePort } from '../../fixtures/ports.ts'
-import { ScriptedNodes } from './scripted-nodes.ts'
-import { shippedBalancers } from './shipped-balancers.ts'
-import type { Balancer } from './shipped-balancers.ts'
-import { WebClient, shopHost } from '../../fixtures/web-client.ts'
-import type { WebRequest } from '../../fixtures/web-client.ts'
+import { claimBasePort, type BasePort } from '../../fixtures/ports.ts'
+import { WebClient, shopHost, type WebRequest } from '../../fixtures/web-client.ts'
 import { needs } from '../../harness/requirements.ts'
+import { ScriptedNodes } from './scripted-nodes.ts'
+import { shippedBalancers, type Balancer } from './shipped-balancers.ts'
 
 const key = { 'idempotency-key': 'one-order' }
 const json = { 'content-type': 'application/json' }

@@ -7,10 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { until } from '../../fixtures/real-cluster.ts'
-import { root } from '../../repository/sources.ts'
-import { shopHost } from '../../fixtures/web-client.ts'
-import type { WebAddress } from '../../fixtures/web-client.ts'
+import { shopHost, type WebAddress } from '../../fixtures/web-client.ts'
 import { program, type Requirement } from '../../harness/requirements.ts'
+import { root } from '../../repository/sources.ts'
 
 export type Balancer = {
   readonly address: WebAddress

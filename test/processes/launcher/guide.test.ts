@@ -4,8 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import type { TestCluster } from '../../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
 
 const souk = join(root, 'scripts/souk')

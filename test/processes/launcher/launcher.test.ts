@@ -15,8 +15,8 @@ import {
   type ClusterInfo,
   type TestCluster,
 } from '../../fixtures/real-cluster.ts'
-import { root } from '../../repository/sources.ts'
 import { needs, program } from '../../harness/requirements.ts'
+import { root } from '../../repository/sources.ts'
 
 const entry = join(root, 'test/processes/launcher/fake-node.ts')
 const states = ({ nodes }: ClusterInfo): string[] => nodes.map(({ state }) => state)

@@ -4,10 +4,9 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { withCluster } from '../../fixtures/real-cluster.ts'
-import type { TestCluster } from '../../fixtures/real-cluster.ts'
-import { root } from '../../repository/sources.ts'
+import { withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { needs, program } from '../../harness/requirements.ts'
+import { root } from '../../repository/sources.ts'
 
 /** Returns the shell examples of a document, or only those of `section`. */
 function extractExamples(document: string, section?: string): string {

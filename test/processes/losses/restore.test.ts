@@ -4,12 +4,11 @@ import { randomUUID } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ApiClient } from '../api-client.ts'
-import { ApiShopper, quantities } from '../shopper.ts'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import type { TestCluster } from '../../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { souk } from '../../fixtures/souk.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
+import { ApiClient } from '../api-client.ts'
+import { ApiShopper, quantities } from '../shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3'] as const
 const shoppersCount = 4

@@ -1,11 +1,11 @@
-/** End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their version. */
-import type { CatalogVersion, Sku } from '../../../node/util/ids.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { SimIncarnation } from '../machines/host.ts'
-import { wasPlaced } from '../clients/order-book.ts'
-import { allOrders, voters } from './convergence.ts'
 import { computeCatalogDigest } from '../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
+/** End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their version. */
+import type { CatalogVersion, Sku } from '../../../node/util/ids.ts'
+import { wasPlaced } from '../clients/order-book.ts'
+import type { Cluster } from '../machines/cluster.ts'
+import type { SimIncarnation } from '../machines/host.ts'
+import { allOrders, voters } from './convergence.ts'
 
 /** Larger than the whole version history of any simulated catalog. */
 const historySizeBytesMax = 64 * 1024 * 1024

@@ -3,8 +3,8 @@
  * completeness and state machine safety. P7: catalog versions and digests.
  */
 import type { LogEntry, RaftConfig, HardState } from '../../../node/core/raft/types.ts'
-import type { Cluster, Observer } from '../machines/cluster.ts'
 import type { Tally } from '../clients/client.ts'
+import type { Cluster, Observer } from '../machines/cluster.ts'
 import type { LogWrite } from '../machines/disk.ts'
 import type { Host, SimIncarnation } from '../machines/host.ts'
 

@@ -1,10 +1,10 @@
 /** Checks on a healed cluster: it converges, and no order or cart entry is lost or duplicated. */
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { OrderId, Sku, UserId } from '../../../node/util/ids.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { Host, SimIncarnation } from '../machines/host.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { SimShopper } from '../clients/shopper.ts'
+import type { Cluster } from '../machines/cluster.ts'
+import type { Host, SimIncarnation } from '../machines/host.ts'
 
 type RunningHost = { host: Host; incarnation: SimIncarnation }
 

@@ -1,8 +1,8 @@
 /** Checks liveness with one link cut: both ends can place orders, and a settings change reaches every node. */
 import { z } from 'zod'
+import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { Sku } from '../../../node/util/ids.ts'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { cutLink } from '../faults/network-faults.ts'
 import type { Scene } from '../faults/scene.ts'
 import type { Cluster } from '../machines/cluster.ts'

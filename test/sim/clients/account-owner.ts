@@ -1,11 +1,10 @@
-import { dayMs } from '../../../node/util/ids.ts'
-import type { LogIndex, MemberId, UserId } from '../../../node/util/ids.ts'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
-import type { Client } from './client.ts'
+import { dayMs, type LogIndex, type MemberId, type UserId } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import { wallStartMs } from '../machines/scheduler.ts'
+import type { Client } from './client.ts'
 
 /** How a session was revoked: by a log entry, or by a logout that only one disk holds until it is committed. */
 type Revocation = 'log' | { readonly host: Host; readonly disk: MemberId }

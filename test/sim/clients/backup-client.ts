@@ -1,17 +1,16 @@
-import { verifyBackup } from '../../../node/shop/backup/file.ts'
-import { restore } from '../../../node/shop/restore.ts'
 import { CartDocument } from '../../../crdt/cart.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import { createChunkReader } from '../../../node/core/state/snapshots/format.ts'
+import { verifyBackup } from '../../../node/shop/backup/file.ts'
+import type { ShopStores } from '../../../node/shop/modules.ts'
+import { restore } from '../../../node/shop/restore.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SimIncarnation } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import { wallStartMs } from '../machines/scheduler.ts'
-import type { PlacedOrder } from './order-book.ts'
-import { wasPlaced } from './order-book.ts'
+import { wasPlaced, type PlacedOrder } from './order-book.ts'
 import type { SimShopper } from './shopper.ts'
-import type { ShopStores } from '../../../node/shop/modules.ts'
 
 /** The pause between backups. A restore costs as much real time as one or two virtual seconds. */
 const [pauseMinMs, pauseMaxMs] = [8_000, 20_000]

@@ -1,8 +1,8 @@
 import type { ProductChange, ProductFields } from '../../../node/shop/catalog/product.ts'
 import type { CommandId, Handle, Sku } from '../../../node/util/ids.ts'
-import type { Client } from './client.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
+import type { Client } from './client.ts'
 
 const productsCount = 8
 const toCommandId = (number: number): CommandId => `sim-admin-${number}` as CommandId

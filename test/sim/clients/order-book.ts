@@ -1,10 +1,10 @@
-import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
+import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
 import type { NodeName, OrderId, Sku, UserId } from '../../../node/util/ids.ts'
-import type { CartModel } from './cart-model.ts'
-import type { Client, ServedBy } from './client.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
+import type { CartModel } from './cart-model.ts'
+import type { Client, ServedBy } from './client.ts'
 import type { Merchant } from './merchant.ts'
 
 /** What a shopper knows about one order request. */

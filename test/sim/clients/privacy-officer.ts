@@ -1,6 +1,6 @@
+import { isClosed } from '../../../node/shop/orders/order.ts'
 /** Erases the personal data of random orders during faults. */
 import type { OrderId } from '../../../node/util/ids.ts'
-import { isClosed } from '../../../node/shop/orders/order.ts'
 import { allOrders, voters } from '../checkers/convergence.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'

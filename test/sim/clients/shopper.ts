@@ -1,15 +1,13 @@
-import { isSoukError } from '../../../node/util/errors.ts'
-import type { OrderRequest } from '../../../node/shop/orders/order.ts'
 import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
+import type { OrderRequest } from '../../../node/shop/orders/order.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import type { CommandId, NodeName, Sku, UserId } from '../../../node/util/ids.ts'
-import { CartModel } from './cart-model.ts'
-import type { Stamp, CartRead } from './cart-model.ts'
-import type { Client, Operation } from './client.ts'
 import type { Cluster } from '../machines/cluster.ts'
-import { OrderBook } from './order-book.ts'
-import type { PlacedOrder } from './order-book.ts'
 import type { SeededRandom } from '../machines/random.ts'
+import { CartModel, type Stamp, type CartRead } from './cart-model.ts'
+import type { Client, Operation } from './client.ts'
 import type { Merchant } from './merchant.ts'
+import { OrderBook, type PlacedOrder } from './order-book.ts'
 
 export type SimShopperOptions = {
   name: string

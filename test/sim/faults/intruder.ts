@@ -1,16 +1,15 @@
-import { application } from '../../../node/shop/modules.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { ClusterId, Digest, IncarnationId, MemberId, Term } from '../../../node/util/ids.ts'
-import { recoveryRecordsMax } from '../../../node/core/network/handshake.ts'
-import type { MessageOf } from '../../../node/core/network/messages.ts'
-import type { Hello } from '../../../node/core/network/handshake.ts'
 import type { MemberList, announcementTopic, heartbeatTopic } from '../../../node/core/cluster/messages.ts'
+import { recoveryRecordsMax, type Hello } from '../../../node/core/network/handshake.ts'
+import type { MessageOf } from '../../../node/core/network/messages.ts'
 import type { TransportHandlers } from '../../../node/core/network/port.ts'
 import type { RaftMessage } from '../../../node/core/raft/types.ts'
+import { application } from '../../../node/shop/modules.ts'
+import type { Logger } from '../../../node/util/clock.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { ClusterId, Digest, IncarnationId, MemberId, Term } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import { SimClock } from '../machines/scheduler.ts'
 import type { SimTransport } from '../machines/transport.ts'
-import type { Logger } from '../../../node/util/clock.ts'
 
 const maxInteger = Number.MAX_SAFE_INTEGER
 const digest = 'f'.repeat(64) as Digest

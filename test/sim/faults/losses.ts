@@ -6,12 +6,12 @@ import type { CartDocument } from '../../../crdt/cart.ts'
 import type { MemberRecord } from '../../../node/core/cluster/member.ts'
 import { serverSet } from '../../../node/core/homes/placement.ts'
 import type { RaftConfig } from '../../../node/core/raft/types.ts'
-import type { MemberId, UserId } from '../../../node/util/ids.ts'
-import type { ImageName } from '../../../node/shop/images/image.ts'
 import type { Stores } from '../../../node/core/state/databases.ts'
+import type { ImageName } from '../../../node/shop/images/image.ts'
+import type { MemberId, UserId } from '../../../node/util/ids.ts'
+import { storedCart } from '../../fixtures/stored-cart.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
-import { storedCart } from '../../fixtures/stored-cart.ts'
 
 /** Large enough to read any simulated log in one call. */
 const entriesBytesMax = 64 * 1024 * 1024

@@ -1,7 +1,7 @@
 import type { Tally } from '../clients/client.ts'
 import type { Host } from '../machines/host.ts'
-import { networkFaults } from './network-faults.ts'
 import { healthyNetwork } from '../machines/network.ts'
+import { networkFaults } from './network-faults.ts'
 import { Operators } from './operators.ts'
 import { processFaults } from './process-faults.ts'
 import type { Action, Scene } from './scene.ts'

@@ -1,12 +1,12 @@
-import { isSoukError } from '../../../node/util/errors.ts'
 import type { MemberRecord } from '../../../node/core/cluster/member.ts'
 import type { Incarnation as LogLife } from '../../../node/core/log/incarnations.ts'
+import type { SerializedStores } from '../../../node/core/state/storage.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import type { MemberId, NodeName, UserId } from '../../../node/util/ids.ts'
-import type { Host, SimIncarnation } from '../machines/host.ts'
 import { watchRemoval } from '../checkers/image-checks.ts'
+import type { Host, SimIncarnation } from '../machines/host.ts'
 import { breaksMajority, hasImageReplica, newestMembers, slowDownImages, findSoleReplicas } from './losses.ts'
 import type { Action, Scene } from './scene.ts'
-import type { SerializedStores } from '../../../node/core/state/storage.ts'
 
 /** The most hosts in service at once, and in a whole run. */
 const nodesMax = 7

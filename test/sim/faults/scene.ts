@@ -1,8 +1,8 @@
 import type { ImageName } from '../../../node/shop/images/image.ts'
+import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
-import type { SimShopper } from '../clients/shopper.ts'
 
 /** A fault or operator action. `perform` returns false if it is not possible right now. */
 export type Action = { readonly name: string; readonly weight: number; readonly perform: () => boolean }

@@ -4,11 +4,15 @@
 import type { ShopEvent } from '../../../node/shop/events/event.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { bootFromBackup } from '../../fixtures/backups.ts'
-import { newCluster } from '../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../fixtures/simulated-cluster.ts'
+import { newCluster, type SimulatedCluster } from '../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../fixtures/stores.ts'
-import { checkTimelines, recordTimelines } from '../checkers/timelines.ts'
-import type { FeedEntry, FeedResponse, TimelineProbe } from '../checkers/timelines.ts'
+import {
+  checkTimelines,
+  recordTimelines,
+  type FeedEntry,
+  type FeedResponse,
+  type TimelineProbe,
+} from '../checkers/timelines.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 

@@ -1,27 +1,24 @@
+import { AssignmentTable, type AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
+import { VersionTable } from '../../../node/core/log/catalog-versions.ts'
+import { LogStore, logSchema } from '../../../node/core/log/store.ts'
 /**
  * Fault injection for storage: wraps the real in-memory stores with crashes and I/O errors around any write, a full disk,
  * and power cuts that drop unsynced writes.
  */
 import type { LogEntry, HardState } from '../../../node/core/raft/types.ts'
-import { SoukError, UnlinkedFileError, StorageError } from '../../../node/util/errors.ts'
-import type { CatalogVersion, LogIndex } from '../../../node/util/ids.ts'
-import { VersionTable } from '../../../node/core/log/catalog-versions.ts'
-import { AssignmentTable } from '../../../node/core/homes/assignments-table.ts'
-import type { AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
-import type { SnapshotSink } from '../../../node/core/state/snapshots/sink.ts'
-import { Emitter } from '../../../node/util/emitter.ts'
-import { pause } from '../../../node/util/timing.ts'
-import type { Clock } from '../../../node/util/clock.ts'
-import { Connection } from '../../../node/core/sqlite/connection.ts'
-import type { Durability } from '../../../node/core/sqlite/connection.ts'
+import { Connection, type Durability } from '../../../node/core/sqlite/connection.ts'
 import { Meta } from '../../../node/core/sqlite/meta.ts'
 import { openMemory } from '../../../node/core/sqlite/open.ts'
 import type { Stores } from '../../../node/core/state/databases.ts'
-import { LogStore, logSchema } from '../../../node/core/log/store.ts'
-import type { FlushTimes } from './flush-times.ts'
-import { application } from '../../../node/shop/modules.ts'
+import type { SnapshotSink } from '../../../node/core/state/snapshots/sink.ts'
+import { application, type ShopStores } from '../../../node/shop/modules.ts'
+import type { Clock } from '../../../node/util/clock.ts'
+import { Emitter } from '../../../node/util/emitter.ts'
+import { SoukError, UnlinkedFileError, StorageError } from '../../../node/util/errors.ts'
+import type { CatalogVersion, LogIndex } from '../../../node/util/ids.ts'
+import { pause } from '../../../node/util/timing.ts'
 import type { OpenedStores } from '../../fixtures/stores.ts'
-import type { ShopStores } from '../../../node/shop/modules.ts'
+import type { FlushTimes } from './flush-times.ts'
 
 /** Thrown to unwind the code of a killed process. */
 export class Killed extends Error {

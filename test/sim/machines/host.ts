@@ -1,27 +1,28 @@
 import { hash } from 'node:crypto'
 import { serializeEvent } from '../../../http/api/admin/event-serializer.ts'
 import { currentTrace } from '../../../http/common/trace.ts'
-import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
-import { StaleDataError } from '../../../node/util/errors.ts'
-import { createIncarnationId } from '../../../node/util/ids.ts'
-import type { IncarnationId, MemberId, NodeName } from '../../../node/util/ids.ts'
-import { SoukNode } from '../../../node/node.ts'
-import type { NodeConfig } from '../../../node/util/node-config.ts'
+import type { Limits } from '../../../node/core/log/limits.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
-import { FaultyDisk } from './disk.ts'
-import type { DiskHooks, FlushedStores } from './disk.ts'
+import type { SerializedStores } from '../../../node/core/state/storage.ts'
+import { SoukNode } from '../../../node/node.ts'
+import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
+import { application } from '../../../node/shop/modules.ts'
+import type { Logger, PasswordHasher } from '../../../node/util/clock.ts'
+import { StaleDataError } from '../../../node/util/errors.ts'
+import {
+  createIncarnationId,
+  type IncarnationId,
+  type MemberId,
+  type NodeName,
+} from '../../../node/util/ids.ts'
+import type { NodeConfig } from '../../../node/util/node-config.ts'
+import type { OpenedStores } from '../../fixtures/stores.ts'
+import { FaultyDisk, type DiskHooks, type FlushedStores } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
 import { MemoryImageStorage } from './memory-image-storage.ts'
-import { SimKeyring } from './network.ts'
-import type { SimNetwork } from './network.ts'
+import { SimKeyring, type SimNetwork } from './network.ts'
 import type { SeededRandom } from './random.ts'
-import { SimClock } from './scheduler.ts'
-import type { SimClockOptions } from './scheduler.ts'
-import type { Logger, PasswordHasher } from '../../../node/util/clock.ts'
-import type { Limits } from '../../../node/core/log/limits.ts'
-import type { SerializedStores } from '../../../node/core/state/storage.ts'
-import type { OpenedStores } from '../../fixtures/stores.ts'
-import { application } from '../../../node/shop/modules.ts'
+import { SimClock, type SimClockOptions } from './scheduler.ts'
 
 /** The events that a host reports to its cluster. */
 export type HostEvents = Omit<DiskHooks, 'killed' | 'failed'> & {

@@ -1,9 +1,9 @@
 /** Tests that the simulated network and scheduler are deterministic, and that their faults behave as specified. */
 import { describe, expect, test } from 'vitest'
 import { SimulatedFixture } from '../../node/core/network/simulated-fixture.ts'
+import { buildHello, introduce, mesh } from '../../node/core/network/transport-fixture.ts'
 import { seededRandom } from './random.ts'
 import { Scheduler, SimClock } from './scheduler.ts'
-import { buildHello, introduce, mesh } from '../../node/core/network/transport-fixture.ts'
 
 async function noisyRun(seed: number): Promise<{ trace: number; delivered: number; events: number }> {
   const world = new SimulatedFixture(seed, { loss: 0.1, duplication: 0.1, requestLoss: 0.1, reorder: true })

@@ -1,17 +1,17 @@
+import type { ProofSigner } from '../../../node/core/network/handshake.ts'
+import type { PeerRequest } from '../../../node/core/network/messages.ts'
+import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
+import type { Logger } from '../../../node/util/clock.ts'
 /**
  * The simulated network. Framing, handshakes and reconnection are production code; only the wire is simulated, and every
  * message crosses it as JSON.
  */
 import { Emitter } from '../../../node/util/emitter.ts'
 import type { MemberId } from '../../../node/util/ids.ts'
-import type { PeerRequest } from '../../../node/core/network/messages.ts'
-import type { ProofSigner } from '../../../node/core/network/handshake.ts'
 import type { SeededRandom } from './random.ts'
 import type { Scheduler, SimClock } from './scheduler.ts'
 import { SimTransport } from './transport.ts'
 import { SimWire } from './wire.ts'
-import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
-import type { Logger } from '../../../node/util/clock.ts'
 
 /** The latency and failure rates of the network. */
 export type NetworkSettings = {

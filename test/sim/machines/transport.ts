@@ -1,7 +1,9 @@
-import { SoukError, assert } from '../../../node/util/errors.ts'
-import type { MemberId } from '../../../node/util/ids.ts'
+import { publishOnLanes } from '../../../node/core/network/gossip/lanes.ts'
+import { gossipSizeBytesMax, validateGossip } from '../../../node/core/network/gossip/topics.ts'
+import type { Hello, ProofSigner } from '../../../node/core/network/handshake.ts'
 import type { PeerRequest } from '../../../node/core/network/messages.ts'
-import type { Hello } from '../../../node/core/network/handshake.ts'
+import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
+import { PeerTable } from '../../../node/core/network/peer-table.ts'
 import type {
   GossipTraffic,
   RequestOptions,
@@ -10,19 +12,15 @@ import type {
   Transport,
   TransportHandlers,
 } from '../../../node/core/network/port.ts'
-import type { ProofSigner } from '../../../node/core/network/handshake.ts'
-import { PeerTable } from '../../../node/core/network/peer-table.ts'
-import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
-import { Reconnector } from '../../../node/core/network/reconnect.ts'
-import type { Peer } from '../../../node/core/network/reconnect.ts'
+import { Reconnector, type Peer } from '../../../node/core/network/reconnect.ts'
 import { Router } from '../../../node/core/network/relay/router.ts'
-import { publishOnLanes } from '../../../node/core/network/gossip/lanes.ts'
-import { gossipSizeBytesMax, validateGossip } from '../../../node/core/network/gossip/topics.ts'
 import type { RaftMessage } from '../../../node/core/raft/types.ts'
+import { SoukError, assert } from '../../../node/util/errors.ts'
+import type { MemberId } from '../../../node/util/ids.ts'
+import { tryParseJson } from '../../../node/util/json.ts'
 import type { SimNetwork, SimNodeOptions } from './network.ts'
 import type { SimClock } from './scheduler.ts'
 import { SimWire } from './wire.ts'
-import { tryParseJson } from '../../../node/util/json.ts'
 
 const itself = 'is this node itself'
 /** The production timeouts. */

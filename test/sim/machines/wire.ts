@@ -1,11 +1,9 @@
-import { parseFrame, frameSizeBytesMax } from '../../../node/core/network/frames.ts'
-import type { Frame } from '../../../node/core/network/frames.ts'
+import { parseFrame, frameSizeBytesMax, type Frame } from '../../../node/core/network/frames.ts'
 import type { Pipe, PipeResult } from '../../../node/core/network/link.ts'
 import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
-import type { MemberId } from '../../../node/util/ids.ts'
 import type { Lane } from '../../../node/core/network/port.ts'
-import { silentCloseMs } from './network.ts'
-import type { SimNetwork } from './network.ts'
+import type { MemberId } from '../../../node/util/ids.ts'
+import { silentCloseMs, type SimNetwork } from './network.ts'
 import type { SimTransport } from './transport.ts'
 
 /**

@@ -1,20 +1,27 @@
 /** Mutants of cart replication, takeover, compaction and expiry, with their scenarios. */
 import assert from 'node:assert/strict'
-import { summaryOperation } from '../../../crdt/operations.ts'
 import * as compaction from '../../../crdt/compaction.ts'
-import { CartReplicator } from '../../../node/shop/carts/replication/replicator.ts'
-import { Takeover } from '../../../node/shop/carts/replication/takeover.ts'
-import * as homeSelection from '../../../node/core/homes/selection.ts'
+import { summaryOperation } from '../../../crdt/operations.ts'
 import { Homes } from '../../../node/core/homes/homes.ts'
-import { dayMs } from '../../../node/util/ids.ts'
+import * as homeSelection from '../../../node/core/homes/selection.ts'
 import * as clusterTime from '../../../node/core/log/cluster-time.ts'
 import { LocalDatabase } from '../../../node/core/state/local.ts'
+import { CartReplicator } from '../../../node/shop/carts/replication/replicator.ts'
+import { Takeover } from '../../../node/shop/carts/replication/takeover.ts'
+import { dayMs } from '../../../node/util/ids.ts'
 import { checkCarts, checkTakeover } from '../checkers/client-checks.ts'
 import { findCartDivergence } from '../checkers/convergence.ts'
 import type { Host } from '../machines/host.ts'
 import { mutate } from './mutations.ts'
-import { otherSku, powerCuts, sku, stepLimitMs } from './simulation.ts'
-import type { Mutant, Scenario, ScriptedSimulation } from './simulation.ts'
+import {
+  otherSku,
+  powerCuts,
+  sku,
+  stepLimitMs,
+  type Mutant,
+  type Scenario,
+  type ScriptedSimulation,
+} from './simulation.ts'
 
 /** Longer than the interval at which nodes delete expired guests. */
 const sweepMs = 15_000

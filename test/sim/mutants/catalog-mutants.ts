@@ -1,13 +1,12 @@
 /** Mutants of catalog replication to non-voters, with their scenarios. */
 import assert from 'node:assert/strict'
+import * as broadcast from '../../../node/shop/catalog/apply-broadcast.ts'
 import { canonicalProduct } from '../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
-import * as broadcast from '../../../node/shop/catalog/apply-broadcast.ts'
 import { checkCatalogRows } from '../checkers/catalog-checks.ts'
 import type { Host } from '../machines/host.ts'
 import { mutate, withOverrides } from './mutations.ts'
-import { otherSku, sku } from './simulation.ts'
-import type { Mutant, Scenario, ScriptedSimulation } from './simulation.ts'
+import { otherSku, sku, type Mutant, type Scenario, type ScriptedSimulation } from './simulation.ts'
 
 /** Far longer than a broadcast takes on a healthy network. */
 const broadcastMs = 500

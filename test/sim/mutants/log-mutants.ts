@@ -1,13 +1,12 @@
 /** Mutants of the replicated log, with their scenarios. */
 import assert from 'node:assert/strict'
-import { productionLimits } from '../../../node/core/log/limits.ts'
 import { RaftDriver } from '../../../node/core/log/driver.ts'
+import { productionLimits } from '../../../node/core/log/limits.ts'
 import { VoterReads } from '../../../node/core/log/reads.ts'
 import { LogRows } from '../../../node/core/log/rows.ts'
 import { LogStore } from '../../../node/core/log/store.ts'
 import { mutate } from './mutations.ts'
-import { powerCuts, sku } from './simulation.ts'
-import type { Mutant, Scenario } from './simulation.ts'
+import { powerCuts, sku, type Mutant, type Scenario } from './simulation.ts'
 
 /** A node wins an election, which takes its own vote, and then restarts. */
 const restartAfterElection: Scenario = {

@@ -10,8 +10,7 @@ import { checkOrderPrices } from '../checkers/catalog-checks.ts'
 import { checkOrders, findUndecidedIntent } from '../checkers/convergence.ts'
 import { healthyNetwork } from '../machines/network.ts'
 import { mutate, withOverrides } from './mutations.ts'
-import { sku, stepLimitMs } from './simulation.ts'
-import type { Mutant, Scenario } from './simulation.ts'
+import { sku, stepLimitMs, type Mutant, type Scenario } from './simulation.ts'
 
 /** Several times the timeout of one attempt of the outbox. */
 const outageMs = 15_000

@@ -1,13 +1,12 @@
 /** Mutants that trust a non-member or a revoked session, with their scenarios. */
 import assert from 'node:assert/strict'
-import { RevocationTable } from '../../../node/shop/accounts/revocations-table.ts'
 import { TrustedSources } from '../../../node/core/cluster/joining/trusted-sources.ts'
+import { RevocationTable } from '../../../node/shop/accounts/revocations-table.ts'
 import { checkSessions } from '../checkers/client-checks.ts'
 import { AccountOwner } from '../clients/account-owner.ts'
 import { Intruder } from '../faults/intruder.ts'
 import { mutate } from './mutations.ts'
-import { stepLimitMs } from './simulation.ts'
-import type { Mutant, Scenario } from './simulation.ts'
+import { stepLimitMs, type Mutant, type Scenario } from './simulation.ts'
 
 /** Long enough for every node to fetch a member list and act on it. */
 const intrusionMs = 5_000

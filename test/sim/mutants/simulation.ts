@@ -4,11 +4,10 @@ import type { Sku, UserId } from '../../../node/util/ids.ts'
 import { InvariantChecker } from '../checkers/checkers.ts'
 import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from '../checkers/convergence.ts'
 import { Client } from '../clients/client.ts'
-import type { PlacedOrder } from '../clients/order-book.ts'
 import { Merchant } from '../clients/merchant.ts'
+import type { PlacedOrder } from '../clients/order-book.ts'
 import { SimShopper } from '../clients/shopper.ts'
-import { Cluster } from '../machines/cluster.ts'
-import type { ClusterOptions } from '../machines/cluster.ts'
+import { Cluster, type ClusterOptions } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 
 /** A script of requests and faults that forces the situation in which one rule matters. It must work for any seed. */

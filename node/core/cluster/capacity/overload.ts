@@ -1,5 +1,5 @@
-import type { MemberRecord } from '../member.ts'
 import type { MemberId } from '../../../util/ids.ts'
+import type { MemberRecord } from '../member.ts'
 
 /** Average CPU load at which a member counts as overloaded. */
 const overloadedPercent = 85

@@ -1,8 +1,7 @@
-import { OverloadDetector } from './overload.ts'
-import type { WeightChange } from './overload.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import { weighMember } from '../commands.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { OverloadDetector, type WeightChange } from './overload.ts'
 
 /** Matches the heartbeat interval, since heartbeats carry the load. */
 const sampleIntervalMs = 1_000

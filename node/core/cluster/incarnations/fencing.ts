@@ -1,10 +1,10 @@
 import type { ClusterId } from '../../../util/ids.ts'
+import type { RecoveryRecord } from '../../log/incarnations.ts'
 import type { Hello } from '../../network/handshake.ts'
 import type { PeerInfo } from '../../network/port.ts'
-import type { RecoveryRecord } from '../../log/incarnations.ts'
-import { mergeRecoveryRecords, toSignedText } from './recovery-record.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { mergeRecoveryRecords, toSignedText } from './recovery-record.ts'
 
 type RecoveryFenceOptions = Dependencies<'members' | 'stores'> & {
   readonly isSignedBy: (member: RecoveryRecord['by'], text: string, signature: string) => boolean

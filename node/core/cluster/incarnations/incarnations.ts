@@ -1,13 +1,13 @@
 import { SoukError } from '../../../util/errors.ts'
 import type { IncarnationId, MemberId } from '../../../util/ids.ts'
-import type { MessageOf } from '../../network/messages.ts'
-import type { Hello } from '../../network/handshake.ts'
-import type { PeerInfo } from '../../network/port.ts'
 import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
-import { isRolledBack } from './rollback-detection.ts'
+import type { Hello } from '../../network/handshake.ts'
+import type { MessageOf } from '../../network/messages.ts'
+import type { PeerInfo } from '../../network/port.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
-import type { heartbeatTopic } from '../messages.ts'
 import type { Dependencies } from '../dependencies.ts'
+import type { heartbeatTopic } from '../messages.ts'
+import { isRolledBack } from './rollback-detection.ts'
 
 const remedy = 'empty it and let it join the cluster again as a new member'
 

@@ -1,12 +1,10 @@
 import { SoukError } from '../../../util/errors.ts'
-import { every, noPrimary } from '../../../util/timing.ts'
 import type { CommandId, MemberId } from '../../../util/ids.ts'
+import { every, noPrimary } from '../../../util/timing.ts'
 import { findNameConflict, declareMember, updateMember } from '../commands.ts'
-import { describeSelf } from '../member.ts'
-import type { MemberJoin, MemberRecord } from '../member.ts'
-import type { MemberList } from '../messages.ts'
-import { memberListSchema, membersRpc, joinSchema } from '../messages.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { describeSelf, type MemberJoin, type MemberRecord } from '../member.ts'
+import { memberListSchema, membersRpc, joinSchema, type MemberList } from '../messages.ts'
 
 const memberListTimeoutMs = 1_500
 /** How often a node compares its member record with its flags. */

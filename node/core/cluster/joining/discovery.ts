@@ -1,15 +1,14 @@
+import type { CancelTimer } from '../../../util/clock.ts'
 import { Emitter } from '../../../util/emitter.ts'
-import { describeSelf } from '../member.ts'
-import type { PeerInfo } from '../../network/port.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { ClusterId, MemberId } from '../../../util/ids.ts'
-import { prepareStores } from './crash-recovery.ts'
-import { Bootstrap } from './bootstrap.ts'
-import type { DialResult } from './bootstrap.ts'
-import type { CancelTimer } from '../../../util/clock.ts'
+import type { PeerInfo } from '../../network/port.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
-import { bootstrapRpc, joinRpc, bootstrapSchema, joinSchema } from '../messages.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { describeSelf } from '../member.ts'
+import { bootstrapRpc, joinRpc, bootstrapSchema, joinSchema } from '../messages.ts'
+import { Bootstrap, type DialResult } from './bootstrap.ts'
+import { prepareStores } from './crash-recovery.ts'
 
 /** Mean time between dial rounds of an empty node. Short, because an operator is waiting for it. */
 const searchIntervalMs = 400

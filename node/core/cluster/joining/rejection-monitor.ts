@@ -1,5 +1,5 @@
-import { every } from '../../../util/timing.ts'
 import type { MemberId } from '../../../util/ids.ts'
+import { every } from '../../../util/timing.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 /**

@@ -1,5 +1,5 @@
-import type { MemberId } from '../../../util/ids.ts'
 import type { CancelTimer } from '../../../util/clock.ts'
+import type { MemberId } from '../../../util/ids.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 /** How often a node without a trusted peer checks again for one. */

@@ -1,8 +1,8 @@
 import { isSoukError } from '../../../util/errors.ts'
 import { every } from '../../../util/timing.ts'
 import type { PeerInfo } from '../../network/port.ts'
-import { siblingNodesMax } from '../messages.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { siblingNodesMax } from '../messages.ts'
 
 /** How often a node searches for sibling clusters. */
 export const siblingPollIntervalMs = 5_000

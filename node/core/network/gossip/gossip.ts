@@ -1,16 +1,22 @@
 /** Gossipsub configuration, publishing and message validation. */
-import { gossipsub, TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
-import type { GossipSub, GossipSubComponents, Message, TopicValidatorFn } from '@chainsafe/libp2p-gossipsub'
+import {
+  gossipsub,
+  TopicValidatorResult,
+  type GossipSub,
+  type GossipSubComponents,
+  type Message,
+  type TopicValidatorFn,
+} from '@chainsafe/libp2p-gossipsub'
 import type { PeerId } from '@libp2p/interface'
-import type { ClusterId } from '../../../util/ids.ts'
-import type { GossipVerdict } from '../messages.ts'
-import type { GossipPeerFilter } from './peers.ts'
-import type { GossipTrafficCounter } from './traffic.ts'
-import { toMemberId } from '../identity.ts'
-import { gossipSizeBytesMax, validateGossip, topicName } from './topics.ts'
 import type { Clock } from '../../../util/clock.ts'
+import type { ClusterId } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
+import { toMemberId } from '../identity.ts'
+import type { GossipVerdict } from '../messages.ts'
 import type { PeerTable } from '../peer-table.ts'
+import type { GossipPeerFilter } from './peers.ts'
+import { gossipSizeBytesMax, validateGossip, topicName } from './topics.ts'
+import type { GossipTrafficCounter } from './traffic.ts'
 
 /** A response to IWANT carries many messages in one RPC. The largest occur during a catalog import. */
 const gossipBufferBytesMax = 32 * 1024 * 1024

@@ -1,6 +1,11 @@
 import type { GossipSub, GossipSubComponents } from '@chainsafe/libp2p-gossipsub'
-import { serviceDependencies } from '@libp2p/interface'
-import type { Connection, PeerId, StreamHandler, Topology } from '@libp2p/interface'
+import {
+  serviceDependencies,
+  type Connection,
+  type PeerId,
+  type StreamHandler,
+  type Topology,
+} from '@libp2p/interface'
 
 type Registrar = GossipSubComponents['registrar']
 

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { compiled } from '../../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../../util/ids.ts'
-import type { GossipVerdict } from '../messages.ts'
 import { formatIssues } from '../frames.ts'
+import type { GossipVerdict } from '../messages.ts'
 import type { PeerTable } from '../peer-table.ts'
 
 /** Maximum gossip message size. Fits the largest catalog version; gossipsub silently drops 4 MiB or more. */

@@ -3,13 +3,11 @@
  * it is one more connection in the peer table. The relay keeps no state.
  */
 import type { MemberId } from '../../../util/ids.ts'
-import { parseFrameValue } from '../frames.ts'
-import type { Frame, RelayFrame } from '../frames.ts'
+import { parseFrameValue, type Frame, type RelayFrame } from '../frames.ts'
 import type { Link, Pipe, PipeResult } from '../link.ts'
 import type { PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
-import { lanes } from '../port.ts'
-import type { Lane } from '../port.ts'
+import { lanes, type Lane } from '../port.ts'
 
 /** One end of a circuit. */
 export type Circuit = {

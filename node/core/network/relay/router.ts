@@ -9,8 +9,7 @@ import type { RelayFrame } from '../frames.ts'
 import type { Link } from '../link.ts'
 import type { PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
-import { Circuits } from './circuits.ts'
-import type { Circuit } from './circuits.ts'
+import { Circuits, type Circuit } from './circuits.ts'
 
 /** Idle time is counted in ticks, not wall time, so that a stall of this process is not blamed on its peers. */
 const tickMs = 500

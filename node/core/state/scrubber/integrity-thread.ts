@@ -4,8 +4,8 @@ import { parentPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
 import { RunningDigest, emptyDigest } from '../../../util/digest.ts'
 import { assert } from '../../../util/errors.ts'
-import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 import type { Layout, RunningDigestSpec } from '../layout.ts'
+import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 
 function matchesDigest(database: Database.Database, { stored, tables }: RunningDigestSpec): boolean {
   const digest = new RunningDigest()

@@ -7,8 +7,7 @@ import { SoukError } from '../../../util/errors.ts'
 import type { Digest } from '../../../util/ids.ts'
 import type { Connection } from '../../sqlite/connection.ts'
 import { readFormat } from '../../sqlite/open.ts'
-import { select } from '../layout.ts'
-import type { Declaration, Layout } from '../layout.ts'
+import { select, type Declaration, type Layout } from '../layout.ts'
 
 /** The values of a primary key. */
 export type RowKey = (string | number)[]

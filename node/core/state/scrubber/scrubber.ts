@@ -1,23 +1,22 @@
+import type { Environment } from '../../../util/environment.ts'
 /**
  * Detects silent corruption in `shop.db` by comparing all replicated rows with the voters', one range at a time. A node
  * that disagrees with the majority stops serving its rows until a snapshot replaces them. Each node acts only on its own
  * result.
  */
 import { isSoukError } from '../../../util/errors.ts'
-import type { CatalogHooks } from '../../catalog-hooks.ts'
-import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
-import type { Environment } from '../../../util/environment.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every, pause } from '../../../util/timing.ts'
+import type { CatalogHooks } from '../../catalog-hooks.ts'
+import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
 import type { RaftDriver } from '../../log/driver.ts'
 import type { RequestOf } from '../../network/messages.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
 import { isMajority } from '../../raft/quorum.ts'
+import { scrubRangeRpc, scrubVerifyRpc } from '../messages.ts'
 import type { ShopDatabase } from '../shop.ts'
 import type { RowKey } from './ranges.ts'
-import { evaluateRange } from './verdict-rules.ts'
-import type { Round, Sample, Verdict } from './verdict-rules.ts'
-import { scrubRangeRpc, scrubVerifyRpc } from '../messages.ts'
+import { evaluateRange, type Round, type Sample, type Verdict } from './verdict-rules.ts'
 
 const pollIntervalMs = 1_000
 /** Delay before the first pass and after an incomplete one. */

@@ -1,14 +1,13 @@
 /** Prepares a snapshot of `shop.db` for sending, and validates a received one. */
 import type Database from 'better-sqlite3'
-import type { ClusterId, LogIndex } from '../../../util/ids.ts'
-import type { AppliedState } from '../../log/rows.ts'
-import type { CatalogState } from '../../log/catalog-versions.ts'
-import { Connection } from '../../sqlite/connection.ts'
-import { snapshotRejected } from './format.ts'
-import { CoreRows } from '../rows.ts'
-import { select } from '../layout.ts'
-import type { Declaration, Layout } from '../layout.ts'
 import { RunningDigest } from '../../../util/digest.ts'
+import type { ClusterId, LogIndex } from '../../../util/ids.ts'
+import type { CatalogState } from '../../log/catalog-versions.ts'
+import type { AppliedState } from '../../log/rows.ts'
+import { Connection } from '../../sqlite/connection.ts'
+import { select, type Declaration, type Layout } from '../layout.ts'
+import { CoreRows } from '../rows.ts'
+import { snapshotRejected } from './format.ts'
 
 /** The kinds of snapshot that members exchange. */
 export type SnapshotKind = 'full' | 'catalog'

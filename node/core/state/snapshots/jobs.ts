@@ -17,11 +17,17 @@ import Database from 'better-sqlite3'
 import { SoukError, StorageError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
 import { prepareDatabase, ownerOnly } from '../../sqlite/open.ts'
-import { validateSnapshot, stripSnapshot } from './copy.ts'
-import type { CopyKind, SnapshotMetadata, ShopState, SnapshotKind } from './copy.ts'
+import type { Layout } from '../layout.ts'
+import {
+  validateSnapshot,
+  stripSnapshot,
+  type CopyKind,
+  type SnapshotMetadata,
+  type ShopState,
+  type SnapshotKind,
+} from './copy.ts'
 import { blockSizeBytes, snapshotRejected, compressBlocks, decompressBlocks } from './format.ts'
 import { copyPublicRows } from './public-rows.ts'
-import type { Layout } from '../layout.ts'
 
 /** `path` is the compressed snapshot. */
 type JobFiles = { readonly shopFile: string; readonly path: string; readonly layout: Layout }

@@ -1,7 +1,6 @@
 /** Builds the database of a catalog snapshot from an allow-list, so that no other row of `shop.db` is ever read or written. */
 import Database from 'better-sqlite3'
-import { select } from '../layout.ts'
-import type { Declaration, Layout } from '../layout.ts'
+import { select, type Declaration, type Layout } from '../layout.ts'
 
 type SchemaObject = { readonly type: string; readonly name: string; readonly sql: string }
 

@@ -3,17 +3,21 @@ import { appendFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import Database from 'better-sqlite3'
 import { SoukError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
-import { translateError } from '../../sqlite/connection.ts'
-import type { Connection } from '../../sqlite/connection.ts'
+import { overloaded } from '../../../util/timing.ts'
+import { translateError, type Connection } from '../../sqlite/connection.ts'
 import { openMemory, reopenFile, syncDirectory, ownerOnly } from '../../sqlite/open.ts'
 import { truncateWriteAheadLog } from '../../sqlite/wiper.ts'
-import { validateSnapshot, keepNewerMembers, checkNotOlder } from './copy.ts'
-import type { ShopState, SnapshotKind } from './copy.ts'
+import type { CoreRows } from '../rows.ts'
+import {
+  validateSnapshot,
+  keepNewerMembers,
+  checkNotOlder,
+  type ShopState,
+  type SnapshotKind,
+} from './copy.ts'
 import { snapshotRejected, createChunkReader, decompressBlocks } from './format.ts'
 import { toDatabasePath, listSnapshotFiles } from './jobs.ts'
 import type { SnapshotThreads } from './thread.ts'
-import type { CoreRows } from '../rows.ts'
-import { overloaded } from '../../../util/timing.ts'
 
 /** Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the new. */
 export interface SnapshotSink {

@@ -1,14 +1,12 @@
 import { open, rm } from 'node:fs/promises'
 import Database from 'better-sqlite3'
-import { translateError } from '../../sqlite/connection.ts'
-import type { Connection } from '../../sqlite/connection.ts'
-import { stripSnapshot } from './copy.ts'
-import type { CopyKind, SnapshotMetadata } from './copy.ts'
+import { translateError, type Connection } from '../../sqlite/connection.ts'
+import type { Layout } from '../layout.ts'
+import { stripSnapshot, type CopyKind, type SnapshotMetadata } from './copy.ts'
 import { splitIntoBlocks, compressBlocks } from './format.ts'
+import type { MakeJob } from './jobs.ts'
 import { copyPublicRows } from './public-rows.ts'
 import type { SnapshotThreads } from './thread.ts'
-import type { Layout } from '../layout.ts'
-import type { MakeJob } from './jobs.ts'
 
 /** A consistent snapshot of `shop.db`, readable in chunks until it is closed. */
 export type SnapshotSource = SnapshotMetadata & {

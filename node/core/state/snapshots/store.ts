@@ -1,10 +1,10 @@
+import type { CancelTimer } from '../../../util/clock.ts'
 import type { Environment } from '../../../util/environment.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { CatalogVersion, LogIndex, MemberId } from '../../../util/ids.ts'
 import type { ShopDatabase } from '../shop.ts'
 import type { CopyKind } from './copy.ts'
 import type { SnapshotSource } from './source.ts'
-import type { CancelTimer } from '../../../util/clock.ts'
 
 /** Maximum snapshots held at once. Each is a file of about a fifth of the database's size. */
 const snapshotsMax = 4

@@ -1,9 +1,8 @@
 import { Worker } from 'node:worker_threads'
 import { SoukError, InvariantError, StorageError } from '../../../util/errors.ts'
+import { errorFromWire, type WireError } from '../../network/frames.ts'
 import type { ShopState } from './copy.ts'
 import type { CreatedSnapshot, MakeJob, PrepareJob } from './jobs.ts'
-import { errorFromWire } from '../../network/frames.ts'
-import type { WireError } from '../../network/frames.ts'
 
 /** The input of a snapshot worker thread. */
 export type Job = MakeJob | PrepareJob

@@ -1,16 +1,16 @@
 /** Snapshot transfer between nodes (Raft dissertation, chapter 5). The receiver pulls the chunks. */
 import type { Environment } from '../../../util/environment.ts'
-import { pause, overloaded } from '../../../util/timing.ts'
-import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
-import type { RpcRouter } from '../../network/rpc.ts'
-import type { ShopDatabase } from '../shop.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
-import type { RequestOf } from '../../network/messages.ts'
+import { pause, overloaded } from '../../../util/timing.ts'
+import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
 import type { CatalogState } from '../../log/catalog-versions.ts'
 import type { Limits } from '../../log/limits.ts'
-import type { SnapshotStore } from './store.ts'
+import type { RequestOf } from '../../network/messages.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
 import { snapshotInstallRpc, snapshotOpenRpc, snapshotReadRpc } from '../messages.ts'
+import type { ShopDatabase } from '../shop.ts'
+import type { SnapshotStore } from './store.ts'
 
 const chunkTimeoutMs = 5_000
 /** Initial chunk size. It doubles after a fast response and halves after a slow one, to avoid timeouts on slow links. */

@@ -2,9 +2,9 @@
 import { constants, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { SoukError, StorageError, assert } from '../../../util/errors.ts'
+import { errorToWire } from '../../network/frames.ts'
 import { createSnapshotFile, prepareSnapshotFile } from './jobs.ts'
 import type { SerializedError, Job, JobResult } from './thread.ts'
-import { errorToWire } from '../../network/frames.ts'
 
 function serializeError(error: unknown): SerializedError {
   if (error instanceof SoukError) return { kind: 'expected', error: errorToWire(error) }

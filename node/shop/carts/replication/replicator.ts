@@ -1,13 +1,12 @@
-import { isOverdueGuest } from '../guest-expiry.ts'
 import { isHigher } from '../../../core/homes/selection.ts'
-import { cartBatches, cartPullRpc, cartPushRpc } from '../messages.ts'
-import type { CartAck, CartItem } from '../messages.ts'
 import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
-import type { CartContext } from '../carts-table.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
+import type { CartContext } from '../carts-table.ts'
+import { isOverdueGuest } from '../guest-expiry.ts'
+import { cartBatches, cartPullRpc, cartPushRpc, type CartAck, type CartItem } from '../messages.ts'
 import type { CartStore, Change } from '../store.ts'
 
 /** How long a change waits for acks. After that the response reports how many it got. */

@@ -1,9 +1,9 @@
-import type { Product } from '../product.ts'
 import type { Connection } from '../../../core/sqlite/connection.ts'
-import type { ProductTable } from '../products-table.ts'
 import { normalizeText } from '../normalize.ts'
-import { TermDictionary } from './term-dictionary.ts'
+import type { Product } from '../product.ts'
+import type { ProductTable } from '../products-table.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
+import { TermDictionary } from './term-dictionary.ts'
 
 /** Rows loaded per step, which takes about 10 ms. */
 const stepRows = 2_500

@@ -1,6 +1,5 @@
 import type { ProductQuery } from '../queries.ts'
-import { statusCode } from './columns.ts'
-import type { StringPool, ProductColumns } from './columns.ts'
+import { statusCode, type StringPool, type ProductColumns } from './columns.ts'
 
 type Filters = Pick<ProductQuery, 'category' | 'tag' | 'vendor' | 'status' | 'minPrice' | 'maxPrice'>
 

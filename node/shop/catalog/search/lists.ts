@@ -2,8 +2,8 @@ import { decodeCursor, encodeCursor } from '../../../core/sqlite/cursor.ts'
 import type { SearchFallback, ProductPage, ProductQuery, ProductSort } from '../queries.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, computeFilterMisses } from './filters.ts'
-import type { SortedIndex } from './sorting.ts'
 import type { ProductRanking } from './ranking.ts'
+import type { SortedIndex } from './sorting.ts'
 
 /** Capacity of the list cache. */
 const cacheSizeBytesMax = 8 * 1024 * 1024

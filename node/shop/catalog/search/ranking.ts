@@ -2,10 +2,9 @@ import type { Connection } from '../../../core/sqlite/connection.ts'
 import type { SearchFallback, ProductQuery } from '../queries.ts'
 import type { Synonyms } from '../synonyms.ts'
 import type { ProductColumns } from './columns.ts'
-import type { SortedIndex } from './sorting.ts'
 import { exactMatchScore, scoreProducts } from './scoring.ts'
-import { Thesaurus, toMatchExpression, parseQueryWords } from './terms.ts'
-import type { Term, QueryWord } from './terms.ts'
+import type { SortedIndex } from './sorting.ts'
+import { Thesaurus, toMatchExpression, parseQueryWords, type Term, type QueryWord } from './terms.ts'
 
 /** The matches of a search, best first. */
 type Ranking = {

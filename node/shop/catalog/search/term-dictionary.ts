@@ -1,6 +1,5 @@
 import { countBits, editDistance, toLetterMask, editDistanceMax } from './edit-distance.ts'
-import type { QueryWord } from './terms.ts'
-import { tokenize } from './terms.ts'
+import { tokenize, type QueryWord } from './terms.ts'
 
 /** How a dictionary word matches a query word. */
 export const matchKinds = { none: 0, prefix: 1, exact: 2 } as const

@@ -1,8 +1,8 @@
 /** Parses a search query into terms. The result does not depend on the node's locale. */
 import { stemmer as english } from '@orama/stemmers/english'
 import { stemmer as german } from '@orama/stemmers/german'
-import type { Synonyms } from '../synonyms.ts'
 import { normalizeText } from '../normalize.ts'
+import type { Synonyms } from '../synonyms.ts'
 
 /** Additional words are ignored, to bound the cost of a query. */
 const wordsMax = 12

@@ -1,8 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { plainTextToHtml } from '../../../../http/admin/products/plain-text.ts'
-import { buildVariantMatrix } from '../../../../http/admin/products/variant-matrix.ts'
-import type { VariantRow } from '../../../../http/admin/products/variant-matrix.ts'
+import { buildVariantMatrix, type VariantRow } from '../../../../http/admin/products/variant-matrix.ts'
 
 const options = { handle: 'linen-shirt', linesMax: 500 }
 const line = (sku: string, price: string, ...values: string[]): VariantRow => ({

@@ -1,10 +1,9 @@
 /** Bulk product changes: selection, preview, rounding, and protection of concurrent edits. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { importBatchProductsMax } from '../../../../http/common/limits.ts'
 import { applyPriceChange } from '../../../../http/api/admin/bulk.ts'
-import { adminToken, asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestNode } from '../../../fixtures/shop.ts'
+import { importBatchProductsMax } from '../../../../http/common/limits.ts'
+import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 async function shop(nodes = 1) {
   const made = await stockedShop({ nodes })

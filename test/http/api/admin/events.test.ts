@@ -1,8 +1,7 @@
 /** The event feed over HTTP: pagination, streaming and expired cursors. */
 import { expect, test } from 'vitest'
 import { streamQueueSizeBytesMax } from '../../../../http/common/limits.ts'
-import { asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestNode, Json } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
 
 const path = '/api/admin/events'
 

@@ -1,13 +1,12 @@
 /** Import jobs: progress, dry-run diffs, spooling, and resuming after a failure. */
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { SoukError } from '../../../../node/util/errors.ts'
 import { importBatchProductsMax, importBatchesInFlightMax } from '../../../../http/common/limits.ts'
 import { ImportTally } from '../../../../http/import-export/batches.ts'
 import { readCsv } from '../../../../http/import-export/csv/records.ts'
 import { Spool, readLines } from '../../../../http/import-export/spool.ts'
-import { asAdmin, fetchFrom, startShop, stock } from '../../../fixtures/shop.ts'
-import type { TestNode } from '../../../fixtures/shop.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '../../../fixtures/shop.ts'
 import { remove } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
 

@@ -1,9 +1,8 @@
 /** Cursors, revisions and ETags from another timeline (before a restore) are detected over HTTP. */
 import { expect, test } from 'vitest'
-import type { ClusterId } from '../../../../node/util/ids.ts'
 import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
-import { asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestNode, Json } from '../../../fixtures/shop.ts'
+import type { ClusterId } from '../../../../node/util/ids.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
 
 const get = (app: TestNode, path: string, headers = {}) =>
   fetchFrom(app, path, { headers: { ...asAdmin, ...headers } })

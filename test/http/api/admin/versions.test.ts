@@ -1,7 +1,6 @@
 /** Read-your-writes in the admin UI behind a load balancer, where each page may come from a different node. */
 import { expect, test } from 'vitest'
-import { adminToken, fetchFrom, startShop } from '../../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../../fixtures/shop.ts'
+import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '../../../fixtures/shop.ts'
 
 const type = 'application/x-www-form-urlencoded'
 

@@ -1,7 +1,15 @@
 import { expect, test, vi } from 'vitest'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  stockedShop,
+  type TestResponse,
+  type TestRequest,
+  type TestNode,
+  type TestShop,
+} from '../../../fixtures/shop.ts'
 import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
-import { asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestResponse, TestRequest, TestNode, TestShop } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin/admin-client.ts'
 
 const path = '/api/admin/webhooks'

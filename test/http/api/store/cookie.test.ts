@@ -1,7 +1,13 @@
 /** The session cookie is HttpOnly, so no response may expose its token to scripts. */
 import { expect, test } from 'vitest'
-import { fetchFrom, guest, startShop, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../../fixtures/shop.ts'
+import {
+  fetchFrom,
+  guest,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestNode,
+} from '../../../fixtures/shop.ts'
 
 type Operations = { [path: string]: { [method: string]: unknown } }
 

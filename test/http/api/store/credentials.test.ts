@@ -1,8 +1,7 @@
 /** Tests every shopper credential against every kind of revocation, as tabulated in the accounts README. */
 import { expect, test } from 'vitest'
 import type { UserId } from '../../../../node/util/ids.ts'
-import { adminToken, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestNode } from '../../../fixtures/shop.ts'
+import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 const password = 'correct horse'
 const pollOptions = { timeout: 30_000, interval: 20 }

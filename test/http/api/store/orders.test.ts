@@ -2,10 +2,15 @@
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { dayMs } from '../../../../node/util/ids.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestResponse, TestNode } from '../../../fixtures/shop.ts'
+import { dayMs, type OrderId } from '../../../../node/util/ids.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  stockedShop,
+  type TestResponse,
+  type TestNode,
+} from '../../../fixtures/shop.ts'
 
 /** Places one order of LAMP per note, as one shopper, a day apart. */
 async function placeOrders(app: TestNode, notes: readonly string[]): Promise<string> {

@@ -1,12 +1,18 @@
 /** The round trip to the external payment page, and the API for payment integrations. */
 import { describe, expect, test, vi } from 'vitest'
-import { asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestRequest, TestNode } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
-import { AdminClient } from '../../admin/admin-client.ts'
 import { paymentLinkLifetimeMs } from '../../../../http/common/limits.ts'
 import { Payments } from '../../../../http/security/payment-links.ts'
 import { Keyring } from '../../../../node/process/keyring.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  stockedShop,
+  type TestRequest,
+  type TestNode,
+} from '../../../fixtures/shop.ts'
+import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { AdminClient } from '../../admin/admin-client.ts'
 
 const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/now?shop=1' }
 

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { dayMs } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, guest, signer, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestNode } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, signer, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 const account = { email: 'Ada@Example.org', password: 'correct horse', name: 'Ada' }
 

@@ -1,8 +1,16 @@
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, guest, lamp, stockedShop } from '../../../fixtures/shop.ts'
-import type { TestNode, TestShop, ShopOptions } from '../../../fixtures/shop.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  lamp,
+  stockedShop,
+  type TestNode,
+  type TestShop,
+  type ShopOptions,
+} from '../../../fixtures/shop.ts'
 
 async function shop(options?: ShopOptions): Promise<TestShop & { n1: TestNode }> {
   const made = await stockedShop(options)

@@ -4,9 +4,9 @@ import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import { commonFeatureLevel } from '../../../../node/core/log/commands.ts'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
+import { application } from '../../../../node/shop/modules.ts'
 import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
 import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
-import { application } from '../../../../node/shop/modules.ts'
 
 const id = (text: string): MemberId => text as MemberId
 

@@ -2,8 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
-import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { changeCatalog, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 let cluster: SimulatedCluster

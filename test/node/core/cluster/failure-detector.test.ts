@@ -1,16 +1,16 @@
-import { Emitter } from '../../../../node/util/emitter.ts'
 import { expect, test } from 'vitest'
-import type { MemberId } from '../../../../node/util/ids.ts'
-import type { MessageOf } from '../../../../node/core/network/messages.ts'
-import type { PeerInfo } from '../../../../node/core/network/port.ts'
-import type { PlacementVersions } from '../../../../node/core/cluster/failure-detector.ts'
 import {
   FailureDetector,
+  type PlacementVersions,
   type FailureDetectorOptions,
 } from '../../../../node/core/cluster/failure-detector.ts'
-import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 import { MessageFields } from '../../../../node/core/cluster/fields.ts'
 import type { heartbeatTopic } from '../../../../node/core/cluster/messages.ts'
+import type { MessageOf } from '../../../../node/core/network/messages.ts'
+import type { PeerInfo } from '../../../../node/core/network/port.ts'
+import { Emitter } from '../../../../node/util/emitter.ts'
+import type { MemberId } from '../../../../node/util/ids.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
 const other = 'other' as MemberId
 const quiet = {

@@ -1,9 +1,8 @@
 /** Primary transfers, pauses, partitions and flapping links, with simulated nodes. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../sim/machines/host.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { accountByEmail } from '../../../../node/shop/accounts/accounts.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 async function threeVoters(cluster: SimulatedCluster): Promise<{ primary: Host; others: Host[] }> {
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)

@@ -2,9 +2,8 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 /** A stand-in for the list of API keys. */
 const counter: Setting<number> = { name: 'counter', schema: z.int(), initial: 0 }

@@ -1,7 +1,10 @@
 /** Lowering and restoring the weight of an overloaded member. */
 import { describe, expect, test } from 'vitest'
-import { OverloadDetector, effectiveCapacity } from '../../../../node/core/cluster/capacity/overload.ts'
-import type { WeightChange } from '../../../../node/core/cluster/capacity/overload.ts'
+import {
+  OverloadDetector,
+  effectiveCapacity,
+  type WeightChange,
+} from '../../../../node/core/cluster/capacity/overload.ts'
 import { serverSet } from '../../../../node/core/homes/placement.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'

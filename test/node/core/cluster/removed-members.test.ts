@@ -2,10 +2,9 @@
 import { expect, test } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { CommandId, NodeName, Sku, UserId } from '../../../../node/util/ids.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { findSoleReplicas } from '../../../sim/faults/losses.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 /** A removed member's connections are closed by then. */
 const removalGraceMs = 3_000

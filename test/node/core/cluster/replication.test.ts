@@ -1,10 +1,10 @@
 /** Every kind of data reports its backlog, and the status derives from the reports. */
 import { expect, test } from 'vitest'
 import { findReplicationIssues } from '../../../../node/shop/monitoring/replication-issues.ts'
-import { LagTracker } from '../../../../node/util/lag.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { LagTracker } from '../../../../node/util/lag.ts'
 import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 test('a replica is behind until it has caught up once, and when it stalls, but not while it follows closely', () => {
   let nowMs = 0

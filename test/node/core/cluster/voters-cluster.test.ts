@@ -1,10 +1,9 @@
 /** Voter selection as members join, die and are removed, with simulated nodes. */
 import { expect, test } from 'vitest'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const replaceVoterAfterMs = 20_000
 

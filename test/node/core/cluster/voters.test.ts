@@ -1,8 +1,6 @@
 /** Voter selection: one test per rule, then random situations checked against the guarantees. */
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
-import { isAllowedChange } from '../../../../node/core/raft/config.ts'
-import type { RaftConfig } from '../../../../node/core/raft/types.ts'
 import {
   secondLearnerWaitMs,
   learnerTimeoutMs,
@@ -11,6 +9,8 @@ import {
   type VoterCandidate,
   type VoterDecision,
 } from '../../../../node/core/cluster/voters.ts'
+import { isAllowedChange } from '../../../../node/core/raft/config.ts'
+import type { RaftConfig } from '../../../../node/core/raft/types.ts'
 import { memberId } from '../raft/cluster.ts'
 import { randomFrom } from '../raft/simulation.ts'
 

@@ -1,7 +1,7 @@
 /** A draining voter avoids leadership, unless no other voter can lead. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 test('a draining voter with the only complete log is elected, and transfers leadership once another has caught up', async () => {
   const cluster = await startCluster({ nodes: 3 })

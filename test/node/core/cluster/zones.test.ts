@@ -1,9 +1,8 @@
 /** Zones affect cart placement and voter selection. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../sim/machines/host.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 /** Returns one letter per member for its zone as all nodes see it, or `-` for none. */
 function zones({ up }: SimulatedCluster): string {

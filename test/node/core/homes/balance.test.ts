@@ -1,10 +1,9 @@
 /** Users are spread in proportion to capacity, after many arrivals and after a node is replaced. */
 import { describe, expect, test } from 'vitest'
+import type { HomeAssignment } from '../../../../node/core/homes/messages.ts'
 import { maxAssignment } from '../../../../node/core/homes/selection.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
-import type { HomeAssignment } from '../../../../node/core/homes/messages.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 const guests = 5_000

@@ -5,11 +5,11 @@ import {
   selectHome,
   maxAssignment,
   hasReadQuorum,
+  type LookupResponse,
+  type SelectionInput,
 } from '../../../../node/core/homes/selection.ts'
-import type { LookupResponse, SelectionInput } from '../../../../node/core/homes/selection.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]

@@ -5,8 +5,8 @@ import {
   isMuchBusier,
   leastLoaded,
   serverSet,
+  type Load,
 } from '../../../../node/core/homes/placement.ts'
-import type { Load } from '../../../../node/core/homes/placement.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 
 const user = (number: number): UserId => `g20000-${number.toString(16).padStart(24, '0')}` as UserId

@@ -1,17 +1,25 @@
 /** A command that cannot be applied is rejected identically on every voter, and applying continues. */
 import { describe, expect, test } from 'vitest'
+import type { Command, AppliedEntry } from '../../../../node/core/log/commands.ts'
+import { Applier } from '../../../../node/core/state/applier.ts'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
-import type { Command } from '../../../../node/core/log/commands.ts'
+import { application } from '../../../../node/shop/modules.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
-import { Applier } from '../../../../node/core/state/applier.ts'
 import { Metrics } from '../../../../node/util/metrics.ts'
-import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import { fields, memberJoin, memoryStores, replace, user, withStubs } from '../../../fixtures/stores.ts'
-import type { AppliedEntry } from '../../../../node/core/log/commands.ts'
-import { application } from '../../../../node/shop/modules.ts'
-import type { OpenedStores, ShopDatabase, CommandBody } from '../../../fixtures/stores.ts'
+import {
+  fields,
+  memberJoin,
+  memoryStores,
+  replace,
+  user,
+  withStubs,
+  type OpenedStores,
+  type ShopDatabase,
+  type CommandBody,
+} from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const begin: CommandBody = { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1') }
 const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }

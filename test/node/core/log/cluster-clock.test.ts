@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest'
 import { ClusterClock } from '../../../../node/core/log/cluster-clock.ts'
+import { memoryStores, type ShopDatabase } from '../../../fixtures/stores.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
-import { memoryStores } from '../../../fixtures/stores.ts'
-import type { ShopDatabase } from '../../../fixtures/stores.ts'
 
 const dayMs = 86_400_000
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }

@@ -7,8 +7,8 @@ import {
   logSizeBytesMax,
   stepSizeBytesMax,
   compactionIndex,
+  type LogExtent,
 } from '../../../../node/core/log/compaction.ts'
-import type { LogExtent } from '../../../../node/core/log/compaction.ts'
 import { logEntriesMax, stepEntriesMax } from '../../../../node/core/log/limits.ts'
 
 const extent = (more: Partial<LogExtent>): LogExtent => ({

@@ -1,13 +1,13 @@
 /** Deduplication: a repeated command changes nothing and returns the stored result. */
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
-import { applyEntry } from '../../../../node/core/state/apply.ts'
-import type { CommandId } from '../../../../node/util/ids.ts'
+import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
-import type { TestStateMachine, CommandBody } from '../../../fixtures/stores.ts'
+import { applyEntry } from '../../../../node/core/state/apply.ts'
+import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
+import { application } from '../../../../node/shop/modules.ts'
+import type { CommandId } from '../../../../node/util/ids.ts'
 import {
   createStateMachine,
   handle,
@@ -21,8 +21,9 @@ import {
   temporaryDirectory,
   user,
   variant,
+  type TestStateMachine,
+  type CommandBody,
 } from '../../../fixtures/stores.ts'
-import { application } from '../../../../node/shop/modules.ts'
 
 const hourMs = 3_600_000
 /** More entries than a result without an idempotency key is retained for. */

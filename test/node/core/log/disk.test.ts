@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from 'vitest'
 import { StorageError } from '../../../../node/util/errors.ts'
-import { DriverCluster } from './drivers.ts'
-import type { DriverNode } from './drivers.ts'
+import { DriverCluster, type DriverNode } from './drivers.ts'
 
 const seeds = [1, 2, 3, 4, 5]
 

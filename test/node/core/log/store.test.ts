@@ -1,13 +1,17 @@
 /** Tests `LogStore` and `LocalDatabase`, both on disk and in memory. */
 import { describe, expect, test } from 'vitest'
+import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import type { RevokedToken } from '../../../../node/shop/accounts/account.ts'
 import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
-import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import type { OutboxRow } from '../../../../node/shop/orders/outbox-table.ts'
 import { SoukError, InvariantError } from '../../../../node/util/errors.ts'
-import { createAccountId, createGuestId } from '../../../../node/util/ids.ts'
-import type { IncarnationId, MemberId, UserId } from '../../../../node/util/ids.ts'
-import { seededRandom } from '../../../sim/machines/random.ts'
+import {
+  createAccountId,
+  createGuestId,
+  type IncarnationId,
+  type MemberId,
+  type UserId,
+} from '../../../../node/util/ids.ts'
 import {
   clusterId,
   intent,
@@ -16,8 +20,10 @@ import {
   setCluster,
   user,
   storageBackends,
+  type OpenedStores,
+  type LocalDatabase,
 } from '../../../fixtures/stores.ts'
-import type { OpenedStores, LocalDatabase } from '../../../fixtures/stores.ts'
+import { seededRandom } from '../../../sim/machines/random.ts'
 
 function entry(index: number, term: number, data = `{"n":${index}}`): LogEntry {
   return { index, term, kind: 'command', data }

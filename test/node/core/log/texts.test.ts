@@ -1,20 +1,20 @@
-/** Every input boundary rejects text with a lone surrogate or NUL, which a database or client would alter. */
-import { proposeRpc } from '../../../../node/core/log/messages.ts'
-import { importJobsRpc } from '../../../../node/shop/catalog/messages.ts'
-import { raftMessageSchema } from '../../../../node/core/network/raft-messages.ts'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { accountRecordSchema } from '../../../../node/shop/accounts/account.ts'
-import { orderIntentSchema } from '../../../../node/shop/orders/order.ts'
-import { productFieldsSchema } from '../../../../node/shop/catalog/product.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { errorToWire, wireErrorSchema } from '../../../../node/core/network/frames.ts'
 import { variantTitle } from '../../../../http/import-export/product-input.ts'
-import { asAdmin, fetchFrom, shirt, startShop } from '../../../fixtures/shop.ts'
-import { repositoryFiles, root } from '../../../repository/sources.ts'
-import { fields, intent, replace, user } from '../../../fixtures/stores.ts'
+/** Every input boundary rejects text with a lone surrogate or NUL, which a database or client would alter. */
+import { proposeRpc } from '../../../../node/core/log/messages.ts'
+import { errorToWire, wireErrorSchema } from '../../../../node/core/network/frames.ts'
+import { raftMessageSchema } from '../../../../node/core/network/raft-messages.ts'
+import { accountRecordSchema } from '../../../../node/shop/accounts/account.ts'
+import { importJobsRpc } from '../../../../node/shop/catalog/messages.ts'
+import { productFieldsSchema } from '../../../../node/shop/catalog/product.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import { orderIntentSchema } from '../../../../node/shop/orders/order.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { asAdmin, fetchFrom, shirt, startShop } from '../../../fixtures/shop.ts'
+import { fields, intent, replace, user } from '../../../fixtures/stores.ts'
+import { repositoryFiles, root } from '../../../repository/sources.ts'
 
 const noTexts = ['a\ud800b', '\udc00', 'a\0b']
 

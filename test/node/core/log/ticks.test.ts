@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Environment } from '../../../../node/util/environment.ts'
 import { Ticker } from '../../../../node/core/log/ticks.ts'
+import type { Environment } from '../../../../node/util/environment.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
 test('ticks never run ahead of the clock, however long an fsync takes, as leases require', async () => {

@@ -1,12 +1,10 @@
 /** Wall clocks that are weeks off, tested on whole nodes with their HTTP apps in virtual time. */
 import { expect, test } from 'vitest'
-import type { UserId } from '../../../../node/util/ids.ts'
 import { clusterTimePersistIntervalMs } from '../../../../node/core/log/cluster-clock.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import { fetchFrom as askDoor, createTestNode, type TestResponse } from '../../../fixtures/shop.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { fetchFrom as askDoor, createTestNode } from '../../../fixtures/shop.ts'
-import type { TestResponse } from '../../../fixtures/shop.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const weeksMs = 40 * 86_400_000
 

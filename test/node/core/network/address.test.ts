@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { DnsResolver, resolveAll } from '../../../../node/core/network/address.ts'
-import type { Lookup } from '../../../../node/core/network/address.ts'
+import { DnsResolver, resolveAll, type Lookup } from '../../../../node/core/network/address.ts'
 
 const noTimers = { timer: () => () => undefined }
 const hosts: { readonly [name: string]: readonly string[] } = {

@@ -1,12 +1,11 @@
 /** Catalog versions travel by gossipsub, whatever their size, and never on the lanes. */
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
 import { Link } from '../../../../node/core/network/link.ts'
+import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { createStateMachine, replace } from '../../../fixtures/stores.ts'
 import { Libp2pFixture } from './libp2p-fixture.ts'
-import { mesh } from './transport-fixture.ts'
-import type { TestNode } from './transport-fixture.ts'
+import { mesh, type TestNode } from './transport-fixture.ts'
 
 test('on libp2p, a small version arrives through gossipsub', async () => {
   const fixture = new Libp2pFixture()

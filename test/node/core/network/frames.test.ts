@@ -1,7 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { parseMemberId } from '../../../../node/util/ids.ts'
-import { Keyring } from '../../../../node/process/keyring.ts'
 import { parseAddress, toMultiaddr } from '../../../../node/core/network/address.ts'
 import {
   FrameReader,
@@ -10,8 +7,8 @@ import {
   errorToWire,
   parseFrame,
   frameSizeBytesMax,
+  type Frame,
 } from '../../../../node/core/network/frames.ts'
-import type { Frame } from '../../../../node/core/network/frames.ts'
 import { checkCluster, checkProof, makeProof, peerProtocol } from '../../../../node/core/network/handshake.ts'
 import {
   createIdentity,
@@ -19,6 +16,9 @@ import {
   toPeerId,
   decodePrivateKey,
 } from '../../../../node/core/network/identity.ts'
+import { Keyring } from '../../../../node/process/keyring.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { parseMemberId } from '../../../../node/util/ids.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { clusterA, clusterB, buildHello } from './transport-fixture.ts'
 

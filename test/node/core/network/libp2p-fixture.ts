@@ -1,14 +1,21 @@
 import { randomBytes } from 'node:crypto'
-import { createServer } from 'node:net'
-import type { AddressInfo } from 'node:net'
-import { parseNodeName } from '../../../../node/util/ids.ts'
-import { Keyring } from '../../../../node/process/keyring.ts'
+import { createServer, type AddressInfo } from 'node:net'
 import type { Lookup } from '../../../../node/core/network/address.ts'
 import { createIdentity, createTransport } from '../../../../node/core/network/transport.ts'
+import { Keyring } from '../../../../node/process/keyring.ts'
 import { systemClock, systemRandom } from '../../../../node/process/system.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
-import { RecordingHandlers, clusterA, collectingLogger, buildHello } from './transport-fixture.ts'
-import type { LogLine, NodeRequest, TestNode, TransportFixture } from './transport-fixture.ts'
+import { parseNodeName } from '../../../../node/util/ids.ts'
+import {
+  RecordingHandlers,
+  clusterA,
+  collectingLogger,
+  buildHello,
+  type LogLine,
+  type NodeRequest,
+  type TestNode,
+  type TransportFixture,
+} from './transport-fixture.ts'
 
 /** Timeout for a condition, in real time. Generous for busy machines. */
 const limitMs = 50_000

@@ -5,11 +5,9 @@ import { fileURLToPath } from 'node:url'
 import type { Stream } from '@libp2p/interface'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { seededRandom } from '../../../sim/machines/random.ts'
-import { RawPeer } from './raw-peer.ts'
-import type { RawLane } from './raw-peer.ts'
-import { clusterA, introduce } from './transport-fixture.ts'
-import type { TestNode } from './transport-fixture.ts'
 import { Libp2pFixture, freePort, secret } from './libp2p-fixture.ts'
+import { RawPeer, type RawLane } from './raw-peer.ts'
+import { clusterA, introduce, type TestNode } from './transport-fixture.ts'
 
 let fixture: Libp2pFixture
 let raw: RawPeer | null = null

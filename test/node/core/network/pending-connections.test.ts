@@ -1,21 +1,18 @@
 /** A peer without the cluster secret learns nothing from a node and can't stay connected. */
-import { connect } from 'node:net'
-import type { Socket } from 'node:net'
+import { connect, type Socket } from 'node:net'
+import type { Libp2p, Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
-import type { Libp2p, Stream } from '@libp2p/interface'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { parseAddress, toMultiaddr } from '../../../../node/core/network/address.ts'
-import { encodeFrame } from '../../../../node/core/network/frames.ts'
-import type { Frame } from '../../../../node/core/network/frames.ts'
+import { encodeFrame, type Frame } from '../../../../node/core/network/frames.ts'
 import { unauthenticatedConnectionsMax } from '../../../../node/core/network/libp2p-node.ts'
 import { PendingConnections } from '../../../../node/core/network/pending-connections.ts'
 import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 import { RawLane, RawPeer } from './raw-peer.ts'
-import { clusterA, buildHello, introduce } from './transport-fixture.ts'
-import type { TestNode } from './transport-fixture.ts'
+import { clusterA, buildHello, introduce, type TestNode } from './transport-fixture.ts'
 
 /** libp2p protocol ids. */
 const lanes = ['/souk/main/1', '/souk/bulk/1']

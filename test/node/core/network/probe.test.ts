@@ -1,7 +1,6 @@
 /** Which TCP probe results prove that a process is gone. */
 import { once } from 'node:events'
-import { createServer } from 'node:net'
-import type { AddressInfo, Server, Socket } from 'node:net'
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import { DnsResolver } from '../../../../node/core/network/address.ts'
 import { probe } from '../../../../node/core/network/probe.ts'

@@ -1,8 +1,7 @@
 /** `Reconnector` in isolation, on virtual time. */
 import { expect, test } from 'vitest'
-import { parseMemberId } from '../../../../node/util/ids.ts'
-import type { MemberId } from '../../../../node/util/ids.ts'
 import { Reconnector } from '../../../../node/core/network/reconnect.ts'
+import { parseMemberId, type MemberId } from '../../../../node/util/ids.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 import { collectingLogger } from './transport-fixture.ts'

@@ -1,11 +1,10 @@
 /** Relays carry frames only between members whose link has failed, and senders can't be spoofed. */
 import { expect, test } from 'vitest'
-import type { MemberId } from '../../../../node/util/ids.ts'
 import { makeProof } from '../../../../node/core/network/handshake.ts'
+import type { MemberId } from '../../../../node/util/ids.ts'
 import { SimKeyring } from '../../../sim/machines/network.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
-import { mesh } from './transport-fixture.ts'
-import type { TestNode } from './transport-fixture.ts'
+import { mesh, type TestNode } from './transport-fixture.ts'
 
 /** Sends the first frame of a circuit to the neighbor `via`, and returns whether `to` accepts the circuit. */
 async function isAccepted(

@@ -1,10 +1,17 @@
 import { parseMemberId, parseNodeName } from '../../../../node/util/ids.ts'
-import { SimKeyring, SimNetwork } from '../../../sim/machines/network.ts'
-import type { NetworkSettings } from '../../../sim/machines/network.ts'
+import { SimKeyring, SimNetwork, type NetworkSettings } from '../../../sim/machines/network.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
-import { RecordingHandlers, clusterA, collectingLogger, buildHello } from './transport-fixture.ts'
-import type { LogLine, NodeRequest, TestNode, TransportFixture } from './transport-fixture.ts'
+import {
+  RecordingHandlers,
+  clusterA,
+  collectingLogger,
+  buildHello,
+  type LogLine,
+  type NodeRequest,
+  type TestNode,
+  type TransportFixture,
+} from './transport-fixture.ts'
 
 /** Timeout for a condition, in virtual time. */
 const limitMs = 60_000

@@ -1,14 +1,18 @@
+import type { Hello } from '../../../../node/core/network/handshake.ts'
+import type { GossipVerdict, MessageOf, PeerRequest } from '../../../../node/core/network/messages.ts'
+import type { PeerInfo, Transport, TransportHandlers } from '../../../../node/core/network/port.ts'
+import type { RaftMessage } from '../../../../node/core/raft/types.ts'
+import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 /** The fixture interface for the `Transport` contract tests. */
 import { application } from '../../../../node/shop/modules.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { createIncarnationId } from '../../../../node/util/ids.ts'
-import type { ClusterId, MemberId, NodeName } from '../../../../node/util/ids.ts'
-import type { RaftMessage } from '../../../../node/core/raft/types.ts'
-import type { GossipVerdict, MessageOf, PeerRequest } from '../../../../node/core/network/messages.ts'
-import type { Hello } from '../../../../node/core/network/handshake.ts'
-import type { PeerInfo, Transport, TransportHandlers } from '../../../../node/core/network/port.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
-import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import {
+  createIncarnationId,
+  type ClusterId,
+  type MemberId,
+  type NodeName,
+} from '../../../../node/util/ids.ts'
 
 export const clusterA = 'a'.repeat(32) as ClusterId
 export const clusterB = 'b'.repeat(32) as ClusterId

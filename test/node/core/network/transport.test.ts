@@ -1,12 +1,19 @@
 /** The contract of every Transport: the same tests on loopback and on the simulated network. */
 import { afterEach, describe, expect, test } from 'vitest'
-import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
-import type { ErrorCode } from '../../../../node/util/errors.ts'
+import { SoukError, isSoukError, type ErrorCode } from '../../../../node/util/errors.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
-import { clusterA, clusterB, buildHello, introduce, largeGossip, mesh } from './transport-fixture.ts'
-import type { TestNode, TransportFixture } from './transport-fixture.ts'
 import { Libp2pFixture } from './libp2p-fixture.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
+import {
+  clusterA,
+  clusterB,
+  buildHello,
+  introduce,
+  largeGossip,
+  mesh,
+  type TestNode,
+  type TransportFixture,
+} from './transport-fixture.ts'
 
 const heartbeat = { kind: 'heartbeat', term: 3, commitIndex: 7, round: 1 } as const
 const joinRequest = {

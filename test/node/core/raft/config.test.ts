@@ -1,7 +1,6 @@
 /** Dissertation, chapter 4: single-server changes. */
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
-import { quorumSize } from '../../../../node/core/raft/quorum.ts'
 import {
   ConfigHistory,
   decodeConfig,
@@ -9,6 +8,7 @@ import {
   encodeConfig,
   isAllowedChange,
 } from '../../../../node/core/raft/config.ts'
+import { quorumSize } from '../../../../node/core/raft/quorum.ts'
 import type { RaftConfig } from '../../../../node/core/raft/types.ts'
 import { memberId } from './cluster.ts'
 

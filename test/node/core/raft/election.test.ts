@@ -1,8 +1,7 @@
 /** Elections, tested on a single core. Scenarios with several members are golden transcripts. */
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
-import { termsAheadMax } from '../../../../node/core/raft/types.ts'
-import type { RaftMessage } from '../../../../node/core/raft/types.ts'
+import { termsAheadMax, type RaftMessage } from '../../../../node/core/raft/types.ts'
 import { memberId } from './cluster.ts'
 import { parseConfig, Solo } from './solo.ts'
 

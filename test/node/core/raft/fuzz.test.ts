@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import type { RaftInput, RaftMessage } from '../../../../node/core/raft/types.ts'
 import { InvariantError } from '../../../../node/util/errors.ts'
+import { cases, seed as firstSeed } from '../../../harness/settings.ts'
 import { memberId } from './cluster.ts'
 import { randomFrom } from './simulation.ts'
 import { parseConfig, Solo } from './solo.ts'
-import { cases, seed as firstSeed } from '../../../harness/settings.ts'
 
 const seeds = cases(3_000)
 const stepsPerSeed = 60

@@ -10,8 +10,8 @@ import {
   voteResult,
 } from '../../../../node/core/raft/quorum.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
-import { memberId } from './cluster.ts'
 import { cases } from '../../../harness/settings.ts'
+import { memberId } from './cluster.ts'
 
 const runs = { numRuns: cases(2_000) }
 const indexMax = 6

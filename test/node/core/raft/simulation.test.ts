@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
-import { simulate } from './simulation.ts'
 import { cases, seed as firstSeed } from '../../../harness/settings.ts'
+import { simulate } from './simulation.ts'
 
 const seeds = cases(400)
 

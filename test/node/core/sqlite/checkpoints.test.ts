@@ -2,10 +2,9 @@
 import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { StorageError } from '../../../../node/util/errors.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import type { Schema } from '../../../../node/core/sqlite/open.ts'
+import { openFile, type Schema } from '../../../../node/core/sqlite/open.ts'
+import { StorageError } from '../../../../node/util/errors.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
 const schema: Schema = {

@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { StorageError } from '../../../../node/util/errors.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
+import { StorageError } from '../../../../node/util/errors.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
 describe('disk errors', () => {

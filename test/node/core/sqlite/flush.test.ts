@@ -2,11 +2,11 @@
 import type * as FileSystem from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { StorageError } from '../../../../node/util/errors.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import { StorageError } from '../../../../node/util/errors.ts'
+import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
 vi.mock('node:fs', async (load) => ({
   ...(await load<typeof FileSystem>()),

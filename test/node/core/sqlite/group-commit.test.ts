@@ -1,8 +1,8 @@
 /** How writes are batched into transactions, and what happens when a transaction fails. */
 import { describe, expect, test } from 'vitest'
-import { Metrics } from '../../../../node/util/metrics.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
 import { GroupCommit } from '../../../../node/core/sqlite/group-commit.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { Metrics } from '../../../../node/util/metrics.ts'
 
 /** Records the writes of each transaction. The test controls timers and event loop iterations. */
 function createFixture() {

@@ -8,9 +8,9 @@ import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { zeroFreePages } from '../../../../node/core/sqlite/free-pages.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
 import { zeroUnusedBytes } from '../../../../node/core/sqlite/unused-bytes.ts'
+import { temporaryDirectory } from '../../../fixtures/stores.ts'
 import { cases, seed } from '../../../harness/settings.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
 const tables = `
   CREATE TABLE people (id INTEGER PRIMARY KEY, email TEXT UNIQUE, more TEXT);

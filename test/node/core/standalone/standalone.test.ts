@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { analyzeSource, root } from '../../../repository/sources.ts'
-import { CounterCluster, logEntriesMax } from './cluster.ts'
-import type { CounterNode } from './cluster.ts'
+import { CounterCluster, logEntriesMax, type CounterNode } from './cluster.ts'
 
 async function startVoters(): Promise<{
   cluster: CounterCluster

@@ -2,8 +2,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
-import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
+import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
+import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
+import { orderStepSchema } from '../../../../node/shop/orders/order.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import {
   TestStateMachine,
@@ -17,13 +19,11 @@ import {
   sku,
   tag,
   user,
+  type CommandBody,
+  type ShopDatabase,
 } from '../../../fixtures/stores.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
-import { computeOrdersDigest } from '../../shop/orders/digest.ts'
-import { orderStepSchema } from '../../../../node/shop/orders/order.ts'
 import { cases } from '../../../harness/settings.ts'
-import type { CommandBody } from '../../../fixtures/stores.ts'
-import type { ShopDatabase } from '../../../fixtures/stores.ts'
+import { computeOrdersDigest } from '../../shop/orders/digest.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'd')
 const price = fc.record({

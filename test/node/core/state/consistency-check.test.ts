@@ -1,11 +1,10 @@
 /** The consistency check: detecting and repairing a voter that diverges from the majority. */
 import { describe, expect, test } from 'vitest'
+import { stateCheckIntervalMs } from '../../../../node/core/state/consistency-check.ts'
 import { emptyDigest } from '../../../../node/util/digest.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
-import { stateCheckIntervalMs } from '../../../../node/core/state/consistency-check.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const wrongDigest = 'f'.repeat(64) as Digest
 const otherDigest = 'e'.repeat(64) as Digest

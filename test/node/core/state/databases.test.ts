@@ -14,10 +14,9 @@ import {
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { describe, expect, test } from 'vitest'
-import { CorruptDatabaseError, StorageError } from '../../../../node/util/errors.ts'
+import { openFile, type Schema } from '../../../../node/core/sqlite/open.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import type { Schema } from '../../../../node/core/sqlite/open.ts'
+import { CorruptDatabaseError, StorageError } from '../../../../node/util/errors.ts'
 import {
   TestStateMachine,
   clusterId,

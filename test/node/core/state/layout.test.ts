@@ -2,11 +2,14 @@
 import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { defineModule } from '../../../../node/core/module.ts'
-import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import type { Schema } from '../../../../node/core/sqlite/open.ts'
+import { openMemory, type Schema } from '../../../../node/core/sqlite/open.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
-import { createLayout, select } from '../../../../node/core/state/layout.ts'
-import type { Declaration, StorageDefinition } from '../../../../node/core/state/layout.ts'
+import {
+  createLayout,
+  select,
+  type Declaration,
+  type StorageDefinition,
+} from '../../../../node/core/state/layout.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/shop/modules.ts'
 import { memoryStores, options } from '../../../fixtures/stores.ts'

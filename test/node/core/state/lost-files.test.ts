@@ -19,14 +19,11 @@ import { endianness } from 'node:os'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { CorruptDatabaseError, UnlinkedFileError } from '../../../../node/util/errors.ts'
-import type { StorageError } from '../../../../node/util/errors.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
-import { storeNames } from '../../../../node/core/state/storage.ts'
-import type { StoreName } from '../../../../node/core/state/storage.ts'
 import { CorruptShopError } from '../../../../node/core/state/storage-monitor.ts'
-import { options, setCluster, temporaryDirectory } from '../../../fixtures/stores.ts'
-import type { OpenedStores } from '../../../fixtures/stores.ts'
+import { storeNames, type StoreName } from '../../../../node/core/state/storage.ts'
+import { CorruptDatabaseError, UnlinkedFileError, type StorageError } from '../../../../node/util/errors.ts'
+import { options, setCluster, temporaryDirectory, type OpenedStores } from '../../../fixtures/stores.ts'
 
 type Node = { directory: string; stores: OpenedStores; failures: StorageError[] }
 

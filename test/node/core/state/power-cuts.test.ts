@@ -2,17 +2,23 @@
 import { cpSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { Metrics } from '../../../../node/util/metrics.ts'
-import type { Logger } from '../../../../node/util/clock.ts'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import { memberJoin, options, replace, setCluster, temporaryDirectory } from '../../../fixtures/stores.ts'
 import { application } from '../../../../node/shop/modules.ts'
-import type { OpenedStores } from '../../../fixtures/stores.ts'
+import type { Logger } from '../../../../node/util/clock.ts'
+import { Metrics } from '../../../../node/util/metrics.ts'
+import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
+import {
+  memberJoin,
+  options,
+  replace,
+  setCluster,
+  temporaryDirectory,
+  type OpenedStores,
+} from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const silent = (): void => undefined
 const logger: Logger = { debug: silent, info: silent, warn: silent, error: silent }

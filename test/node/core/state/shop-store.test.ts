@@ -3,8 +3,14 @@ import { describe, expect, test } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { ProductPage, ProductQuery, ProductSort } from '../../../../node/shop/catalog/queries.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { handle, product, put, variant, storageBackends } from '../../../fixtures/stores.ts'
-import type { ShopDatabase } from '../../../fixtures/stores.ts'
+import {
+  handle,
+  product,
+  put,
+  variant,
+  storageBackends,
+  type ShopDatabase,
+} from '../../../fixtures/stores.ts'
 
 const getHandles = (page: ProductPage): string[] =>
   page.items.map((text) => (JSON.parse(text) as Product).handle as string)

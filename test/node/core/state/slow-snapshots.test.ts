@@ -1,9 +1,8 @@
 /** A snapshot that is slow to create, send or install is not restarted. */
 import { afterEach, expect, test, vi } from 'vitest'
 import { pause } from '../../../../node/util/timing.ts'
+import { changeCatalog, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 

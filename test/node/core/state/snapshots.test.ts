@@ -1,14 +1,15 @@
 /** Snapshots: full and catalog only, all or nothing, over files and memory. */
 import { describe, expect, test } from 'vitest'
-import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
 import {
   splitIntoBlocks,
   compressBlocks,
   createChunkReader,
   decompressBlocks,
 } from '../../../../node/core/state/snapshots/format.ts'
+import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
+import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
+import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import {
   TestStateMachine,
   copySnapshot,
@@ -24,9 +25,9 @@ import {
   tag,
   user,
   variant,
+  type StorageBackend,
+  type OpenedStores,
 } from '../../../fixtures/stores.ts'
-import type { StorageBackend, OpenedStores } from '../../../fixtures/stores.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 
 const pairs: [string, () => StorageBackend, () => StorageBackend][] = [
   ['file to file', fileBackend, fileBackend],

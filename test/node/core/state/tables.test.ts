@@ -1,8 +1,8 @@
 /** The other tables of `shop.db`, on files and in memory. */
 import { describe, expect, test } from 'vitest'
+import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
 import type { CatalogHistoryEntry } from '../../../../node/shop/catalog/product.ts'
-import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { CommandId, Digest, MemberId, Sku, UserId } from '../../../../node/util/ids.ts'

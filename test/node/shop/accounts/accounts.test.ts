@@ -1,13 +1,18 @@
-import { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 import { describe, expect, test, vi } from 'vitest'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { CommandId, MemberId, UserId } from '../../../../node/util/ids.ts'
-import { dayMs, createGuestId, isGuest } from '../../../../node/util/ids.ts'
 import type { NodeApi } from '../../../../node/api.ts'
+import { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import {
+  dayMs,
+  createGuestId,
+  isGuest,
+  type CommandId,
+  type MemberId,
+  type UserId,
+} from '../../../../node/util/ids.ts'
+import { startCluster, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { wallStartMs } from '../../../sim/machines/scheduler.ts'
-import { startCluster, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'

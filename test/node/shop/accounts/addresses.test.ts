@@ -1,12 +1,19 @@
 /** Saved addresses, and the orders of linked guests. */
 import { describe, expect, test } from 'vitest'
-import type { Address } from '../../../../node/util/postal-address.ts'
 import { addressesMax } from '../../../../node/shop/accounts/account.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
+import type { Address } from '../../../../node/util/postal-address.ts'
+import {
+  createStateMachine,
+  orderId,
+  otherUser,
+  replace,
+  user,
+  variant,
+  type CommandBody,
+} from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { createStateMachine, orderId, otherUser, replace, user, variant } from '../../../fixtures/stores.ts'
 import { newCustomer } from '../orders/customer.ts'
-import type { CommandBody } from '../../../fixtures/stores.ts'
 
 const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
 const address: Address = {

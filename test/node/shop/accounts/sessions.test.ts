@@ -1,11 +1,9 @@
 /** Session revocation on simulated nodes: voters, non-voters, and a node that was down. */
 import { expect, test } from 'vitest'
-import { dayMs, createGuestId } from '../../../../node/util/ids.ts'
-import type { LogIndex, UserId } from '../../../../node/util/ids.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { dayMs, createGuestId, type LogIndex, type UserId } from '../../../../node/util/ids.ts'
+import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { TestStateMachine, memoryStores } from '../../../fixtures/stores.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'

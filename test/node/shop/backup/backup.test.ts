@@ -1,13 +1,12 @@
 /** Online backups, and restoring a shop from them. */
 import { expect, test } from 'vitest'
-import { verifyBackup } from '../../../../node/shop/backup/file.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
 import { createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { restoredCluster, extractShopDatabase, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { verifyBackup } from '../../../../node/shop/backup/file.ts'
 import { backupOpenRpc } from '../../../../node/shop/backup/messages.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import { restoredCluster, extractShopDatabase, takeBackup } from '../../../fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const password = 'correct horse'
 

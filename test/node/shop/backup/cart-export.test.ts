@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { decodeCartsPart, encodeCartsPart } from '../../../../node/shop/backup/file.ts'
 import { CartExport } from '../../../../node/shop/backup/cart-export.ts'
+import { decodeCartsPart, encodeCartsPart } from '../../../../node/shop/backup/file.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 
 test('a backup part stays within the size limit when many members have large carts', async () => {

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { createSnapshotFile } from '../../../../node/core/state/snapshots/jobs.ts'
-import { options, temporaryDirectory } from '../../../fixtures/stores.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import { options, temporaryDirectory } from '../../../fixtures/stores.ts'
 
 test('a backup leaves the last free disk space to the log, but a snapshot for a member may use it', () => {
   const directory = temporaryDirectory()

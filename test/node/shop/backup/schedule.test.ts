@@ -1,9 +1,8 @@
 /** Scheduled backups: one member at a time, despite crashes and full disks. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../sim/machines/host.ts'
 import { BackupDisk } from '../../../fixtures/backups.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const everyMs = 60_000
 const keep = 2

@@ -1,7 +1,6 @@
 /** Write and read quorums of carts for each value of `--cart-acks`. */
 import { describe, expect, test } from 'vitest'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { slowDown } from '../../../fixtures/slow-disk.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 

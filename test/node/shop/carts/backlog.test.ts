@@ -1,8 +1,7 @@
 /** A long sync backlog is processed in slices. */
 import { expect, test } from 'vitest'
 import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
-import { SyncBacklog } from '../../../../node/shop/carts/sync-backlog.ts'
-import type { BacklogEntry } from '../../../../node/shop/carts/sync-backlog.ts'
+import { SyncBacklog, type BacklogEntry } from '../../../../node/shop/carts/sync-backlog.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'

@@ -1,12 +1,11 @@
 /** Replicated carts: changes, takeover, concurrent home servers, order outcomes. */
 import { describe, expect, test } from 'vitest'
 import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
-import type { OrderId, Sku } from '../../../../node/util/ids.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { slowDown } from '../../../fixtures/slow-disk.ts'
 import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'
+import type { OrderId, Sku } from '../../../../node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { slowDown } from '../../../fixtures/slow-disk.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 

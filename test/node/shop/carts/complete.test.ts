@@ -1,8 +1,7 @@
 /** A cart is `complete` only if no acknowledged change can be missing. */
 import { describe, expect, test } from 'vitest'
 import type { Sku, UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 let cluster: SimulatedCluster

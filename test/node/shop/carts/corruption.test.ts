@@ -2,8 +2,7 @@
 import { expect, test } from 'vitest'
 import type { CartContent, CartHead } from '../../../../node/shop/carts/carts-table.ts'
 import type { Sku } from '../../../../node/util/ids.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const broken = Buffer.from('damaged')
 

@@ -4,8 +4,8 @@ import {
   countReplicas,
   findStaleMembers,
   computeSyncRank,
+  type ReplicaState,
 } from '../../../../node/shop/carts/replication/sync-plan.ts'
-import type { ReplicaState } from '../../../../node/shop/carts/replication/sync-plan.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]

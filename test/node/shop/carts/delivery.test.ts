@@ -1,19 +1,17 @@
 /** Anti-entropy: through the primary, to new members, away from old ones, and from guests to accounts. */
 import { describe, expect, test } from 'vitest'
 import type { CartDocument } from '../../../../crdt/cart.ts'
-import { dayMs } from '../../../../node/util/ids.ts'
-import type { Sku, UserId } from '../../../../node/util/ids.ts'
 import {
   cartPullRpc,
   cartPushRpc,
   cartSyncRpc,
   cartsPerMessageMax,
 } from '../../../../node/shop/carts/messages.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { dayMs, type Sku, type UserId } from '../../../../node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { slowDown } from '../../../fixtures/slow-disk.ts'
 import { storedCart } from '../../../fixtures/stored-cart.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 

@@ -3,12 +3,10 @@ import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { GuestMerger } from '../../../../node/shop/carts/guests.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
-import { dayMs } from '../../../../node/util/ids.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import { dayMs, type UserId } from '../../../../node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 let cluster: SimulatedCluster
 

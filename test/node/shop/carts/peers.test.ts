@@ -2,15 +2,18 @@
 import { strict as assert } from 'node:assert'
 import { expect, test } from 'vitest'
 import { CartDocument } from '../../../../crdt/cart.ts'
+import {
+  cartPushRpc,
+  cartSyncRpc,
+  type CartAck,
+  type CartItem,
+} from '../../../../node/shop/carts/messages.ts'
 import type { Sku, UserId } from '../../../../node/util/ids.ts'
-import type { CartAck, CartItem } from '../../../../node/shop/carts/messages.ts'
 import { decodeFrames, generator, mutate, sampleCart } from '../../../crdt/malformed.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { storedCart } from '../../../fixtures/stored-cart.ts'
 import { cases, seed } from '../../../harness/settings.ts'
-import { cartPushRpc, cartSyncRpc } from '../../../../node/shop/carts/messages.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const updates = cases(3_000)
 const rpcs = [cartPushRpc, cartSyncRpc]

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
+import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
-import { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
 import type { CartItem } from '../../../../node/shop/carts/messages.ts'
+import { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
-import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
 test('many large concurrent edits are split into messages that fit a frame', async () => {

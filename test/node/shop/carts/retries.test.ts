@@ -1,9 +1,8 @@
 /** Retrying a set, remove or clear that first ran on a home server with an incomplete cart. */
 import { expect, test } from 'vitest'
-import type { Sku } from '../../../../node/util/ids.ts'
 import type { CartChange, CartView } from '../../../../node/shop/carts/cart.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Sku } from '../../../../node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 let cluster: SimulatedCluster

@@ -3,10 +3,10 @@ import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
 import type { OrderId, Sku, Tag, UserId } from '../../../../node/util/ids.ts'
-import { seededRandom } from '../../../sim/machines/random.ts'
 import { slowDisk } from '../../../fixtures/slow-disk.ts'
-import { user } from '../../../fixtures/stores.ts'
 import { storedCart } from '../../../fixtures/stored-cart.ts'
+import { user } from '../../../fixtures/stores.ts'
+import { seededRandom } from '../../../sim/machines/random.ts'
 
 function createSlowStore(isHome = (of: UserId) => of === user) {
   const { scheduler, local, commit, life } = slowDisk(100)

@@ -1,11 +1,9 @@
 /** A subscriber on any node sees every change of a cart, even across a failover. */
 import { expect, test } from 'vitest'
-import type { CartView } from '../../../../node/shop/carts/cart.ts'
 import type { UserEvent } from '../../../../node/core/cluster/user-events.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { cartEvent, type CartView } from '../../../../node/shop/carts/cart.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { cartEvent } from '../../../../node/shop/carts/cart.ts'
 
 let cluster: SimulatedCluster
 

@@ -1,8 +1,9 @@
 /** Applying `catalog.change`: merges, preconditions, conflicts, digests and version records. */
 import { describe, expect, test } from 'vitest'
-import type { CatalogChangeResult, ProductChange } from '../../../../node/shop/catalog/product.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import { catalogVersionSizeBytesMax } from '../../../../node/shop/catalog/apply.ts'
+import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
+import type { CatalogChangeResult, ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { emptyDigest } from '../../../../node/util/digest.ts'
 import {
   TestStateMachine,
@@ -16,7 +17,6 @@ import {
   sku,
   variant,
 } from '../../../fixtures/stores.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 
 function outcomes(outcome: ApplyOutcome): string[] {
   if (!outcome.result.ok) throw new Error(outcome.result.message)

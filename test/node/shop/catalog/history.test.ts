@@ -1,15 +1,15 @@
 /** The catalog history: how it is written, trimmed and served. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type {
-  CatalogHistoryEntry,
-  FieldChange,
-  ProductChange,
-} from '../../../../node/shop/catalog/product.ts'
-import { fieldChangesMax } from '../../../../node/shop/catalog/product.ts'
 import { diffProducts } from '../../../../node/shop/catalog/diff.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
 import { HistoryTable, historyEntriesMax } from '../../../../node/shop/catalog/history-table.ts'
+import {
+  fieldChangesMax,
+  type CatalogHistoryEntry,
+  type FieldChange,
+  type ProductChange,
+} from '../../../../node/shop/catalog/product.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
 import {
   createStateMachine,

@@ -1,9 +1,9 @@
+import { expect, test } from 'vitest'
 /** Cluster-wide lookup of import jobs. */
 import { RpcRouter } from '../../../../node/core/network/rpc.ts'
-import { expect, test } from 'vitest'
 import { ImportFinder } from '../../../../node/shop/catalog/import-finder.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 
 type Node = { id: MemberId; finder: ImportFinder; rpc: RpcRouter; isUp: boolean }

@@ -1,9 +1,9 @@
 /** Catching up with the catalog by paginated pulls, in a simulated cluster. */
 import { expect, test } from 'vitest'
 import { versionsPerPullMax } from '../../../../node/shop/catalog/messages.ts'
-import type { Host } from '../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace } from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 test('a new member catches up with more versions than fit in one response', async () => {
   const cluster = await startCluster({ nodes: 1 })

@@ -1,9 +1,8 @@
 /** Search matching and ranking, which must be identical on every node. */
 import { expect, test } from 'vitest'
-import type { SearchFallback, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
-import type { ShopDatabase } from '../../../fixtures/stores.ts'
+import type { SearchFallback, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
+import { memoryStores, product, put, variant, type ShopDatabase } from '../../../fixtures/stores.ts'
 
 function openCatalog(...products: readonly Product[]): ShopDatabase {
   const { shop } = memoryStores()

@@ -8,13 +8,19 @@ import {
   CatalogDivergenceError,
   applyVersion,
   classifyVersion,
+  type VersionAction,
 } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { VersionAction } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { Digest } from '../../../../node/util/ids.ts'
 import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
-import { createStateMachine, memoryStores, remove, replace, variant } from '../../../fixtures/stores.ts'
+import type { Digest } from '../../../../node/util/ids.ts'
+import {
+  createStateMachine,
+  memoryStores,
+  remove,
+  replace,
+  variant,
+  type ShopDatabase,
+} from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
-import type { ShopDatabase } from '../../../fixtures/stores.ts'
 
 /** The primary's versions, and its state after each, starting with the empty catalog. */
 type History = { records: CatalogVersionRecord[]; states: { digest: Digest; rows: string[] }[] }

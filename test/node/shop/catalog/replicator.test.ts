@@ -4,10 +4,11 @@ import {
   CatalogDivergenceError,
   applyVersion,
   classifyVersion,
+  type VersionAction,
 } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { VersionAction } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { Digest } from '../../../../node/util/ids.ts'
+import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
+import type { Digest } from '../../../../node/util/ids.ts'
 import {
   createStateMachine,
   handle,
@@ -17,7 +18,6 @@ import {
   replace,
   variant,
 } from '../../../fixtures/stores.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 
 const digest = (character: string): Digest => character.repeat(64) as Digest
 const own = { version: 5, digest: digest('5') }

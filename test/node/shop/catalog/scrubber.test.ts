@@ -1,12 +1,11 @@
 /** Detection and repair of corrupt or diverged catalogs. */
 import { describe, expect, test } from 'vitest'
+import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
 import { pause } from '../../../../node/util/timing.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 
 /** Waits for the first scrub on every node, and returns the voters (in host order) and the non-voters. */
 async function settle(

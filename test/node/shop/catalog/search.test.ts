@@ -4,14 +4,21 @@
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { openMemory } from '../../../../node/core/sqlite/open.ts'
+import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { ProductPage, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
-import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
-import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import { handle, memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
 import { application } from '../../../../node/shop/modules.ts'
-import type { OpenedStores, ShopDatabase } from '../../../fixtures/stores.ts'
+import {
+  handle,
+  memoryStores,
+  product,
+  put,
+  variant,
+  type OpenedStores,
+  type ShopDatabase,
+} from '../../../fixtures/stores.ts'
+import { cases } from '../../../harness/settings.ts'
 
 const runs = { numRuns: cases(60) }
 const names = fc.integer({ min: 1, max: 12 }).map((number) => `p${number}`)

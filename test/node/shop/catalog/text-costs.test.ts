@@ -1,8 +1,10 @@
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
 import { describe, expect, test } from 'vitest'
+import { titleKey, stripHtml } from '../../../../node/shop/catalog/normalize.ts'
 import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'
 import { parseQueryWords } from '../../../../node/shop/catalog/search/terms.ts'
-import { titleKey, stripHtml } from '../../../../node/shop/catalog/normalize.ts'
+import { application } from '../../../../node/shop/modules.ts'
+import { expectLinear } from '../../../fixtures/linear.ts'
 import {
   createStateMachine,
   fields,
@@ -11,10 +13,8 @@ import {
   merge,
   sku,
   variant,
+  type CommandBody,
 } from '../../../fixtures/stores.ts'
-import { expectLinear } from '../../../fixtures/linear.ts'
-import type { CommandBody } from '../../../fixtures/stores.ts'
-import { application } from '../../../../node/shop/modules.ts'
 
 /** Parses and applies a log entry, as a voter does. */
 function applies(bodyOf: (text: string) => CommandBody): (text: string) => void {

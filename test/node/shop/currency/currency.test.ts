@@ -1,11 +1,10 @@
 /** A shop's currency and its digits are fixed when the cluster is created. */
 import { expect, onTestFinished, test } from 'vitest'
-import { checkCurrencyFlag, findIsoCurrency, legacyCurrency } from '../../../../node/util/currencies.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { checkCurrencyFlag, findIsoCurrency, legacyCurrency } from '../../../../node/util/currencies.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { newCluster, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { newCluster, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const listCurrencies = ({ up }: SimulatedCluster) => up.map(({ api }) => api.catalog.currency())
 const forints = (digits: number, nodes: number) =>

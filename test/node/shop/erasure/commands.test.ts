@@ -1,10 +1,17 @@
 /** The effect of erasure commands on orders. */
 import { expect, test } from 'vitest'
 import { ordersPerCommandMax } from '../../../../node/shop/erasure/erasure.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
 import type { OrderStep } from '../../../../node/shop/orders/order.ts'
-import { createStateMachine, orderId, replace, tag, user, variant } from '../../../fixtures/stores.ts'
-import type { CommandBody } from '../../../fixtures/stores.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import {
+  createStateMachine,
+  orderId,
+  replace,
+  tag,
+  user,
+  variant,
+  type CommandBody,
+} from '../../../fixtures/stores.ts'
 
 const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
 const contact = { name: 'Ada' }

@@ -1,13 +1,12 @@
 /** The feed delivers each event once, in one order, on every node and across failovers. */
 import { expect, test } from 'vitest'
-import type { FeedPage, ShopEvent } from '../../../../node/shop/events/event.ts'
-import type { ClusterId, OrderId, UserId } from '../../../../node/util/ids.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order.ts'
 import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { FeedPage, ShopEvent } from '../../../../node/shop/events/event.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order.ts'
+import type { ClusterId, OrderId, UserId } from '../../../../node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { createStateMachine, handle, replace, variant } from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const password = 'correct horse'
 

@@ -4,8 +4,8 @@ import {
   computeImageName,
   encodeImageFile,
   readSize,
+  type ReadRange,
 } from '../../../../node/shop/images/file.ts'
-import type { ReadRange } from '../../../../node/shop/images/file.ts'
 import { formatImageUrl, parseImageUrl, findImageNames } from '../../../../node/shop/images/image.ts'
 
 const sizes = [160, 320, 640].map((width) => ({

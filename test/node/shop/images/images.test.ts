@@ -1,14 +1,12 @@
 /** Image storage and replication in simulated clusters. */
 import { expect, test } from 'vitest'
-import { dayMs } from '../../../../node/util/ids.ts'
-import { formatImageUrl } from '../../../../node/shop/images/image.ts'
-import type { ImageName, ImageSize } from '../../../../node/shop/images/image.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { replace, variant } from '../../../fixtures/stores.ts'
+import { formatImageUrl, type ImageName, type ImageSize } from '../../../../node/shop/images/image.ts'
 import { imageStoreRpc } from '../../../../node/shop/images/messages.ts'
+import { dayMs } from '../../../../node/util/ids.ts'
+import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { replace, variant } from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const createSizes = (seed: number): ImageSize[] =>
   [160, 320].map((width) => ({ width, height: width, bytes: Buffer.alloc(width * 10, seed) }))

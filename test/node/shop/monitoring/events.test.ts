@@ -5,9 +5,8 @@ import {
   describeMemberChanges,
   describeReportChanges,
 } from '../../../../node/shop/monitoring/event-messages.ts'
+import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const getEventSentences = (host: Host): string[] =>
   host.api.clusterEvents.after().map(({ sentence }) => sentence)

@@ -1,7 +1,11 @@
 /** The health summary for each situation. */
 import { describe, expect, test } from 'vitest'
-import { computeHealth } from '../../../../node/shop/monitoring/health.ts'
-import type { MemberState, HealthInput, Voter } from '../../../../node/shop/monitoring/health.ts'
+import {
+  computeHealth,
+  type MemberState,
+  type HealthInput,
+  type Voter,
+} from '../../../../node/shop/monitoring/health.ts'
 
 const known = {
   self: 'n1',

@@ -1,7 +1,7 @@
 /** Every node keeps the last hour of all members' stats. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../sim/machines/host.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const minuteMs = 60_000
 

@@ -1,9 +1,8 @@
 /** Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and P4). */
 import { describe, expect, test } from 'vitest'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
-import type { TestStateMachine, CommandBody } from '../../../fixtures/stores.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   createStateMachine,
   intent,
@@ -15,6 +14,8 @@ import {
   tag,
   user,
   variant,
+  type TestStateMachine,
+  type CommandBody,
 } from '../../../fixtures/stores.ts'
 import { computeOrdersDigest } from './digest.ts'
 

@@ -1,9 +1,17 @@
 /** Order transitions: no payment is lost, and none is applied twice. */
 import { describe, expect, test } from 'vitest'
-import { computeOrdersDigest } from './digest.ts'
 import type { OrderChange, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { TestStateMachine, TestOutcome } from '../../../fixtures/stores.ts'
-import { createStateMachine, orderId, otherUser, replace, user, variant } from '../../../fixtures/stores.ts'
+import {
+  createStateMachine,
+  orderId,
+  otherUser,
+  replace,
+  user,
+  variant,
+  type TestStateMachine,
+  type TestOutcome,
+} from '../../../fixtures/stores.ts'
+import { computeOrdersDigest } from './digest.ts'
 
 function placed(): TestStateMachine {
   const shop = createStateMachine()

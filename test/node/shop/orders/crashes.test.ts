@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { outcomeUnknown } from '../../../../node/util/timing.ts'
-import type { Host } from '../../../sim/machines/host.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 import { Customer, newCustomer } from './customer.ts'
 
 /** Returns a customer with a pending order of one lamp, because no primary was reachable. */

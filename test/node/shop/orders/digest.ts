@@ -1,7 +1,7 @@
-import { RunningDigest } from '../../../../node/util/digest.ts'
-import type { Digest } from '../../../../node/util/ids.ts'
 import { orderText } from '../../../../node/shop/orders/digest.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { RunningDigest } from '../../../../node/util/digest.ts'
+import type { Digest } from '../../../../node/util/ids.ts'
 
 /** Recomputes the orders' count and digest from the records. */
 export function computeOrdersDigest(orders: Iterable<OrderRecord>): { count: number; digest: Digest } {

@@ -1,12 +1,11 @@
 /** Order lists: every combination of filters is complete, and no read examines more than a fixed number of orders. */
 import { expect, test, vi } from 'vitest'
-import type { UserId } from '../../../../node/util/ids.ts'
 import { ordersExaminedMax } from '../../../../node/shop/orders/order-pages.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
 import { findUnboundedSteps } from '../../../fixtures/query-plans.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { memoryStores, orderId, otherUser, user } from '../../../fixtures/stores.ts'
-import type { ShopDatabase } from '../../../fixtures/stores.ts'
+import { memoryStores, orderId, otherUser, user, type ShopDatabase } from '../../../fixtures/stores.ts'
 
 type Filter = Omit<OrderPageQuery, 'limit' | 'cursor'>
 

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { planOutbox, sendsInFlightMax } from '../../../../node/shop/orders/outbox-plan.ts'
-import type { OutboxEntry } from '../../../../node/shop/orders/outbox-plan.ts'
-import { orderId } from '../../../fixtures/stores.ts'
+import { planOutbox, sendsInFlightMax, type OutboxEntry } from '../../../../node/shop/orders/outbox-plan.ts'
 import { defaultBackoff, backoffMs } from '../../../../node/util/timing.ts'
+import { orderId } from '../../../fixtures/stores.ts'
 
 const nowMs = 1_000
 

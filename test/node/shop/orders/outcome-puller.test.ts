@@ -1,14 +1,13 @@
+import { expect, test } from 'vitest'
+import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
+import type { CartHead } from '../../../../node/shop/carts/carts-table.ts'
 /** Each replica of a cart pulls order outcomes itself, and again after a crash. */
 import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'
-import { expect, test } from 'vitest'
-import type { CartHead } from '../../../../node/shop/carts/carts-table.ts'
-import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { orderId, tag } from '../../../fixtures/stores.ts'
-import { Customer } from './customer.ts'
 import { orderOutcomesRpc } from '../../../../node/shop/orders/messages.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { orderId, tag } from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { Customer } from './customer.ts'
 
 /** Returns a customer whose cart has one lamp and three replicas. */
 async function withLamp(cluster: SimulatedCluster): Promise<Customer> {

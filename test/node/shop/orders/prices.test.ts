@@ -1,7 +1,6 @@
 /** Checkout honors what the shopper agreed to: changed prices, exact amounts, and sold entries. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { priceAmountMax } from '../../../../node/util/money.ts'
 import { shownCartLengthMax } from '../../../../node/shop/carts/cart.ts'
 import {
   atShownPrices,
@@ -10,10 +9,10 @@ import {
   decodeCartToken,
   encodeCartToken,
 } from '../../../../node/shop/carts/pricing.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { newCustomer } from './customer.ts'
-import type { Customer } from './customer.ts'
+import { priceAmountMax } from '../../../../node/util/money.ts'
 import { createStateMachine, replace, variant } from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { newCustomer, type Customer } from './customer.ts'
 
 const price = fc.oneof(
   fc.constantFrom(0, 1, 127, 128, 16_383, 16_384, priceAmountMax),

@@ -1,14 +1,13 @@
 /** Reading, cancelling and shipping orders, committed or pending. */
 import { describe, expect, test } from 'vitest'
+import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { Host } from '../../../sim/machines/host.ts'
 import { createStateMachine, orderId, sku, user } from '../../../fixtures/stores.ts'
-import { newCustomer } from './customer.ts'
-import type { Customer } from './customer.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { newCustomer, type Customer } from './customer.ts'
 
 const contact = { name: 'Ada' }
 const order: OrderRecord = {

@@ -3,10 +3,9 @@ import { expect, test } from 'vitest'
 import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
 import type { OrderRequest } from '../../../../node/shop/orders/order.ts'
 import { evidenceLinesMax } from '../../../../node/shop/orders/refusals.ts'
-import type { Host } from '../../../sim/machines/host.ts'
 import { merge, replace, variant } from '../../../fixtures/stores.ts'
-import { newCustomer } from './customer.ts'
-import type { Customer } from './customer.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { newCustomer, type Customer } from './customer.ts'
 
 const skus = Array.from({ length: 60 }, (_, index) => `BULK-${index}`)
 const personal = { contact: { name: 'Ada Lovelace' }, note: 'n'.repeat(2_000) }

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'
-import type { Host } from '../../../sim/machines/host.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const greeting: Setting<{ text: string }> = {
   name: 'greeting',

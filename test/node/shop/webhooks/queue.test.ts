@@ -1,7 +1,11 @@
 /** Scheduling, backoff and checkpoints of the webhook delivery queue. */
 import { expect, test } from 'vitest'
-import { DeliveryQueue, connectionsMax, retryWindowMs } from '../../../../node/shop/webhooks/queue.ts'
-import type { DeliveryOutcome } from '../../../../node/shop/webhooks/queue.ts'
+import {
+  DeliveryQueue,
+  connectionsMax,
+  retryWindowMs,
+  type DeliveryOutcome,
+} from '../../../../node/shop/webhooks/queue.ts'
 import type { WebhookProgress } from '../../../../node/shop/webhooks/webhook.ts'
 
 const initialProgress: WebhookProgress = {

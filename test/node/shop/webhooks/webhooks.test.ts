@@ -1,12 +1,11 @@
 /** Webhooks receive every event, in order per subject, across failovers and receiver failures. */
 import { Webhook } from 'standardwebhooks'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { OrderId, UserId } from '../../../../node/util/ids.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
 import { webhookSetting } from '../../../../node/shop/webhooks/webhook.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { OrderId, UserId } from '../../../../node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 const dayMs = 86_400_000
 

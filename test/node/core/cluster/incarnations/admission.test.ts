@@ -1,7 +1,7 @@
 /** A member whose disk was rolled back is rejected. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../../sim/machines/host.ts'
 import { changeCatalog, startCluster } from '../../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
 
 const isRefused = (cluster: { events: readonly string[] }): boolean =>
   cluster.events.some((event) => event.includes('went back in time'))

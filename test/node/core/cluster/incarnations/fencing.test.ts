@@ -1,9 +1,8 @@
 /** After `souk recover`, returning members of the old cluster are fenced, so only one shop runs. */
 import { expect, test } from 'vitest'
+import { changeCatalog, startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
 import { recoverHost } from './recovered-host.ts'
-import { changeCatalog, startCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 
 const getClusterId = (host: Host): string | null => host.stores.log.identity().clusterId
 const isFenced = (cluster: SimulatedCluster, host: Host): boolean =>

@@ -1,8 +1,12 @@
 /** A stale data directory is kept out of the cluster, and no acknowledged write is lost. */
 import { expect, test } from 'vitest'
+import {
+  allowReplacement,
+  changeCatalog,
+  startCluster,
+  type SimulatedCluster,
+} from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
-import { allowReplacement, changeCatalog, startCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 
 const getCatalogVersion = (host: Host): number =>
   host.incarnation?.stores.shop.versions.current().version ?? 0

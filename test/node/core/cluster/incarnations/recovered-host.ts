@@ -1,13 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { confirmationFor, runRecovery, inspectSurvivor } from '../../../../../node/process/recover.ts'
 import { openForRecovery } from '../../../../../node/core/state/recovery.ts'
-import type { Cluster } from '../../../../sim/machines/cluster.ts'
-import { signAs } from '../../../../sim/machines/host.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
-import { temporaryDirectory } from '../../../../fixtures/stores.ts'
-import { application } from '../../../../../node/shop/modules.ts'
 import type { SerializedStores } from '../../../../../node/core/state/storage.ts'
+import { confirmationFor, runRecovery, inspectSurvivor } from '../../../../../node/process/recover.ts'
+import { application } from '../../../../../node/shop/modules.ts'
+import { temporaryDirectory } from '../../../../fixtures/stores.ts'
+import type { Cluster } from '../../../../sim/machines/cluster.ts'
+import { signAs, type Host } from '../../../../sim/machines/host.ts'
 
 const names = ['log', 'shop', 'local'] as const
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }

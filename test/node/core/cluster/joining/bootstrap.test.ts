@@ -1,9 +1,8 @@
 /** Empty nodes bootstrap exactly one cluster, despite crashes, partitions, wiped disks and delays. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { Bootstrap, type DialResult } from '../../../../../node/core/cluster/joining/bootstrap.ts'
 import type { MemberId } from '../../../../../node/util/ids.ts'
-import { Bootstrap } from '../../../../../node/core/cluster/joining/bootstrap.ts'
-import type { DialResult } from '../../../../../node/core/cluster/joining/bootstrap.ts'
 import { cases } from '../../../../harness/settings.ts'
 
 const id = (text: string): MemberId => text as MemberId

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { prepareStores } from '../../../../../node/core/cluster/joining/crash-recovery.ts'
+import type { ShopStores } from '../../../../../node/shop/modules.ts'
 import {
   TestStateMachine,
   clusterId,
@@ -7,7 +8,6 @@ import {
   memoryStores,
   memoryBackend,
 } from '../../../../fixtures/stores.ts'
-import type { ShopStores } from '../../../../../node/shop/modules.ts'
 
 describe('the initial Raft configuration', () => {
   test('counts as applied, so announcements, snapshots and a compacted log name the first voter', () => {

@@ -1,13 +1,13 @@
 /** Bootstrap with simulated nodes: one cluster is created, never a second. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../../sim/machines/host.ts'
 import {
   allowReplacement,
   waitTimeoutMs,
   newCluster,
   startCluster,
+  type SimulatedCluster,
 } from '../../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
 
 const runs = 10
 const faultsPerRun = 12

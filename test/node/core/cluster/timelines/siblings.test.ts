@@ -1,9 +1,12 @@
 /** Two live clusters with a common origin report each other in their status. */
 import { expect, test } from 'vitest'
-import type { Host } from '../../../../sim/machines/host.ts'
 import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
-import { startCluster, stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import {
+  startCluster,
+  stockedCluster,
+  type SimulatedCluster,
+} from '../../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
 import { recoverHost } from '../incarnations/recovered-host.ts'
 
 const sentence = (host: Host): string => host.api.cluster.view().condition.sentence

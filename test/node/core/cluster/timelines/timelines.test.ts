@@ -2,15 +2,14 @@
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { skipAhead } from '../../../../../node/core/cluster/timelines/timeline-rules.ts'
+import type { SerializedStores } from '../../../../../node/core/state/storage.ts'
 import type { ClusterId } from '../../../../../node/util/ids.ts'
+import { restoredCluster, takeBackup } from '../../../../fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import { checkTimelines, recordTimelines } from '../../../../sim/checkers/timelines.ts'
 import { probeCluster, sellLamp } from '../../../../sim/faults/second-restore.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
-import { restoredCluster, takeBackup } from '../../../../fixtures/backups.ts'
-import { stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import { recoverHost } from '../incarnations/recovered-host.ts'
-import type { SerializedStores } from '../../../../../node/core/state/storage.ts'
 
 const first = (cluster: SimulatedCluster): Host => cluster.up[0] as Host
 const backUp = (cluster: SimulatedCluster): Promise<Buffer> => cluster.run(takeBackup(first(cluster)))

@@ -1,6 +1,6 @@
+import { encodeConfig } from '../../../../../node/core/raft/config.ts'
 /** Interprets the commands of the golden transcripts, which README.md describes. */
 import { appendBytesMax } from '../../../../../node/core/raft/replication.ts'
-import { encodeConfig } from '../../../../../node/core/raft/config.ts'
 import type { LogEntry, RaftEffects, RaftInput, RaftMessage } from '../../../../../node/core/raft/types.ts'
 import type { MemberId } from '../../../../../node/util/ids.ts'
 import { memberId, RaftCluster, type ClusterNode, type DriverMutant, type Envelope } from '../cluster.ts'

@@ -1,9 +1,12 @@
 /** Ranges of rows, and the verdict on their digests. */
 import { expect, test } from 'vitest'
-import type { Digest, MemberId } from '../../../../../node/util/ids.ts'
 import type { RowKey } from '../../../../../node/core/state/scrubber/ranges.ts'
-import { evaluateRange } from '../../../../../node/core/state/scrubber/verdict-rules.ts'
-import type { Round, Sample } from '../../../../../node/core/state/scrubber/verdict-rules.ts'
+import {
+  evaluateRange,
+  type Round,
+  type Sample,
+} from '../../../../../node/core/state/scrubber/verdict-rules.ts'
+import type { Digest, MemberId } from '../../../../../node/util/ids.ts'
 import { memoryStores } from '../../../../fixtures/stores.ts'
 
 test('every table can be read in ranges, without a scan or a sort', () => {

@@ -1,13 +1,16 @@
 /** The scrubber in simulated clusters: detecting corrupt rows, identifying the node, and repairing it. */
 import { expect, test } from 'vitest'
-import type { Sku } from '../../../../../node/util/ids.ts'
 import { scrubIntervalMs } from '../../../../../node/core/state/scrubber/scrubber.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
-import { stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { ClusterSpec, SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import { merge, variant } from '../../../../fixtures/stores.ts'
-import { Customer } from '../../../shop/orders/customer.ts'
 import { createAccount } from '../../../../../node/shop/accounts/commands.ts'
+import type { Sku } from '../../../../../node/util/ids.ts'
+import {
+  stockedCluster,
+  type ClusterSpec,
+  type SimulatedCluster,
+} from '../../../../fixtures/simulated-cluster.ts'
+import { merge, variant } from '../../../../fixtures/stores.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
+import { Customer } from '../../../shop/orders/customer.ts'
 
 type Shop = { cluster: SimulatedCluster; customer: Customer; primary: Host; others: [Host, Host, ...Host[]] }
 

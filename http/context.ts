@@ -1,69 +1,119 @@
+import type { BlockList } from 'node:net'
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { NodeApi } from '../node/api.ts'
 import type { ProcessLog } from '../node/util/log-level.ts'
-import type { Branding } from './brand/branding.ts'
-import type { ChannelRegistry, StreamRegistry } from './common/event-streams.ts'
-import type { Timeouts } from './common/limits.ts'
-import type { RequestMetrics } from './common/metrics.ts'
-import type { ResponseFactory } from './common/responses.ts'
+import { Branding } from './brand/branding.ts'
+import { ChannelRegistry, StreamRegistry } from './common/event-streams.ts'
+import { defaultTimeouts, type Timeouts } from './common/limits.ts'
+import { RequestMetrics } from './common/metrics.ts'
+import { ResponseFactory } from './common/responses.ts'
 import type { I18n } from './i18n/messages.ts'
-import type { ImageUploader } from './images/uploads.ts'
-import type { ImportJobs } from './import-export/jobs.ts'
-import type { ApiKeys } from './security/api-keys.ts'
-import type { AttemptLimiter } from './security/attempt-limiter.ts'
-import type { Authenticator } from './security/auth.ts'
-import type { BodyBuffer } from './security/body-buffer.ts'
-import type { ClientIpResolver } from './security/client-ip.ts'
-import type { ConnectionLimiter } from './security/connection-limiter.ts'
-import type { Cors } from './security/cors.ts'
-import type { LoadShedder } from './security/load-shedder.ts'
-import type { OrderLimiter } from './security/order-limiter.ts'
+import { ImageUploader } from './images/uploads.ts'
+import { ImportJobs } from './import-export/jobs.ts'
+import { ApiKeys } from './security/api-keys.ts'
+import { AttemptLimiter } from './security/attempt-limiter.ts'
+import { Authenticator } from './security/auth.ts'
+import { BodyBuffer } from './security/body-buffer.ts'
+import { computeBudgets, type Budgets } from './security/budgets.ts'
+import { ClientIpResolver } from './security/client-ip.ts'
+import { ConnectionLimiter } from './security/connection-limiter.ts'
+import { Cors } from './security/cors.ts'
+import { computeIpLimits } from './security/ip-limits.ts'
+import { LoadShedder } from './security/load-shedder.ts'
+import { OrderLimiter } from './security/order-limiter.ts'
 import type { PasswordLinks } from './security/password-links.ts'
-import type { Payments } from './security/payment-links.ts'
-import type { RateLimiter } from './security/rate-limiter.ts'
-import type { TimeSlicer } from './security/time-slicer.ts'
-import type { SessionTokens } from './security/tokens.ts'
-import type { Assets } from './ui/assets.ts'
+import { Payments } from './security/payment-links.ts'
+import { RateLimiter } from './security/rate-limiter.ts'
+import { TimeSlicer } from './security/time-slicer.ts'
+import { SessionTokens, type TokenSigner } from './security/tokens.ts'
+import { Assets } from './ui/assets.ts'
+
+/** The dependencies and configuration of `createHttp`. */
+export type HttpOptions = {
+  readonly node: NodeApi
+  readonly signer: TokenSigner
+  /** In plain text. Only its hash is stored. */
+  readonly adminToken: string
+  readonly logger: ProcessLog
+  /** Wall clock in milliseconds since 1970, for displayed dates. Sessions expire by cluster time. */
+  readonly now: () => number
+  readonly version: string
+  /** The shop's external base URL, equal on all nodes. Null if it is not configured. */
+  readonly publicUrl: string | null
+  readonly passwordLinks: PasswordLinks
+  /** The URL of the payment page, or null if there is none. Requires `publicUrl` for the return redirect. */
+  readonly paymentUrl?: string | null
+  /** Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted. */
+  readonly trustedProxies: BlockList
+  /** How many shoppers may share one IP address. The per-IP limits scale with it. */
+  readonly shoppersPerAddress: number
+  /** Origins that may call the store API cross-origin (CORS). */
+  readonly corsOrigins: readonly string[]
+  /** Overrides the timeouts for slow clients, in tests. */
+  readonly timeouts?: Timeouts
+  /** Replaces the budgets that follow from `shoppersPerAddress`. An absent budget has no limit. */
+  readonly budgets?: Partial<Budgets>
+}
 
 /** The clients that a port serves. With --admin-http, the public port serves only shoppers. */
 export type Audience = 'everybody' | 'shoppers'
 
-/** The services that every handler receives. */
-export type AppContext = {
+/** The services that all ports of a node share. */
+export type Services = Readonly<ReturnType<typeof createServices>>
+
+/** What every handler receives. */
+export type AppContext = Services & {
   readonly audience: Audience
   readonly app: OpenAPIHono
-  readonly node: NodeApi
-  readonly logger: ProcessLog
-  readonly version: string
-  /** The wall clock, for displayed times. */
-  readonly now: () => number
-  /** The shop's external base URL, or null if it is not configured. */
-  readonly publicUrl: string | null
-  readonly responses: ResponseFactory
-  /** The merchant's shop name, colors and texts. */
-  readonly branding: Branding
   /** The translated messages of the current branding. */
   readonly i18n: I18n
-  readonly assets: Assets
-  readonly clientIps: ClientIpResolver
-  readonly cors: Cors
-  readonly auth: Authenticator
-  readonly tokens: SessionTokens
-  readonly apiKeys: ApiKeys
-  readonly payments: Payments
-  readonly passwordLinks: PasswordLinks
-  readonly streams: StreamRegistry
-  readonly channels: ChannelRegistry
-  readonly imports: ImportJobs
-  readonly uploads: ImageUploader
-  readonly attempts: AttemptLimiter
-  readonly limiter: RateLimiter
-  /** Time-slices the requests that are charged to the `search` budget. */
-  readonly searches: TimeSlicer
-  readonly orderLimiter: OrderLimiter
-  readonly metrics: RequestMetrics
-  readonly loadShedder: LoadShedder
-  readonly connections: ConnectionLimiter
-  readonly bodies: BodyBuffer
-  readonly timeouts: Timeouts
+}
+
+/** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
+export function createServices(options: HttpOptions, corsPaths: readonly string[]) {
+  const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
+  const { timeouts = defaultTimeouts, paymentUrl = null } = options
+  const now = (): number => node.clusterTime.nowMs()
+  const tokens = new SessionTokens(signer, now, () => node.users.cluster())
+  const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
+  const paymentUrls = paymentUrl === null || publicUrl === null ? null : { page: paymentUrl, shop: publicUrl }
+  const metrics = new RequestMetrics(node)
+  node.cluster.logLevelRequested.on((level) => (logger.level = level))
+  const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
+  const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)
+  const limits = computeIpLimits(options.shoppersPerAddress)
+  const branding = new Branding(node)
+  const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
+  return {
+    node,
+    logger,
+    version,
+    /** The wall clock, for displayed times. */
+    now: options.now,
+    publicUrl,
+    tokens,
+    apiKeys,
+    payments: new Payments(signer, paymentUrls, now),
+    clientIps,
+    cors: new Cors(options.corsOrigins, corsPaths),
+    responses: new ResponseFactory(node),
+    branding,
+    assets: new Assets(branding),
+    auth: new Authenticator({ node, tokens, apiKeys, clientIps, publicUrl, logger }, adminToken),
+    passwordLinks: options.passwordLinks,
+    streams: new StreamRegistry(limits),
+    channels: new ChannelRegistry(() => performance.now()),
+    uploads: new ImageUploader(node.images),
+    imports: new ImportJobs(node.imports, logger, options.now),
+    connections: new ConnectionLimiter({ clientIps, logger }, limits.connections, timeouts),
+    bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts),
+    attempts: new AttemptLimiter(limits),
+    limiter,
+    /** Time-slices the requests that are charged to the `search` budget. */
+    searches: new TimeSlicer(),
+    orderLimiter: new OrderLimiter(limiter, node.orders),
+    metrics,
+    loadShedder: new LoadShedder(node, metrics, logger),
+    timeouts,
+  }
 }

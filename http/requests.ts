@@ -5,25 +5,23 @@ import { inTrace, newTrace, parseTraceparent } from './common/trace.ts'
 import type { AppContext } from './context.ts'
 import type { RequestEnv } from './security/serve.ts'
 
-/** Handles a Fetch API request. */
-export type FetchHandler = (request: Request, env?: RequestEnv) => Response | Promise<Response>
+type Served = { status: number; durationMs: number; trace: Trace | undefined; home?: string | undefined }
 
 /** Logs a response at level debug. It logs the route pattern, never the URL, which may contain personal data. */
 export function logResponse(
   { logger }: AppContext,
   { method, path }: Route,
-  response: { status: number; durationMs: number; trace: Trace | undefined; home?: string | undefined },
+  { status, durationMs, trace, home }: Served,
 ): void {
-  const { status, durationMs, trace, home } = response
   const rounded = Math.round(durationMs * 10) / 10
   const traceId = trace && getTraceId(trace)
   logger.debug({ method, route: path, status, durationMs: rounded, trace: traceId, home }, 'served a request')
 }
 
 /** Returns the app's entry point, which adds tracing, metrics, logging and compression to every request. */
-export function createFetchHandler(shop: AppContext): FetchHandler {
+export function createFetchHandler(shop: AppContext) {
   const { app, loadShedder, logger, metrics } = shop
-  return (request, env = {}) => {
+  return (request: Request, env: RequestEnv = {}): Response | Promise<Response> => {
     const beganMs = performance.now()
     const isLogged = logger.level === 'debug'
     // A generated trace id correlates this node's log lines with those of the home server.

@@ -42,7 +42,6 @@ export class ResponseCache {
   #generation = -1
   #version = -1
   #currencyDigits = -1
-  #versionText = ''
 
   constructor(shop: AppContext) {
     this.#shop = shop
@@ -67,12 +66,10 @@ export class ResponseCache {
     const route = url.charCodeAt(listPath.length) === 0x2f ? this.#products : this.#lists
     const durationMs = performance.now() - startMs
     route.observe(200, durationMs)
-    if (this.#shop.logger.level === 'debug')
-      logResponse(this.#shop, route, {
-        status: 200,
-        durationMs,
-        trace: parseTraceparent(headers['traceparent']),
-      })
+    if (this.#shop.logger.level === 'debug') {
+      const trace = parseTraceparent(headers['traceparent'])
+      logResponse(this.#shop, route, { status: 200, durationMs, trace })
+    }
     return true
   }
 
@@ -88,7 +85,6 @@ export class ResponseCache {
     this.#generation = generation
     this.#version = version
     this.#currencyDigits = digits
-    this.#versionText = String(version)
   }
 
   #hasVersion(wanted: string | string[] | undefined): boolean {
@@ -111,10 +107,10 @@ export class ResponseCache {
     const client = { address: clientIps.resolve(request) }
     if (node.catalog.preparingLists() !== null) return null
     if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
-    const made = limiter.measure(budget, client, () => searches.runNow(() => this.#build(url)))
-    limiter.chargeResponse(budget, client, made?.body.length ?? 0)
-    if (made !== null && url.length <= urlLengthMax) this.#admit(url, made)
-    return made
+    const built = limiter.measure(budget, client, () => searches.runNow(() => this.#build(url)))
+    limiter.chargeResponse(budget, client, built?.body.length ?? 0)
+    if (built !== null && url.length <= urlLengthMax) this.#admit(url, built)
+    return built
   }
 
   /** Returns null to leave the request to the router. */
@@ -141,16 +137,14 @@ export class ResponseCache {
     const { catalog } = this.#shop.node
     const text = catalog.productJson(parseHandle(name))
     if (text === null || !isActive(text)) return null
-    return this.#toEntry(serializeProduct(text, catalog.currency()), [
-      'ETag',
-      `"${extractCatalogVersion(text)}"`,
-    ])
+    const etag = `"${extractCatalogVersion(text)}"`
+    return this.#toEntry(serializeProduct(text, catalog.currency()), ['ETag', etag])
   }
 
   #toEntry(text: string, more: readonly string[]): CachedResponse {
     const body = Buffer.from(text)
     const fixed = ['Content-Type', 'application/json', 'Cache-Control', revalidate['Cache-Control']]
-    const own = ['Souk-Node', this.#shop.node.self.node, 'Souk-Catalog-Version', this.#versionText]
+    const own = ['Souk-Node', this.#shop.node.self.node, 'Souk-Catalog-Version', String(this.#version)]
     const isCompressible = more.length === 0 && isWorthCompressing(body)
     const varied = isCompressible ? ['Vary', 'Accept-Encoding'] : []
     const all = [...fixed, ...more, ...own, ...varied, 'Content-Length', String(body.length)]

@@ -1,8 +1,9 @@
+import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createListener, type AddressInfo, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { RequestError, getRequestListener } from '@hono/node-server'
-import { SoukError, assert } from '../node/util/errors.ts'
+import { SoukError } from '../node/util/errors.ts'
 import { headersSizeBytesMax, jsonSizeBytesMax, keepAliveTimeoutMs } from './common/limits.ts'
 import { toProblemOrInternal, toProblem } from './common/problems.ts'
 import type { AppContext } from './context.ts'
@@ -21,19 +22,7 @@ export type Fence = {
 }
 
 /** A listening HTTP server. */
-export type HttpServer = {
-  readonly host: string
-  /** The bound port, also if port 0 was requested. */
-  readonly port: number
-  /** Also listens on an address that the nodes of this machine share, while this node is ready. */
-  share(address: Address, reusePort?: boolean): void
-  /** Begins a graceful shutdown: releases the shared port, and closes each connection after its next response. */
-  leave(): void
-  /** Aborts the requests in flight, releases the shared port, and rejects all later requests. */
-  fence(fence: Fence): void
-  /** Waits up to `closeGraceMs` for the requests in flight. Resolves when all sockets are closed. */
-  close(): Promise<void>
-}
+export type HttpServer = Awaited<ReturnType<typeof listen>>
 
 const socketOptions = {
   noDelay: true,
@@ -76,14 +65,14 @@ function handleAdapterError({ responses, logger }: AppContext, error: unknown): 
   return responses.problem(toProblemOrInternal(logger, reported, {}))
 }
 
-function build(shop: AppContext): { server: Server; closing: GracefulShutdown } {
+function createHttpServer(shop: AppContext): { server: Server; shutdown: GracefulShutdown } {
   const { loadShedder, timeouts, bodies, connections, cors } = shop
   const serve = getRequestListener(createFetchHandler(shop), {
     errorHandler: (error: unknown) => handleAdapterError(shop, error),
   })
-  const closing = new GracefulShutdown(connections)
+  const shutdown = new GracefulShutdown(connections)
   const options = {
-    ServerResponse: createResponseClass(closing),
+    ServerResponse: createResponseClass(shutdown),
     headersTimeout: timeouts.headersMs,
     // Only an upload may take this long. `BodyBuffer` times out other requests sooner.
     requestTimeout: timeouts.importMs,
@@ -122,7 +111,7 @@ function build(shop: AppContext): { server: Server; closing: GracefulShutdown } 
   server.on('checkExpectation', (request: IncomingMessage, response: ServerResponse) =>
     server.emit('request', request, response),
   )
-  return { server, closing }
+  return { server, shutdown }
 }
 
 const badHost = new StaticError(
@@ -178,28 +167,23 @@ function rejectAll({ node, connections }: AppContext, server: Server, { fault, i
 }
 
 /** Starts an HTTP server for the app. Rejects if the port cannot be bound. */
-export async function listen(shop: AppContext, host: string, port: number): Promise<HttpServer> {
-  const { server, closing } = build(shop)
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(port, host, () => {
-      server.off('error', reject)
-      resolve()
-    })
-  })
-  const address = server.address() as AddressInfo | string | null
-  assert(address !== null && typeof address === 'object', 'a listening TCP server has an address')
+export async function listen(shop: AppContext, host: string, port: number) {
+  const { server, shutdown } = createHttpServer(shop)
+  await once(server.listen(port, host), 'listening')
+  const address = server.address() as AddressInfo
   let shared: SharedPort | null = null
   let closed: Promise<void> | null = null
   const leave = async (): Promise<void> => {
     // Release the shared port first, or disconnected clients would reconnect to this node.
     await shared?.close()
-    closing.leave()
+    shutdown.leave()
   }
   return {
     host: address.address,
+    /** The bound port, also if port 0 was requested. */
     port: address.port,
-    share: (to, reusePort = true) => {
+    /** Also listens on an address that the nodes of this machine share, while this node is ready. */
+    share: (to: Address, reusePort = true) => {
       shared = new SharedPort({
         address: to,
         reusePort,
@@ -213,14 +197,17 @@ export async function listen(shop: AppContext, host: string, port: number): Prom
       })
       shared.start()
     },
+    /** Begins a graceful shutdown: releases the shared port, and closes each connection after its next response. */
     leave: () => void leave(),
-    fence: (fence) => {
+    /** Aborts the requests in flight, releases the shared port, and rejects all later requests. */
+    fence: (fence: Fence) => {
       rejectAll(shop, server, fence)
       void shared?.close()
     },
+    /** Waits up to `closeGraceMs` for the requests in flight. Resolves when all sockets are closed. */
     close: async () => {
       shop.streams.stop()
-      closed ??= leave().then(() => closing.close(server))
+      closed ??= leave().then(() => shutdown.close(server))
       await closed
     },
   }

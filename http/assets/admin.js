@@ -6,11 +6,11 @@ for (const list of document.querySelectorAll('form.selectable')) {
   const count = list.querySelector('.count')
   let last = null
   const updateSelection = () => {
-    const ticked = boxes.filter(({ checked }) => checked).length
-    if (count !== null) count.textContent = ticked === 0 ? '' : `${ticked} selected`
+    const selected = boxes.filter(({ checked }) => checked).length
+    if (count !== null) count.textContent = selected === 0 ? '' : `${selected} selected`
     if (all === null) return
-    all.checked = ticked > 0 && ticked === boxes.length
-    all.indeterminate = ticked > 0 && ticked < boxes.length
+    all.checked = selected > 0 && selected === boxes.length
+    all.indeterminate = selected > 0 && selected < boxes.length
   }
   if (all !== null) {
     all.hidden = false
@@ -55,22 +55,22 @@ const allowedTags = new Set(
 /** Strips disallowed elements and attributes. Parsing with DOMParser is safe: it runs no scripts and loads no resources. */
 function sanitize(html) {
   const { body } = new DOMParser().parseFromString(html, 'text/html')
-  let isWhole = true
+  let isLossless = true
   for (const element of body.querySelectorAll('*')) {
     if (!allowedTags.has(element.tagName)) {
       const isText = !['SCRIPT', 'STYLE', 'TEMPLATE'].includes(element.tagName)
-      isWhole &&= !isText
+      isLossless &&= !isText
       if (isText) element.replaceWith(...element.childNodes)
       else element.remove()
       continue
     }
     for (const { name, value } of Array.from(element.attributes)) {
-      const isKept =
+      const isAllowed =
         ['colspan', 'rowspan'].includes(name) || (name === 'href' && /^(https?:|mailto:|\/)/i.test(value))
-      if (!isKept) element.removeAttribute(name)
+      if (!isAllowed) element.removeAttribute(name)
     }
   }
-  return { html: body.innerHTML, isWhole }
+  return { html: body.innerHTML, isLossless }
 }
 
 const tools = [
@@ -100,7 +100,7 @@ function toolButton(text, title, run) {
  * view.
  */
 function attachEditor(area) {
-  const { html, isWhole } = sanitize(area.value)
+  const { html, isLossless } = sanitize(area.value)
   const field = area.closest('.field')
   const editor = document.createElement('div')
   editor.className = 'editor'
@@ -149,7 +149,7 @@ function attachEditor(area) {
   field.before(name, bar, editor)
   document.execCommand('defaultParagraphSeparator', false, 'p')
   // Start in the HTML view if the description has markup that the editor would drop on the first keystroke.
-  show(isWhole)
+  show(isLossless)
 }
 
 for (const area of document.querySelectorAll('textarea.rich')) attachEditor(area)

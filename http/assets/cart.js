@@ -1,12 +1,12 @@
 /**
  * Progressive enhancement for the cart: the item count in the header, adding without a page load, and the checkout draft.
  */
-/* global htmx, beginWrite, endWrite, isChanged, tell, tellLost, tellProblem -- shop.js and choices.js stand above this in the same file */
+/* global htmx, beginWrite, endWrite, isChanged, parseHtml, showNotice, showUnreachable, showProblem -- from shop.js and choices.js, which precede this file in the bundle */
 {
-  const partHeaders = { 'HX-Request': 'true', Accept: 'text/html' }
+  const fragmentHeaders = { 'HX-Request': 'true', Accept: 'text/html' }
 
   /** Updates the item count in the header from a cookie, which saves a request per page. */
-  const showNumber = () => {
+  const showItemCount = () => {
     const number = document.getElementById('cart-number')
     if (number === null) return
     const [, count = '0'] = /(?:^|; )souk_items=(\d+)/.exec(document.cookie) ?? []
@@ -14,9 +14,9 @@
     number.hidden = count === '0'
   }
 
-  showNumber()
-  addEventListener('pageshow', showNumber)
-  document.addEventListener('htmx:after:request', showNumber)
+  showItemCount()
+  addEventListener('pageshow', showItemCount)
+  document.addEventListener('htmx:after:request', showItemCount)
 
   /** An ARIA live region must exist before its content changes, or screen readers do not announce the change. */
   const added = document.createElement('div')
@@ -24,9 +24,7 @@
   added.setAttribute('role', 'status')
   document.body.append(added)
 
-  const closeAdded = () => {
-    added.replaceChildren()
-  }
+  const closeAdded = () => added.replaceChildren()
 
   added.addEventListener('click', ({ target }) => target.closest('.close') && closeAdded())
   document.addEventListener('keydown', ({ key }) => key === 'Escape' && closeAdded())
@@ -39,15 +37,15 @@
    */
   const add = async (action, body) => {
     body.set('key', `${body.get('key')}.${performance.now()}`)
-    const response = await fetch(action, { method: 'POST', body, headers: partHeaders })
+    const response = await fetch(action, { method: 'POST', body, headers: fragmentHeaders })
     const text = await response.text()
-    const part = new DOMParser().parseFromString(text, 'text/html').querySelector('.added')
-    if (!response.ok) tellProblem(text)
+    const fragment = parseHtml(text).querySelector('.added')
+    if (!response.ok) showProblem(text)
     // No variant matches the chosen options, so show the product page.
-    else if (part === null) location.href = response.url
-    else added.replaceChildren(part)
-    showNumber()
-    return part?.querySelector('.error') === null
+    else if (fragment === null) location.href = response.url
+    else added.replaceChildren(fragment)
+    showItemCount()
+    return fragment?.querySelector('.error') === null
   }
 
   /** Additions run sequentially, because the first one may create the guest session. */
@@ -65,7 +63,7 @@
     waitingChoices.add(choice)
     beginWrite()
     additions = additions.then(async () => {
-      const isDone = await add(form.action, body).catch(tellLost)
+      const isDone = await add(form.action, body).catch(showUnreachable)
       waitingChoices.delete(choice)
       endWrite(isDone)
     })
@@ -84,7 +82,7 @@
   /** The latest cart change. Responses to earlier changes are dropped, because they would overwrite newer input. */
   let newest = null
   /** The last change that got the cart as its response. */
-  let answered = null
+  let lastRendered = null
   const changes = new Set()
 
   document.addEventListener('htmx:config:request', ({ detail: { ctx } }) => {
@@ -95,13 +93,13 @@
   })
 
   const endChange = async (ctx) => {
-    const response = new DOMParser().parseFromString(ctx.text ?? '', 'text/html')
+    const response = parseHtml(ctx.text ?? '')
     const hasCart = response.getElementById('cart') !== null
     const refusal = response.querySelector('#cart [role=alert]')
-    if (hasCart) answered = ctx
-    if (ctx !== newest && refusal !== null) tell(refusal.textContent)
+    if (hasCart) lastRendered = ctx
+    if (ctx !== newest && refusal !== null) showNotice(refusal.textContent)
     // The latest change failed, so show the cart from the last successful response.
-    if (ctx === newest && !hasCart && answered !== null) await htmx.swap((newest = answered))
+    if (ctx === newest && !hasCart && lastRendered !== null) await htmx.swap((newest = lastRendered))
     endWrite(hasCart && refusal === null)
   }
 
@@ -137,21 +135,20 @@
     const { activeElement } = document
     const row = activeElement.closest('#cart li')
     focused = cart.contains(activeElement)
-      ? { id: activeElement.id, place: controls().indexOf(row?.querySelector('button.link')) }
+      ? { id: activeElement.id, index: controls().indexOf(row?.querySelector('button.link')) }
       : null
   })
 
   document.addEventListener('htmx:after:swap', () => {
     if (focused === null || (document.activeElement ?? document.body) !== document.body) return
-    const { id, place } = focused
+    const { id, index } = focused
     focused = null
     const next =
-      document.getElementById(id) ?? controls()[Math.min(Math.max(place, 0), controls().length - 1)]
+      document.getElementById(id) ?? controls()[Math.min(Math.max(index, 0), controls().length - 1)]
     ;(next ?? document.querySelector('#cart h1')).focus()
   })
 
   /** The checkout draft stays in sessionStorage until the order is placed. */
-
   const draftKey = 'souk.checkout'
   const checkout = document.querySelector('form[data-keep]')
 

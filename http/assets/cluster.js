@@ -37,17 +37,17 @@ function listen() {
  */
 function probe(url) {
   return new Promise((resolve, reject) => {
-    const picture = new Image()
-    picture.onload = () => resolve(url)
-    picture.onerror = reject
+    const image = new Image()
+    image.onload = () => resolve(url)
+    image.onerror = reject
     setTimeout(reject, probeTimeoutMs)
-    picture.src = `${url}/assets/souk.svg?at=${Date.now()}`
+    image.src = `${url}/assets/souk.svg?at=${Date.now()}`
   })
 }
 
 async function failOverIfNeeded() {
-  const isSilent = performance.now() - lastResponseAtMs > unresponsiveAfterMs
-  if (failures > failuresMax || isSilent) {
+  const isUnresponsive = performance.now() - lastResponseAtMs > unresponsiveAfterMs
+  if (failures > failuresMax || isUnresponsive) {
     const urls = [...document.querySelectorAll('[data-url]')].map(({ dataset }) => dataset.url)
     const others = urls.filter((url) => url !== location.origin)
     // Probe this origin first: the tab may only have been suspended.

@@ -10,7 +10,7 @@ const triesMax = 4
 const retryableStatuses = new Set([0, 502, 503, 504])
 let nextIndex = Number(section.dataset.next)
 let running = 0
-let arrived = 0
+let uploaded = 0
 const waiting = []
 
 section.classList.add('live')
@@ -68,7 +68,7 @@ async function upload(file) {
   row.remove()
   insert(request.responseText, index)
   renumber()
-  arrived += 1
+  uploaded += 1
 }
 
 /** Inserts the row in the order in which the files were chosen, regardless of which upload finishes first. */
@@ -84,11 +84,11 @@ async function work() {
   running += 1
   for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) await upload(file)
   running -= 1
-  if (running > 0 || arrived === 0) return
+  if (running > 0 || uploaded === 0) return
   announce(
-    `${arrived} ${arrived === 1 ? 'image' : 'images'} uploaded. Save the product to apply your changes.`,
+    `${uploaded} ${uploaded === 1 ? 'image' : 'images'} uploaded. Save the product to apply your changes.`,
   )
-  arrived = 0
+  uploaded = 0
 }
 
 function enqueue(files) {
@@ -126,9 +126,9 @@ section.closest('form').addEventListener('submit', (event) => {
 
 /** Updates each row's position field to match the visible order. */
 function renumber() {
-  for (const [place, row] of [...list.children].entries()) {
+  for (const [index, row] of [...list.children].entries()) {
     row.draggable = true
-    row.querySelector('[name$=".place"]').value = place + 1
+    row.querySelector('[name$=".place"]').value = index + 1
   }
 }
 

@@ -1,4 +1,5 @@
 /** Autocomplete for the search box: suggests products and categories. The form also works without this script. */
+/* global parseHtml -- from shop.js, which precedes this file in the bundle */
 {
   /** Debounce delay: longer than the gap between two keystrokes of a fast typist. */
   const debounceMs = 150
@@ -58,10 +59,10 @@
 
     #choose(chosen) {
       this.#chosen = chosen
-      for (const [place, option] of this.#options().entries()) {
-        option.id = `suggestion-${place}`
-        option.setAttribute('aria-selected', String(place === chosen))
-        if (place === chosen) option.scrollIntoView({ block: 'nearest' })
+      for (const [index, option] of this.#options().entries()) {
+        option.id = `suggestion-${index}`
+        option.setAttribute('aria-selected', String(index === chosen))
+        if (index === chosen) option.scrollIntoView({ block: 'nearest' })
       }
       if (chosen < 0) this.#input.removeAttribute('aria-activedescendant')
       else this.#input.setAttribute('aria-activedescendant', `suggestion-${chosen}`)
@@ -105,9 +106,9 @@
     }
 
     #fill(text) {
-      const answer = new DOMParser().parseFromString(text, 'text/html')
-      this.#status.textContent = answer.querySelector('.note')?.textContent.trim() ?? ''
-      this.#list.replaceChildren(...answer.querySelectorAll('[role=listbox]'))
+      const response = parseHtml(text)
+      this.#status.textContent = response.querySelector('.note')?.textContent.trim() ?? ''
+      this.#list.replaceChildren(...response.querySelectorAll('[role=listbox]'))
       this.#choose(-1)
       this.#show(document.activeElement === this.#input)
     }

@@ -3,7 +3,9 @@ const { serviceWorker } = navigator
 // Browsers without a worker send each request once.
 serviceWorker?.register('/assets/worker.js', { scope: '/' }).catch(() => {})
 
-function tell(text) {
+const parseHtml = (text) => new DOMParser().parseFromString(text, 'text/html')
+
+function showNotice(text) {
   document.getElementById('lost')?.remove()
   const notice = document.createElement('p')
   notice.id = 'lost'
@@ -14,19 +16,18 @@ function tell(text) {
   notice.scrollIntoView({ block: 'center' })
 }
 
-function tellLost() {
-  tell(document.body.dataset.lost)
+function showUnreachable() {
+  showNotice(document.body.dataset.lost)
 }
 
 /** Shows the text of a problem page above this page. */
-function tellProblem(text) {
-  const answer = new DOMParser().parseFromString(text, 'text/html')
-  tell(answer.querySelector('.problem > p')?.textContent ?? document.body.dataset.again)
+function showProblem(text) {
+  showNotice(parseHtml(text).querySelector('.problem > p')?.textContent ?? document.body.dataset.again)
 }
 
 serviceWorker?.addEventListener('message', ({ data: { problem } }) => {
-  if (problem === null) tellLost()
-  else tellProblem(problem)
+  if (problem === null) showUnreachable()
+  else showProblem(problem)
 })
 
 // Each submit of an htmx form is a new change, so it needs a new idempotency key.
@@ -48,9 +49,9 @@ document.addEventListener('htmx:before:swap', (event) => {
   if (event.detail.ctx.response.status >= 400) event.preventDefault()
 })
 document.addEventListener('htmx:error', ({ detail }) => {
-  if (detail.ctx !== undefined) tellLost()
+  if (detail.ctx !== undefined) showUnreachable()
 })
-document.addEventListener('htmx:response:error', ({ detail }) => tellProblem(detail.ctx.text ?? ''))
+document.addEventListener('htmx:response:error', ({ detail }) => showProblem(detail.ctx.text ?? ''))
 
 // A success removes only the notice that existed when its request began. A newer notice belongs to another request.
 const noticesBefore = new WeakMap()

@@ -2,7 +2,7 @@
  * A service worker that retries requests when a server fails, where the browser would show an error page and lose the
  * form's input. Browsers allow service workers only over HTTPS and on localhost.
  */
-/* global waitingPage -- the server writes it above this line, in the shop's language (page/waiting-page.ts) */
+/* global waitingPage -- the server prepends it to this file, in the shop's language (ui/waiting-page.ts) */
 /** Matches how long a node retries when the shopper's home server fails. */
 const retryWindowMs = 8000
 const firstPauseMs = 100
@@ -75,10 +75,10 @@ async function fetchWithRetry({ request, preloadResponse }) {
 }
 
 async function fetchWithTimeout(request) {
-  const silence = new AbortController()
-  const timer = setTimeout(() => silence.abort(), attemptTimeoutMs)
+  const controller = new AbortController()
+  const timer = setTimeout(() => controller.abort(), attemptTimeoutMs)
   try {
-    return await fetch(request, { signal: silence.signal })
+    return await fetch(request, { signal: controller.signal })
   } finally {
     clearTimeout(timer)
   }

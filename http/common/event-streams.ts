@@ -28,16 +28,14 @@ export class EventStream {
   readonly body: ReadableStream<Uint8Array>
   #controller: ReadableStreamDefaultController<Uint8Array> | null = null
   readonly #ended: () => void
-  #waiting: (() => void)[] = []
+  readonly #waiting: (() => void)[] = []
 
   constructor(ended: () => void) {
     this.#ended = ended
     const strategy = new ByteLengthQueuingStrategy({ highWaterMark: streamQueueSizeBytesMax })
     this.body = new ReadableStream<Uint8Array>(
       {
-        start: (controller) => {
-          this.#controller = controller
-        },
+        start: (controller) => void (this.#controller = controller),
         pull: () => this.#wake(),
         cancel: () => this.#end(false),
       },
@@ -62,9 +60,7 @@ export class EventStream {
   }
 
   #wake(): void {
-    const waiting = this.#waiting
-    this.#waiting = []
-    for (const resolve of waiting) resolve()
+    for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
   /** Sends an SSE comment as a keep-alive, unless the queue is full. */
@@ -146,26 +142,26 @@ export class StreamRegistry {
    * @throws `overloaded` at the node's limit or during shutdown, `too-many-requests` at the limit of the user or IP
    * address.
    */
-  open(listener: StreamClient, closed: () => void): EventStream {
+  open(client: StreamClient, closed: () => void): EventStream {
     if (this.#stopped) throw new SoukError('overloaded', 'the node is stopping')
-    const taken = this.#acquireSlots(listener)
+    const taken = this.#acquireSlots(client)
     const stream: EventStream = new EventStream(() => {
       this.#open.delete(stream)
       for (const { limiter, key } of taken) limiter.release(key)
       if (this.#open.size === 0) this.#stopTimers()
       closed()
     })
-    this.#open.set(stream, listener)
+    this.#open.set(stream, client)
     if (this.#timers.length === 0) {
       this.#timers = [
-        setInterval(() => this.sendKeepAlives(), heartbeatMs).unref(),
+        setInterval(() => this.#sendKeepAlives(), heartbeatMs).unref(),
         setInterval(() => this.#checkSessions(), sessionCheckMs).unref(),
       ]
     }
     return stream
   }
 
-  sendKeepAlives(): void {
+  #sendKeepAlives(): void {
     for (const stream of this.#open.keys()) stream.sendKeepAlive()
   }
 
@@ -174,14 +170,14 @@ export class StreamRegistry {
   }
 
   /** Acquires all slots that the stream needs, or none. */
-  #acquireSlots(listener: StreamClient): Slot[] {
+  #acquireSlots(client: StreamClient): Slot[] {
     const taken: Slot[] = []
-    for (const slot of this.#listSlots(listener)) {
-      if (slot.limiter.tryAcquire(slot.key)) taken.push(slot)
-      else {
+    for (const slot of this.#listSlots(client)) {
+      if (!slot.limiter.tryAcquire(slot.key)) {
         for (const { limiter, key } of taken) limiter.release(key)
         throw slot.error
       }
+      taken.push(slot)
     }
     return taken
   }
@@ -226,7 +222,7 @@ export class Channel {
 
   publish(event: string, data: string): void {
     this.#count += 1
-    const frame = { id: `${this.#id}-${this.#count}`, event, data }
+    const frame = { id: this.newest, event, data }
     this.#recent.push(frame)
     this.#recentLength += data.length
     while (this.#recent.length > 1 && this.#isOverCapacity())

@@ -34,7 +34,7 @@ const nameLengthMax = 100
 
 const shorten = (name: string): string => name.slice(0, nameLengthMax).toWellFormed()
 
-/** Returns one error for each wrong field. Unknown fields come first, because a misspelled name also causes a missing one. */
+/** Returns one error for each invalid field. Unknown fields come first, because a misspelled name also causes a missing one. */
 export function listFieldErrors({ issues }: z.ZodError): FieldError[] {
   const unknown = issues.flatMap((issue) =>
     issue.code === 'unrecognized_keys'
@@ -106,12 +106,9 @@ export function checkQuery<S extends z.ZodType>(
   query: { readonly [name: string]: string },
   schema: S,
 ): z.output<S> {
-  for (const [name, value] of Object.entries(query)) {
-    if (!isCleanText(value))
-      throw invalidRequest(`query: ${name}: not well-formed text`, [
-        { path: name, message: 'not well-formed text' },
-      ])
-  }
+  const message = 'not well-formed text'
+  for (const [path, value] of Object.entries(query))
+    if (!isCleanText(value)) throw invalidRequest(`query: ${path}: ${message}`, [{ path, message }])
   return check(schema, query, 'query')
 }
 
@@ -125,14 +122,14 @@ export function requireType<T extends string>(context: Context, accepted: readon
   const given = contentType(context)
   const type = accepted.find((candidate) => candidate === given)
   if (type !== undefined) return type
-  const said = given === '' ? 'no content type' : given
-  throw new SoukError('unsupported-type', `this endpoint accepts ${accepted.join(' or ')}, not ${said}`, {
+  const actual = given === '' ? 'no content type' : given
+  throw new SoukError('unsupported-type', `this endpoint accepts ${accepted.join(' or ')}, not ${actual}`, {
     accepts: accepted,
   })
 }
 
 /** Rejects compressed request bodies, which no endpoint supports (RFC 9110, section 15.5.16). */
-function refuseEncoded(context: Context): void {
+function rejectEncoded(context: Context): void {
   const encoding = context.req.header('content-encoding')?.trim().toLowerCase()
   if (encoding === undefined || encoding === '' || encoding === 'identity') return
   throw new SoukError('unsupported-type', `this endpoint accepts only uncompressed bodies, not ${encoding}`, {
@@ -159,7 +156,7 @@ export async function* bodyChunks(context: Context, sizeBytesMax: number): Async
   checkContentLength(context, sizeBytesMax)
   const body = context.req.raw.body
   if (body === null) return
-  refuseEncoded(context)
+  rejectEncoded(context)
   let sizeBytes = 0
   try {
     for await (const chunk of body) {
@@ -186,7 +183,7 @@ async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer
   try {
     const bytes = Buffer.from(await context.req.raw.arrayBuffer())
     if (bytes.length > sizeBytesMax) throw tooLarge(sizeBytesMax)
-    if (bytes.length > 0) refuseEncoded(context)
+    if (bytes.length > 0) rejectEncoded(context)
     return bytes
   } catch (error) {
     throw mapConnectionReset(error)
@@ -217,8 +214,8 @@ export function parseJson(text: string, what: string): unknown {
   } catch (error) {
     throw new SoukError('invalid-request', `${what} is not JSON`, {}, { cause: error })
   }
-  const wrong = findForbidden(value, '', 0)
-  if (wrong !== null) throw invalidRequest(`${what}: ${wrong.path}: ${wrong.message}`, [wrong])
+  const invalid = findForbidden(value, '', 0)
+  if (invalid !== null) throw invalidRequest(`${what}: ${invalid.path}: ${invalid.message}`, [invalid])
   return value
 }
 
@@ -234,8 +231,8 @@ function findForbidden(value: unknown, path: string, depth: number): FieldError 
   for (const [name, member] of Object.entries(value)) {
     const inner = path === '' ? name : `${path}.${name}`
     if (forbiddenNames.has(name) || !isCleanText(name)) return { path, message: 'a key that is not allowed' }
-    const wrong = findForbidden(member, inner, depth + 1)
-    if (wrong !== null) return wrong
+    const invalid = findForbidden(member, inner, depth + 1)
+    if (invalid !== null) return invalid
   }
   return null
 }

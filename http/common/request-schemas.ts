@@ -145,18 +145,12 @@ export const orderFilterQuery = z.object({
   sort: z.enum(['newest', 'oldest']).optional().describe('Default: newest'),
 })
 /** The query of the admin's order list. */
-export const adminOrdersQuery = pageQuery
-  .extend(orderFilterQuery.shape)
-  .extend({ local: flagSchema.optional() })
+export const adminOrdersQuery = pageQuery.extend({ ...orderFilterQuery.shape, local: flagSchema.optional() })
 /** The query of the catalog's history. */
 export const historyQuery = pageQuery.extend({
   handle: idSchema(parseHandle)
     .optional()
-    .openapi({
-      ...text,
-      maxLength: 255,
-      description: 'Only changes of this product',
-    }),
+    .openapi({ ...text, maxLength: 255, description: 'Only changes of this product' }),
 })
 /** The query of a catalog import. */
 export const importQuery = z.object({ dryRun: flagSchema.optional() })
@@ -173,7 +167,7 @@ export const readOnlyField = z
 /** A field of a response that repeats the last segment of the path. Handlers check it with `requireSameAsPath`. */
 export const pathField = z.string().optional().describe('If present, it must match the path')
 
-/** A validated e-mail in a request body. */
+/** A validated email in a request body. */
 export const emailField = z
   .string()
   .trim()
@@ -235,10 +229,10 @@ export const orderBody = z
   })
   .openapi('NewOrder')
 
-const parcelText = z.string().trim().min(1).max(100)
+const shipmentText = z.string().trim().min(1).max(100)
 /** The carrier and tracking number of a shipment. */
 export const shipmentFields = z
-  .strictObject({ carrier: parcelText.optional(), tracking: parcelText.optional() })
+  .strictObject({ carrier: shipmentText.optional(), tracking: shipmentText.optional() })
   .openapi('Shipment')
 /** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
 export const orderStatusBody = z
@@ -277,16 +271,7 @@ const variantBody = z.strictObject({
   }),
 })
 /** CSV separates tags by commas. */
-const tagsField = z
-  .array(
-    z
-      .string()
-      .trim()
-      .min(1)
-      .max(nameLengthMax)
-      .regex(/^[^,]*$/, 'a tag has no comma'),
-  )
-  .max(250)
+const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
 const imagesField = z
   .array(z.strictObject({ src: z.string().trim().min(1).max(2_000), alt: z.string().max(500).default('') }))
   .max(250)

@@ -47,6 +47,7 @@ export const productResponse = z
   })
   .openapi('Product')
 
+const quantities = z.array(z.object({ sku: z.string(), quantity: z.int() }))
 /** The response schema of a shopping cart. */
 export const cartResponse = z
   .object({
@@ -69,13 +70,8 @@ export const cartResponse = z
     total: moneyResponse,
     hash: z.string().describe('Identifies these items and prices, for `POST /api/orders`'),
     complete: z.boolean(),
-    ordering: z.array(
-      z.object({
-        order: z.string(),
-        items: z.array(z.object({ sku: z.string(), quantity: z.int() })),
-      }),
-    ),
-    merged: z.array(z.object({ sku: z.string(), quantity: z.int() })),
+    ordering: z.array(z.object({ order: z.string(), items: quantities })),
+    merged: quantities,
     home: nodeResponse,
     catalogVersion: z.int(),
   })

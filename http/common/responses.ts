@@ -1,8 +1,7 @@
 import type { Context } from 'hono'
 import type { NodeApi } from '../../node/api.ts'
-import type { SoukError } from '../../node/util/errors.ts'
 import { isWorthCompressing, markCompressible } from './compression.ts'
-import { toProblem, type Problem } from './problems.ts'
+import type { Problem } from './problems.ts'
 
 type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>
 /** Response headers by name. */
@@ -91,9 +90,5 @@ export class ResponseFactory {
   problem({ body, status, headers }: Problem): Response {
     const all = { ...headers, 'Content-Type': 'application/problem+json', 'Cache-Control': 'no-store' }
     return this.raw(JSON.stringify(body), status, all)
-  }
-
-  error(fault: SoukError): Response {
-    return this.problem(toProblem(fault))
   }
 }

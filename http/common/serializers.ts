@@ -5,9 +5,11 @@ import type { Currency } from '../../node/util/currencies.ts'
 import type { AppContext } from '../context.ts'
 import { trackingUrl } from './carriers.ts'
 import { cartResponse, orderResponse, type moneyResponse } from './response-schemas.ts'
+import type { HeaderList } from './responses.ts'
 import { formatRevision } from './versions.ts'
 
 type Money = z.output<typeof moneyResponse>
+type Read = { readonly stale: boolean }
 
 /** Returns an amount in minor units as the API shows it. */
 export function serializeMoney(amount: number, { code, digits }: Currency): Money {
@@ -27,9 +29,9 @@ export function serializeProduct(storedJson: string, { digits }: Currency): stri
 
 /** Copies only the fields that the schema declares, so that internal fields do not leak. */
 function pick({ shape }: z.ZodObject, record: { readonly [name: string]: unknown }): object {
-  const document: { [name: string]: unknown } = {}
-  for (const name in shape) if (record[name] !== undefined) document[name] = record[name]
-  return document
+  const body: { [name: string]: unknown } = {}
+  for (const name in shape) if (record[name] !== undefined) body[name] = record[name]
+  return body
 }
 
 /** Serializes a cart for the API. */
@@ -62,38 +64,28 @@ export function serializeOrderForShopper(
   { erasure: _erasure, ...order }: OrderRecord,
   currency: Currency,
 ): object {
-  return serializeOrder(
-    {
-      ...order,
-      history: order.history.map(({ status, at, by }) => ({ status, at, by })),
-    },
-    currency,
-  )
+  const history = order.history.map(({ status, at, by }) => ({ status, at, by }))
+  return serializeOrder({ ...order, history }, currency)
 }
 
 /** Adds `paymentUrl` to a serialized order if it awaits payment at the payment page. */
-export function withPaymentUrl({ payments }: AppContext, order: OrderRecord, document: object): object {
+export function withPaymentUrl({ payments }: AppContext, order: OrderRecord, body: object): object {
   const paymentUrl = payments.urlFor(order)
-  return paymentUrl === null ? document : { ...document, paymentUrl }
+  return paymentUrl === null ? body : { ...body, paymentUrl }
 }
 
 /** Returns the ETag header of an order, which is its revision. */
-export function orderHeaders(shop: AppContext, order: OrderRecord): { [name: string]: string } {
+export function orderHeaders(shop: AppContext, order: OrderRecord): HeaderList {
   return { ETag: `"${formatRevision(shop, order)}"` }
 }
 
 /** Returns the Souk-Stale header if no quorum confirmed the read, otherwise no headers. */
-export function staleHeaders({ stale }: { readonly stale: boolean }): { [name: string]: string } {
+export function staleHeaders({ stale }: Read): HeaderList {
   return stale ? { 'Souk-Stale': 'true' } : {}
 }
 
-function markStale(
-  shop: AppContext,
-  document: object,
-  found: { readonly stale: boolean },
-  headers: { readonly [name: string]: string } = {},
-): Response {
-  const marked = found.stale ? { ...document, stale: true } : document
+function markStale(shop: AppContext, body: object, found: Read, headers: HeaderList = {}): Response {
+  const marked = found.stale ? { ...body, stale: true } : body
   return shop.responses.json(marked, 200, { ...headers, ...staleHeaders(found) })
 }
 
@@ -106,18 +98,15 @@ export function toOrderResponse(
   serialize: OrderSerializer,
 ): Response {
   const { order } = found
-  const document = serialize(order, shop.node.catalog.currency())
-  return markStale(shop, withPaymentUrl(shop, order, document), found, orderHeaders(shop, order))
+  const body = serialize(order, shop.node.catalog.currency())
+  return markStale(shop, withPaymentUrl(shop, order, body), found, orderHeaders(shop, order))
 }
 
 /** Returns the response for a page of orders, with its stale marker. */
 export function toOrderPageResponse(shop: AppContext, page: OrderPage, serialize: OrderSerializer): Response {
   const currency = shop.node.catalog.currency()
-  return markStale(
-    shop,
-    { items: page.items.map((order) => serialize(order, currency)), next: page.next },
-    page,
-  )
+  const items = page.items.map((order) => serialize(order, currency))
+  return markStale(shop, { items, next: page.next }, page)
 }
 
 /** Serializes the price changes that caused an order to be refused. */

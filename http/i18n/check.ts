@@ -13,7 +13,8 @@ type Part = {
   readonly options?: { readonly [name: string]: { readonly value: readonly Part[] } }
 }
 
-const [plain, literal, hash] = [1, 0, 7]
+/** Element types in the AST of an ICU message: text, `{name}` and `#`. */
+const [literal, plain, hash] = [0, 1, 7]
 const reasons: { readonly [code: string]: string } = {
   EXPECT_ARGUMENT_CLOSING_BRACE: 'a “{” is not closed',
   UNCLOSED_QUOTE_IN_ARGUMENT_STYLE: 'a quote is not closed',

@@ -12,7 +12,7 @@ import { WindowCounter } from './window-counter.ts'
 
 const hourMs = 3_600_000
 
-/** Hashes the e-mail, so that the counters hold no personal data. */
+/** Hashes the email, so that the counters hold no personal data. */
 function hashAccount(text: string): string {
   return createHash('sha256').update(normalizeEmail(text)).digest('base64url')
 }

@@ -4,7 +4,7 @@ import { generateCookie, getCookie } from 'hono/cookie'
 import type { CookieOptions } from 'hono/utils/cookie'
 import type { NodeApi } from '../../node/api.ts'
 import type { Logger } from '../../node/util/clock.ts'
-import { SoukError } from '../../node/util/errors.ts'
+import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { ThrottledLog } from '../../node/util/throttled-log.ts'
 import { getIncoming } from '../common/input.ts'
 import { adminGuessWindowMs, adminGuessesMax, throttledLogIntervalMs } from '../common/limits.ts'
@@ -135,11 +135,9 @@ export class Authenticator {
 
   /** Returns whether the session is neither expired nor revoked. */
   isSessionValid(claims: SessionClaims): boolean {
-    const { users } = this.#deps.node
+    const { users, clusterTime } = this.#deps.node
     return (
-      claims.expiresAtMs > this.#deps.node.clusterTime.nowMs() &&
-      !users.isRevoked(claims) &&
-      !users.isExpired(claims.user)
+      claims.expiresAtMs > clusterTime.nowMs() && !users.isRevoked(claims) && !users.isExpired(claims.user)
     )
   }
 
@@ -160,6 +158,16 @@ export class Authenticator {
     if (cookie === undefined) return { kind: 'none' }
     this.requireSameOrigin(context)
     return this.#authenticateSession(cookie, true)
+  }
+
+  /** Like `authenticate`, but returns `invalid` where that throws a SoukError. */
+  tryAuthenticate(context: Context): Credentials {
+    try {
+      return this.authenticate(context)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      return { kind: 'invalid' }
+    }
   }
 
   #authenticateSession(token: string, byCookie: boolean): Credentials {
@@ -196,11 +204,8 @@ export class Authenticator {
     if (credentials.kind === 'session') return credentials
     if (credentials.kind === 'staff')
       throw new SoukError('forbidden', 'an API key has no cart or orders; send a session token')
-    const isMissing = credentials.kind === 'none'
-    throw new SoukError(
-      'unauthorized',
-      isMissing ? 'this requires a session token' : 'the token is no longer valid',
-    )
+    if (credentials.kind === 'none') throw new SoukError('unauthorized', 'this requires a session token')
+    throw new SoukError('unauthorized', 'the token is no longer valid')
   }
 
   /**
@@ -212,11 +217,9 @@ export class Authenticator {
     const credentials = this.authenticate(context)
     if (credentials.kind === 'staff') return requireRole(credentials.staff, allowed)
     if (credentials.kind === 'session') throw new SoukError('forbidden', 'this requires staff credentials')
-    const isMissing = credentials.kind === 'none'
-    const why = isMissing
-      ? 'this requires an API key or the admin token'
-      : 'this key is unknown, revoked or expired'
-    throw new SoukError('unauthorized', why)
+    if (credentials.kind === 'none')
+      throw new SoukError('unauthorized', 'this requires an API key or the admin token')
+    throw new SoukError('unauthorized', 'this key is unknown, revoked or expired')
   }
 
   /** Returns the name in the Souk-Admin header, or null without one. @throws `invalid-request` if it is malformed. */
@@ -232,11 +235,8 @@ export class Authenticator {
   createSessionCookie(context: Context, shopper: Shopper | null): string {
     const restMs = shopper === null ? 0 : shopper.claims.expiresAtMs - this.#deps.node.clusterTime.nowMs()
     const maxAge = Math.max(0, Math.floor(restMs / 1_000))
-    return this.#setCookie(context, sessionCookie, shopper?.token ?? '', {
-      sameSite: 'Lax',
-      path: '/',
-      maxAge,
-    })
+    const token = shopper?.token ?? ''
+    return this.#setCookie(context, sessionCookie, token, { sameSite: 'Lax', path: '/', maxAge })
   }
 
   /**

@@ -7,14 +7,14 @@ import { throttledLogIntervalMs, type Timeouts } from '../common/limits.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
-/** A request handler of Node's HTTP server. */
-export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
+type Dependencies = StaticErrorContext & { readonly clientIps: ClientIpResolver; readonly logger: Logger }
+type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
 
 type PendingBody = {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly address: string
-  readonly isImport: boolean
+  readonly isUpload: boolean
   /** Whether the request was passed to the app, which reads the rest of the body. */
   isDispatched: boolean
   /** The start of the current measuring window. `bytesRead` is the socket's counter at that time. */
@@ -23,7 +23,7 @@ type PendingBody = {
 }
 
 /** Admin uploads, which are held to a minimum throughput instead of a fixed timeout. */
-const importPath = /^\/(api\/)?admin\/(import|images|pictures|products|new)([/?]|$)/
+const uploadPath = /^\/(api\/)?admin\/(import|images|pictures|products|new)([/?]|$)/
 
 const tooMany = new StaticError(
   new SoukError('too-many-requests', 'too many unfinished requests from this IP address'),
@@ -50,20 +50,14 @@ function isFull(request: IncomingMessage): boolean {
 
 /** Delays requests until their body has arrived, so that slow senders are not in flight, and times out slow bodies. */
 export class BodyBuffer {
-  readonly #context: StaticErrorContext
-  readonly #clientIps: ClientIpResolver
+  readonly #context: Dependencies
   readonly #slots: ConcurrencyLimiter
   readonly #timeouts: Timeouts
   readonly #log: ThrottledLog
   readonly #pending = new Set<PendingBody>()
 
-  constructor(
-    context: StaticErrorContext & { readonly clientIps: ClientIpResolver; readonly logger: Logger },
-    perAddressMax: number,
-    timeouts: Timeouts,
-  ) {
+  constructor(context: Dependencies, perAddressMax: number, timeouts: Timeouts) {
     this.#context = context
-    this.#clientIps = context.clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
     this.#log = new ThrottledLog(context.logger, throttledLogIntervalMs, () => performance.now())
@@ -83,12 +77,12 @@ export class BodyBuffer {
   }
 
   #wait(request: IncomingMessage, response: ServerResponse, handler: RequestHandler): void {
-    const address = this.#clientIps.resolve(request)
+    const address = this.#context.clientIps.resolve(request)
     if (!this.#slots.tryAcquire(address)) return this.#reject(request, response, tooMany)
-    const isImport = request.method === 'POST' && importPath.test(request.url ?? '')
+    const isUpload = request.method === 'POST' && uploadPath.test(request.url ?? '')
     const { bytesRead } = request.socket
     const times = { sinceMs: performance.now(), bytesRead }
-    const body: PendingBody = { request, response, address, isImport, isDispatched: false, ...times }
+    const body: PendingBody = { request, response, address, isUpload, isDispatched: false, ...times }
     const onReadable = (): void => {
       if (!isComplete(request) && !isFull(request)) return
       request.off('readable', onReadable)
@@ -115,9 +109,9 @@ export class BodyBuffer {
   }
 
   #isTooSlow(body: PendingBody, nowMs: number): boolean {
-    const { request, isImport, sinceMs } = body
+    const { request, isUpload, sinceMs } = body
     const { bodyMs, importWindowMs, importBytesPerSecondMin } = this.#timeouts
-    if (!isImport) return nowMs - sinceMs > bodyMs
+    if (!isUpload) return nowMs - sinceMs > bodyMs
     if (nowMs - sinceMs < importWindowMs) return false
     const { bytesRead } = request.socket
     const isSlow = bytesRead - body.bytesRead < (importBytesPerSecondMin * importWindowMs) / 1_000

@@ -30,7 +30,7 @@ export const fastRequestMs = 2
  * - They change carts 33 times a second, and 30 log in within a minute.
  * - All of them order in the same minute, and again half an hour later.
  *
- * Only the `address` rates depend on `shoppers`. The others also hold where all clients have one address, as with the launcher.
+ * Only the `address` rates grow with `shoppers`. The others still apply when it is very large, as the launcher sets it.
  */
 export function computeBudgets(shoppers: number): Budgets {
   const scale = (factor: number, perSecond: number, burst: number): Rate => ({

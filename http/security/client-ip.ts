@@ -3,8 +3,7 @@ import ipaddr from 'ipaddr.js'
 import type { Logger } from '../../node/util/clock.ts'
 import type { Incoming } from '../common/input.ts'
 
-/** The configuration of `ClientIpResolver`. */
-export type ClientOptions = {
+type ClientOptions = {
   /** X-Forwarded-For and X-Forwarded-Proto are accepted only from these proxies. */
   readonly trustedProxies: BlockList
   readonly isPublicUrlSecure: boolean

@@ -78,11 +78,8 @@ export class ConnectionLimiter {
         sending.sentBytes = sentBytes
         sending.sinceMs = nowMs
       } else if (nowMs - sending.sinceMs > this.#allowedMs(writableLength)) {
-        this.#log.log(
-          'warn',
-          { address: this.#clientIps.resolve({ headers: {}, socket }) },
-          'closed connections: their clients did not read the responses',
-        )
+        const address = this.#clientIps.resolve({ headers: {}, socket })
+        this.#log.log('warn', { address }, 'closed connections: their clients did not read the responses')
         socket.destroy()
       }
     }

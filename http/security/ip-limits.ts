@@ -9,9 +9,9 @@ export type IpLimits = {
   readonly visitorStreams: number
   /** Failed logins in five minutes, across all accounts. */
   readonly loginFailures: number
-  /** Failed order lookups by number and e-mail. */
+  /** Failed order lookups by number and email. */
   readonly orderNumbersPerHour: number
-  /** Password reset requests. Each commits a log entry and may trigger an e-mail to a third party. */
+  /** Password reset requests. Each commits a log entry and may trigger an email to a third party. */
   readonly passwordLinksPerHour: number
   readonly registrationsPerHour: number
   readonly guestsPerHour: number
@@ -24,7 +24,7 @@ export type IpLimits = {
  * - 150 have a page open, some in two tabs: 200 streams. Operators need 20 streams of cluster events.
  * - Two mistyped passwords per minute: 10 in five minutes. The limit of 300 allows one guess per second.
  * - 20 order lookups per hour. Order numbers are sequential, so this limit must stay low.
- * - 20 forget their password per hour, and some ask twice: 40.
+ * - 20 forget their password per hour, and some request two links: 40.
  * - All register in the hour in which the shop opens: 1,000, doubled for headroom.
  * - All visit once per hour without cookies: 1,000 guests, times ten for scripts.
  */

@@ -14,7 +14,7 @@ import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
 /** Paths that operators need during an overload. */
 const exemptPaths =
-  /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login))(\?|$)/
+  /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login|log-on))(\?|$)/
 
 const overloaded = new StaticError(
   new SoukError('overloaded', 'this server is overloaded; nothing was changed'),
@@ -32,12 +32,7 @@ export class LoadShedder {
   #inFlight = 0
 
   /** `nowMs` is monotonic. */
-  constructor(
-    node: NodeApi,
-    metrics: RequestMetrics,
-    logger: Logger,
-    nowMs: () => number = () => performance.now(),
-  ) {
+  constructor(node: NodeApi, metrics: RequestMetrics, logger: Logger, nowMs = () => performance.now()) {
     this.#context = { node, metrics }
     this.#log = new ThrottledLog(logger, throttledLogIntervalMs, nowMs)
     this.#nowMs = nowMs
@@ -59,16 +54,12 @@ export class LoadShedder {
     return (isLate || this.#inFlight >= requestsInFlightMax) && !exemptPaths.test(url)
   }
 
-  readonly #endTick = (): void => {
-    this.#isInTick = false
-  }
-
   #beginTick(): void {
     this.#isInTick = true
     this.#requestsInTick = 0
     this.#tickBeganMs = this.#nowMs()
     // Immediates run after all ready sockets have been read.
-    setImmediate(this.#endTick)
+    setImmediate(() => (this.#isInTick = false))
   }
 
   /** Counts a request as in flight until `response` settles. */

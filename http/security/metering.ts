@@ -1,25 +1,14 @@
 /** Charges requests to the budgets of their clients. */
 import type { Context } from 'hono'
-import { isSoukError } from '../../node/util/errors.ts'
 import { textLength } from '../common/compression.ts'
 import { getIncoming } from '../common/input.ts'
 import type { AppContext } from '../context.ts'
-import type { Credentials } from './auth.ts'
 import type { Budget } from './budgets.ts'
 import type { Client } from './rate-limiter.ts'
 import type { Cost } from './route-costs.ts'
 
-type Handler = (context: Context) => Response | Promise<Response>
-
-/** Authenticates without throwing. The route itself reports invalid credentials. */
-function readCredentials({ auth }: AppContext, context: Context): Credentials {
-  try {
-    return auth.authenticate(context)
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    return { kind: 'invalid' }
-  }
-}
+/** The handler of a route. */
+export type Handler = (context: Context) => Response | Promise<Response>
 
 /**
  * Charges the fixed cost of a request, and returns the client that was charged. A request with an API key is never
@@ -28,13 +17,14 @@ function readCredentials({ auth }: AppContext, context: Context): Credentials {
  * @throws `too-many-requests` if the client has used up one of the budgets.
  */
 export function admit(shop: AppContext, context: Context, { budget, ms, counts }: Cost): Client {
-  const { limiter, clientIps } = shop
-  const credentials = counts === undefined ? null : readCredentials(shop, context)
+  const { limiter, clientIps, auth } = shop
+  // The route itself reports invalid credentials.
+  const credentials = counts === undefined ? null : auth.tryAuthenticate(context)
   const user = credentials?.kind === 'session' ? credentials.claims.user : undefined
   const client = { address: clientIps.resolve(getIncoming(context)), user }
   const needed: Budget[] = counts === undefined ? [budget] : [budget, counts]
   const usedUp = needed.find((name) => limiter.waitMs(name, client) > 0)
-  if (usedUp !== undefined && readCredentials(shop, context).kind !== 'staff') limiter.require(usedUp, client)
+  if (usedUp !== undefined && auth.tryAuthenticate(context).kind !== 'staff') limiter.require(usedUp, client)
   limiter.charge(budget, client, ms)
   if (counts !== undefined) limiter.charge(counts, client, 1)
   return client

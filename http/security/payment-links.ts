@@ -7,7 +7,7 @@ import { paymentLinkLifetimeMs } from '../common/limits.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** The URLs of the external payment page and of the shop to which it returns shoppers. */
-export type PaymentUrls = { readonly page: string; readonly shop: string }
+type PaymentUrls = { readonly page: string; readonly shop: string }
 
 /** Browsers treat these two loopback names as different hosts with separate cookies. */
 const otherLoopbackHost = new Map([

@@ -56,12 +56,8 @@ export class RateLimiter {
       'rate-limited a client (429 too-many-requests)',
     )
     const retryAfterSeconds = Math.ceil(waitMs / 1_000)
-    throw new SoukError(
-      'too-many-requests',
-      `the rate limit "${budget}" is exceeded; please wait`,
-      {},
-      { retryAfterSeconds },
-    )
+    const detail = `the rate limit "${budget}" is exceeded; please wait`
+    throw new SoukError('too-many-requests', detail, {}, { retryAfterSeconds })
   }
 
   /** Charges the client, even if that overdraws the budget. */

@@ -3,18 +3,14 @@ import { readHeader, invalidRequest, type Incoming } from '../common/input.ts'
 import type { Route } from '../common/metrics.ts'
 import { requireVersion } from '../common/versions.ts'
 import type { AppContext } from '../context.ts'
-import { metered, admit } from './metering.ts'
+import { metered, admit, type Handler } from './metering.ts'
 import { routeCosts, versionWaitCost } from './route-costs.ts'
 
 /** Hono's per-request `env`. */
 export type RequestEnv = { readonly incoming?: Incoming; route?: Route }
+
 /** Registers a route behind rate limiting and `atVersion`. `path` has parameters as `{name}` or `:name`. */
-export function serve(
-  shop: AppContext,
-  method: string,
-  path: string,
-  handler: (context: Context<{ Bindings: RequestEnv }>) => Response | Promise<Response>,
-): void {
+export function serve(shop: AppContext, method: string, path: string, handler: Handler): void {
   const { app, metrics } = shop
   const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
   const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
@@ -27,8 +23,6 @@ export function serve(
     return respond(context)
   })
 }
-
-type Handler = (context: Context) => Response | Promise<Response>
 
 /** Wraps a handler, so that it waits for the catalog version in the request's Souk-Catalog-Version header. */
 export function atVersion(shop: AppContext, handler: Handler): Handler {
@@ -43,7 +37,7 @@ export function atVersion(shop: AppContext, handler: Handler): Handler {
   }
 }
 
-/** Delays a handler that may list products while many are being read into memory. */
+/** Delays a handler that may list products while the node loads its product lists into memory. */
 function afterListsPrepared({ node }: AppContext, handler: Handler): Handler {
   return (context) => node.catalog.preparingLists()?.then(() => handler(context)) ?? handler(context)
 }

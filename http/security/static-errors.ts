@@ -21,26 +21,23 @@ export class StaticError {
   constructor(error: SoukError, remedy: string) {
     const { status, body, headers } = toProblem(error)
     const title = String(body['title'])
-    const form = (type: string, text: string): Representation => {
+    const represent = (type: string, text: string): Representation => {
       const content = ['Content-Type', type, 'Content-Length', String(Buffer.byteLength(text))]
       return { text, headers: [...content, 'Cache-Control', 'no-store', ...Object.entries(headers).flat()] }
     }
     this.#code = error.code
     this.#status = status
-    this.#problem = form('application/problem+json', JSON.stringify(body))
-    this.#page = form(
+    this.#problem = represent('application/problem+json', JSON.stringify(body))
+    this.#page = represent(
       'text/html; charset=utf-8',
       `<!doctype html><html lang="en"><head><title>${title} · Souk</title></head><body><article class="problem">` +
         `<h1>${title}</h1><p>${error.message}</p><p>${remedy}</p></article></body></html>`,
     )
   }
 
-  send(
-    { node, metrics }: StaticErrorContext,
-    { headers: { accept } }: IncomingMessage,
-    response: ServerResponse,
-  ): void {
-    const { text, headers } = accept?.includes('text/html') === true ? this.#page : this.#problem
+  send({ node, metrics }: StaticErrorContext, request: IncomingMessage, response: ServerResponse): void {
+    const { text, headers } =
+      request.headers.accept?.includes('text/html') === true ? this.#page : this.#problem
     const own = ['Souk-Node', node.self.node, 'Souk-Catalog-Version', String(node.catalog.version())]
     response.writeHead(this.#status, [...headers, ...own])
     response.end(text)

@@ -58,6 +58,7 @@ export function isSessionToken(raw: string): boolean {
   return raw.startsWith(`${versions.session}.`)
 }
 
+/** `SessionClaims` in a token: id, user, kind, since, issuedAtMs, expiresAtMs and cluster. */
 const sessionSchema = z.object({
   t: z.string().min(1),
   u: userIdSchema,
@@ -88,22 +89,19 @@ export class SessionTokens {
     const issuedAtMs = this.#now()
     const expiresAtMs = issuedAtMs + sessionLifetimeMs
     const cluster = isGuest(user) ? null : this.#cluster()
-    const claims = { id: randomUUID(), user, since, cluster, issuedAtMs, expiresAtMs }
-    return { token: this.#write(claims), claims }
-  }
-
-  #write(claims: SessionClaims): string {
-    const kind = isGuest(claims.user) ? 'guest' : 'account'
-    const { id: t, user: u, since: g, issuedAtMs: i, expiresAtMs: e, cluster } = claims
-    return signToken(this.#signer, 'session', {
-      t,
-      u,
+    const id = randomUUID()
+    const kind = isGuest(user) ? 'guest' : 'account'
+    const payload = {
+      t: id,
+      u: user,
       k: kind,
-      g,
-      i,
-      e,
-      ...(cluster === null ? {} : { c: cluster }),
-    })
+      g: since,
+      i: issuedAtMs,
+      e: expiresAtMs,
+      c: cluster ?? undefined,
+    }
+    const token = signToken(this.#signer, 'session', payload)
+    return { token, claims: { id, user, since, cluster, issuedAtMs, expiresAtMs } }
   }
 
   /** Returns the token's claims, or null if it is forged or expired. The caller must check for revocation. */

@@ -1,14 +1,12 @@
-import type { Context } from 'hono'
 import { html } from 'hono/html'
 import { SoukError } from '../../node/util/errors.ts'
 import { contentPageHref, type ContentPage } from '../brand/content-page.ts'
-import type { AppContext } from '../context.ts'
 import { safeDescription } from '../ui/format.ts'
 import type { View } from '../ui/layout.ts'
-import { visitors } from '../ui/pages.ts'
+import { visitors, type Visit } from '../ui/pages.ts'
 import { plainText } from '../ui/seo.ts'
 
-type PageRequest = { readonly shop: AppContext; readonly context: Context }
+type PageRequest = Pick<Visit, 'shop' | 'context'>
 
 /** Returns the content page that the path names, or null. */
 export function findPage({ shop, context }: PageRequest): ContentPage | null {

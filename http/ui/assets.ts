@@ -7,7 +7,7 @@ import { paletteStyles } from '../brand/colors.ts'
 import { negotiateEncoding, isWorthCompressing, compressBest, type Encoding } from '../common/compression.ts'
 import { waitingPage } from './waiting-page.ts'
 
-const types: { readonly [ending: string]: string } = {
+const types: { readonly [extension: string]: string } = {
   css: 'text/css; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
   svg: 'image/svg+xml',
@@ -27,7 +27,7 @@ const sources: { readonly [name: string]: readonly string[] } = {
   'figtree-more.woff2': font('latin-ext'),
   'shop.css': [
     import.meta.resolve('@picocss/pico/css/pico.min.css'),
-    ...styles('base', 'frame', 'parts', 'catalog', 'search', 'product', 'cart', 'checkout'),
+    ...styles('base', 'layout', 'components', 'catalog', 'search', 'product', 'cart', 'checkout'),
   ],
   'admin.css': styles('admin', 'admin-lists', 'admin-images', 'admin-keys', 'admin-webhooks', 'sheets'),
   'cluster.css': styles('cluster'),
@@ -62,9 +62,9 @@ class Asset {
 
   /** Returns the compressed bytes, which are cached after the first request. */
   compress(encoding: Encoding): Promise<Uint8Array<ArrayBuffer>> {
-    const packed = this.#compressed.get(encoding) ?? compressBest(this.bytes, encoding)
-    this.#compressed.set(encoding, packed)
-    return packed
+    const compressed = this.#compressed.get(encoding) ?? compressBest(this.bytes, encoding)
+    this.#compressed.set(encoding, compressed)
+    return compressed
   }
 }
 
@@ -81,14 +81,14 @@ const logoNames = {
 
 type Files = ReadonlyMap<string, Asset>
 
-let shipped: Files | null = null
+let builtIn: Files | null = null
 
 /** Returns the built-in assets, which are read on first use. */
-function shippedFiles(): Files {
+function loadBuiltInFiles(): Files {
   const read = (urls: readonly string[]): Buffer =>
     Buffer.concat(urls.map((url) => readFileSync(fileURLToPath(url))))
-  shipped ??= new Map(Object.entries(sources).map(([name, urls]) => [name, new Asset(name, read(urls))]))
-  return shipped
+  builtIn ??= new Map(Object.entries(sources).map(([name, urls]) => [name, new Asset(name, read(urls))]))
+  return builtIn
 }
 
 /** Returns the asset's URL with a content hash, so that browsers can cache it forever. */
@@ -99,7 +99,7 @@ function toAssetUrl(files: Files, name: string): string {
 
 /** Builds all assets with the merchant's branding applied. */
 function buildFiles({ brand, i18n }: Branding): Files {
-  const files = new Map(shippedFiles())
+  const files = new Map(loadBuiltInFiles())
   const readText = (name: string): string => Buffer.from(files.get(name)?.bytes ?? '').toString()
   const put = (name: string, text: string | Uint8Array): void => void files.set(name, new Asset(name, text))
   const rewriteUrls = (css: string): string =>
@@ -143,8 +143,8 @@ export class Assets {
   find(fileName: string): { readonly asset: Asset; readonly cacheControl: string } | null {
     const plain = this.#files.get(fileName)
     if (plain !== undefined) return { asset: plain, cacheControl: cacheForADay }
-    const [, stem = '', hash, ending = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
-    const asset = this.#files.get(stem + ending)
+    const [, stem = '', hash, extension = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
+    const asset = this.#files.get(stem + extension)
     if (asset === undefined) return null
     // The hash may belong to another release during a rolling upgrade, so a mismatch must not be cached.
     return { asset, cacheControl: asset.hash === hash ? cacheForever : 'no-cache' }

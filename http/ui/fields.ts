@@ -14,7 +14,8 @@ export type FormState = {
   readonly optional: string
 }
 
-type Field = {
+/** The definition of a form field. */
+export type Field = {
   readonly name: string
   readonly label: string
   readonly type?: 'text' | 'email' | 'tel' | 'password'

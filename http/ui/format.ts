@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module'
-import { raw } from 'hono/html'
+import { html, raw } from 'hono/html'
 import type sanitizeHtml from 'sanitize-html'
 import type { Html } from './layout.ts'
 
@@ -43,6 +43,16 @@ export function safeDescription(description: string): Html | string {
     if (error instanceof TooDeep) return description
     throw error
   }
+}
+
+/** Escapes text for HTML or XML that is built as a plain string. */
+export function escapeHtml(text: string): string {
+  return (html`${text}` as Awaited<Html>).toString()
+}
+
+/** Returns the path of a product's page in the storefront. */
+export function productPath(handle: string): string {
+  return `/products/${encodeURIComponent(handle)}`
 }
 
 /** Formats an ISO timestamp as `2026-12-24 18:00:00 UTC`. */

@@ -30,9 +30,9 @@ export function imageUrl(src: string | null | undefined): string {
   return typeof src === 'string' && /^(https?:\/\/|\/drawings\/[^/]+$)/i.test(src) ? src : placeholderUrl
 }
 
-function sourceSet(address: ImageUrlParts): string {
-  const widths = [...imageWidths.filter((width) => width < address.width), address.width]
-  return widths.map((width) => `${formatResizedImageUrl(address, width)} ${width}w`).join(', ')
+function sourceSet(image: ImageUrlParts): string {
+  const widths = [...imageWidths.filter((width) => width < image.width), image.width]
+  return widths.map((width) => `${formatResizedImageUrl(image, width)} ${width}w`).join(', ')
 }
 
 /** Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from `data-placeholder`. */

@@ -10,13 +10,13 @@ import { jsonSizeBytesMax } from '../common/limits.ts'
 import type { Problem } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 import type { Shopper } from '../security/auth.ts'
-import { withHomeHeader, withHomeHeaderIfAuthenticated } from '../security/home-header.ts'
+import { withHomeHeader } from '../security/home-header.ts'
 import type { Permission } from '../security/roles.ts'
 import { serve } from '../security/serve.ts'
 import { adminLayout } from './admin-layout.ts'
 import { render, type View } from './layout.ts'
 import { shopperProblemView, staffProblemView } from './problem-view.ts'
-import { storefrontLayout, type Visitor } from './storefront-layout.ts'
+import { storefrontLayout } from './storefront-layout.ts'
 
 /** What a page's handler returns: a view to render in the layout, or a finished response. */
 export type PageResult = View | Response | Promise<View | Response>
@@ -57,20 +57,13 @@ export const visitors = createPageBuilder<Visit>(async (shop, context, handler) 
 })
 
 /** Defines the console and the API reference, which need no login. A shoppers-only port uses the storefront layout. */
-export const operators = createPageBuilder<Pick<Visit, 'shop' | 'context'>>(
-  async (shop, context, handler) => {
-    const result = await handler({ shop, context })
-    return result instanceof Response
-      ? result
-      : await render(
-          shop,
-          result,
-          shop.audience === 'everybody'
-            ? adminLayout(shop, { path: context.req.path })
-            : storefrontLayout(shop, { name: null }),
-        )
-  },
-)
+export const operators = createPageBuilder<Omit<Visit, 'shopper'>>(async (shop, context, handler) => {
+  const result = await handler({ shop, context })
+  if (result instanceof Response) return result
+  const { path } = context.req
+  const layout = shop.audience === 'everybody' ? adminLayout(shop, { path }) : storefrontLayout(shop)
+  return await render(shop, result, layout)
+})
 
 /** Defines the former URL of a page as a permanent redirect (308), which preserves the method, query and body. */
 export function movedPage(method: Page['method'], path: string, target: string): Page {
@@ -91,27 +84,31 @@ export async function renderStorefront(
   const response =
     result instanceof Response
       ? result
-      : await render(shop, result, storefrontLayout(shop, await loadVisitor(shop, shopper), result.q))
+      : await render(shop, result, storefrontLayout(shop, await loadAccountName(shop, shopper), result.q))
   return shopper === null ? response : withHomeHeader(shop, shopper.claims.user, response)
+}
+
+/** Returns the result of `work`, or null if it fails with a SoukError or times out. */
+export async function bestEffort<T>(work: Promise<T>, timeoutMs = 500): Promise<T | null> {
+  const result = work.catch((error: unknown) => {
+    if (!isSoukError(error)) throw error
+    return null
+  })
+  return await Promise.race([result, setTimeout(timeoutMs, null, { ref: false })])
+}
+
+/** Returns whether the visitor is logged in to an account, and so is neither anonymous nor a guest. */
+export function hasAccount(shopper: Shopper | null): shopper is Shopper {
+  return shopper !== null && !isGuest(shopper.claims.user)
 }
 
 /** The timeout for looking up the shopper's name for the header. */
 const nameWaitMs = 150
 
-async function loadVisitor(shop: AppContext, shopper: Shopper | null): Promise<Visitor> {
-  if (shopper === null || isGuest(shopper.claims.user)) return { name: null }
-  const waiting = setTimeout(nameWaitMs, null, { ref: false })
-  return { name: (await Promise.race([loadName(shop, shopper), waiting])) ?? shop.i18n.t('account.title') }
-}
-
-async function loadName(shop: AppContext, { claims }: Shopper): Promise<string | null> {
-  try {
-    const { user } = await shop.node.users.describe(claims.user)
-    return user.name ?? user.email ?? null
-  } catch (error) {
-    if (isSoukError(error)) return null
-    throw error
-  }
+async function loadAccountName({ node, i18n }: AppContext, shopper: Shopper | null): Promise<string | null> {
+  if (!hasAccount(shopper)) return null
+  const found = await bestEffort(node.users.describe(shopper.claims.user), nameWaitMs)
+  return found?.user.name ?? found?.user.email ?? i18n.t('account.title')
 }
 
 const securityHeaders = {
@@ -148,21 +145,22 @@ export async function problemPage(shop: AppContext, context: Context, problem: P
   const isForStaff = shop.audience === 'everybody' && isForOperators(context.req.path)
   const response = isForStaff
     ? await render(shop, staffProblemView(problem), adminLayout(shop))
-    : await render(shop, shopperProblemView(problem, shop.i18n), storefrontLayout(shop, { name: null }))
-  return withSecurityHeaders(shop, context, withHomeHeaderIfAuthenticated(shop, context, response))
+    : await render(shop, shopperProblemView(problem, shop.i18n), storefrontLayout(shop))
+  const credentials = shop.auth.tryAuthenticate(context)
+  if (credentials.kind === 'session') withHomeHeader(shop, credentials.claims.user, response)
+  return withSecurityHeaders(shop, context, response)
 }
 
 /** Registers a page's route, with security headers and error pages. */
 export function servePage(shop: AppContext, { method, path, respond }: Page): void {
-  const handler = async (context: Context): Promise<Response> => {
+  serve(shop, method, path, async (context) => {
     try {
       return withSecurityHeaders(shop, context, await respond(shop, context))
     } catch (error) {
       if (!wantsPage(context)) throw error
       return await problemPage(shop, context, reportError(shop, context, error))
     }
-  }
-  serve(shop, method, path, handler)
+  })
 }
 
 /** Returns a 303 redirect that sets the given cookies. */
@@ -189,8 +187,8 @@ export async function readMultipart(context: Context, sizeBytesMax: number): Pro
  */
 export async function readForm(
   context: Context,
-  sizeBytesMax: number = jsonSizeBytesMax,
-): Promise<{ [name: string]: string }> {
+  sizeBytesMax = jsonSizeBytesMax,
+): Promise<Record<string, string>> {
   requireType(context, ['application/x-www-form-urlencoded'])
   const text = decodeText(await readBytes(context, sizeBytesMax), 'the form')
   const fields = Object.fromEntries(new URLSearchParams(text.replace(/%0D%0A/gi, '%0A')))

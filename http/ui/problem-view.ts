@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
-import type { SoukError } from '../../node/util/errors.ts'
+import { isSoukError, type ErrorCode, type SoukError } from '../../node/util/errors.ts'
 import { problemKinds, toProblem, type Problem } from '../common/problems.ts'
-import type { I18n } from '../i18n/messages.ts'
+import type { I18n, MessageKey } from '../i18n/messages.ts'
 import type { View } from './layout.ts'
 
 const kinds = {
@@ -27,6 +27,25 @@ const kinds = {
 export function withProblemStatus(view: View, error: SoukError): View {
   const { status, headers } = toProblem(error)
   return { ...view, status, headers: { ...view.headers, ...headers } }
+}
+
+/** The message that a form shows for each error code. */
+export type ErrorMessages = { readonly [code in ErrorCode]?: MessageKey }
+
+/** Runs `submit`. If it throws an error that is in `messages`, returns `form` with that message and the error's status. */
+export async function withFormErrors(
+  i18n: I18n,
+  messages: ErrorMessages,
+  submit: () => Promise<View | Response>,
+  form: (message: string) => View | Promise<View>,
+): Promise<View | Response> {
+  try {
+    return await submit()
+  } catch (error) {
+    const key = isSoukError(error) ? messages[error.code] : undefined
+    if (!isSoukError(error) || key === undefined) throw error
+    return withProblemStatus(await form(i18n.t(key)), error)
+  }
 }
 
 /** Renders an error page for shoppers, with translated advice and no technical detail. */

@@ -2,7 +2,7 @@ import { html, raw } from 'hono/html'
 import type { Product } from '../../node/shop/catalog/product.ts'
 import { formatPrice } from '../common/price.ts'
 import type { AppContext } from '../context.ts'
-import { toQueryString } from './format.ts'
+import { productPath, toQueryString } from './format.ts'
 import { imageUrl } from './image.ts'
 import type { Html, View } from './layout.ts'
 
@@ -38,6 +38,7 @@ export function seoHead(shop: AppContext, view: View): Html {
   const { name } = branding.brand
   const own = product === undefined ? '' : plainText(product.description)
   const description = view.description ?? (own === '' ? (branding.brand.description ?? '') : own)
+  const image = product === undefined ? shop.assets.logoUrl() : imageUrl(product.images[0]?.src)
   const property = (key: string, value: string): Html =>
     html`<meta property="og:${key}" content="${value}" />`
   return html`${description === '' ? '' : html`<meta name="description" content="${description}" />`}
@@ -48,14 +49,9 @@ export function seoHead(shop: AppContext, view: View): Html {
     publicUrl === null
       ? ''
       : html`<link rel="canonical" href="${publicUrl}${canonical}" />
-          ${property('url', `${publicUrl}${canonical}`)}
-          ${property('image', new URL(findMainImage(product) ?? shop.assets.logoUrl(), publicUrl).href)}`
+          ${property('url', `${publicUrl}${canonical}`)} ${property('image', new URL(image, publicUrl).href)}`
   }
   ${product === undefined ? '' : productJsonLd(shop, product)}`
-}
-
-function findMainImage(product: Product | undefined): string | null {
-  return product === undefined ? null : imageUrl(product.images[0]?.src)
 }
 
 /** Renders a JSON-LD block. `<` is escaped, so that the data cannot close the script element. */
@@ -70,7 +66,7 @@ function jsonLd(value: object): Html {
 function productJsonLd(shop: AppContext, product: Product): Html {
   const base = shop.publicUrl ?? ''
   const { title, category, vendor, images, variants } = product
-  const path = `/products/${encodeURIComponent(product.handle)}`
+  const path = productPath(product.handle)
   const offers = variants.map(({ sku, price }) => ({
     '@type': 'Offer',
     sku,
@@ -84,12 +80,12 @@ function productJsonLd(shop: AppContext, product: Product): Html {
     ...(category === '' ? [] : [{ name: category, item: `${base}/${toQueryString({ category })}` }]),
     { name: title, item: base + path },
   ]
-  const urls = images.length === 0 ? [findMainImage(product)] : images.map(({ src }) => imageUrl(src))
+  const urls = images.length === 0 ? [imageUrl(null)] : images.map(({ src }) => imageUrl(src))
   return html`${jsonLd({
     '@type': 'Product',
     name: title,
     description: plainText(product.description),
-    image: urls.map((url) => (url?.startsWith('/') === true ? base + url : url)),
+    image: urls.map((url) => (url.startsWith('/') ? base + url : url)),
     ...(vendor === '' ? {} : { brand: { '@type': 'Brand', name: vendor } }),
     offers,
   })}

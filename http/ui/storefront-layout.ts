@@ -5,15 +5,12 @@ import type { AppContext } from '../context.ts'
 import type { Layout, Html } from './layout.ts'
 import { seoHead } from './seo.ts'
 
-/** The shopper as the page header shows them. `name` is null without an account. */
-export type Visitor = { readonly name: string | null }
-
 /** Renders a menu link. Phones show only the icon of the CSS class `name`, and screen readers still read the text. */
 function menuLink(href: string, name: string, text: string, more: Html | '' = ''): Html {
   return html`<a class="icon ${name}" href="${href}"><span>${text}</span>${more}</a>`
 }
 
-function account({ i18n }: AppContext, { name }: Visitor): Html {
+function account({ i18n }: AppContext, name: string | null): Html {
   if (name === null) return menuLink('/login', 'person', i18n.t('frame.logOn'))
   return html`${menuLink('/account', 'account-link person', name)}
     <form method="post" action="/logout"><button class="link">${i18n.t('frame.logOff')}</button></form>`
@@ -27,7 +24,7 @@ function brand({ branding, assets }: AppContext): Html {
     : html`<a class="brand" href="/"><img src="${assets.logoUrl()}" alt="${name}" height="40" /></a>`
 }
 
-function header(shop: AppContext, q: string, visitor: Visitor): Html {
+function header(shop: AppContext, q: string, accountName: string | null): Html {
   const { i18n } = shop
   const search = i18n.t('frame.search')
   return html`<header class="top">
@@ -46,7 +43,7 @@ function header(shop: AppContext, q: string, visitor: Visitor): Html {
       <nav aria-label="${i18n.t('frame.menu')}">
         ${menuLink('/orders', 'parcel', i18n.t('frame.orders'))}
         ${menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)}
-        ${account(shop, visitor)}
+        ${account(shop, accountName)}
       </nav>
     </div>
   </header>`
@@ -79,8 +76,8 @@ function footer({ branding, i18n }: AppContext): Html {
   </footer>`
 }
 
-/** Returns the layout of the storefront. `q` is the text in the search box. */
-export function storefrontLayout(shop: AppContext, visitor: Visitor, q = ''): Layout {
+/** Returns the layout of the storefront. `accountName` is null without an account, and `q` is the text in the search box. */
+export function storefrontLayout(shop: AppContext, accountName: string | null = null, q = ''): Layout {
   const { i18n, branding, assets } = shop
   return {
     name: branding.brand.name,
@@ -88,7 +85,7 @@ export function storefrontLayout(shop: AppContext, visitor: Visitor, q = ''): La
     language: i18n.locale,
     skip: i18n.t('frame.skip'),
     head: (view) => seoHead(shop, view),
-    header: header(shop, q, visitor),
+    header: header(shop, q, accountName),
     footer: footer(shop),
   }
 }

@@ -3,15 +3,16 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { isGuest, parseOrderId } from '../../../node/util/ids.ts'
+import { parseOrderId } from '../../../node/util/ids.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Shopper } from '../../security/auth.ts'
 import { alert } from '../../ui/components.ts'
 import { hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
+import { hasAccount, readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
 import { addressFields, addressHtml, validateAddress, addressToFormValues } from './address.ts'
+import { narrowView } from './components.ts'
 
 const addressBookPath = '/account/addresses'
 
@@ -37,17 +38,13 @@ export function addressList(i18n: I18n, saved: readonly SavedAddress[]): Html {
 type AddressForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string }
 
 function addressView(i18n: I18n, id: string, { typed, errors = {}, message }: AddressForm): View {
-  const title = i18n.t('address.title')
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    ${alert(message ?? null)}
+  const body = html`${alert(message ?? null)}
     <form method="post" action="${addressBookPath}/${id}" novalidate>
       ${addressFields(i18n, { typed, errors, optional: i18n.t('address.optional') })}
       <button>${i18n.t('address.save')}</button>
     </form>
-    <p><a href="/account">${i18n.t('address.back')}</a></p>
-  </article>`
-  return { title, body }
+    <p><a href="/account">${i18n.t('address.back')}</a></p>`
+  return narrowView(i18n.t('address.title'), body)
 }
 
 /** Returns the address of the order named by `?order=`, to prefill a new address. Empty without that parameter. */
@@ -70,11 +67,8 @@ async function loadSavedAddress({ shop, context }: Visit, { claims }: Shopper): 
 
 /** Wraps a page handler so that guests and anonymous visitors are redirected to the login page. */
 function requireAccount(run: (visit: Visit, shopper: Shopper) => Promise<View | Response>) {
-  return async (visit: Visit): Promise<View | Response> => {
-    const { shop, shopper } = visit
-    if (shopper === null || isGuest(shopper.claims.user)) return seeOther(shop, '/login?next=/account')
-    return await run(visit, shopper)
-  }
+  return async (visit: Visit): Promise<View | Response> =>
+    hasAccount(visit.shopper) ? await run(visit, visit.shopper) : seeOther(visit.shop, '/login?next=/account')
 }
 
 async function saveAddress({ shop, context }: Visit, { claims }: Shopper): Promise<View | Response> {

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
 import type { I18n } from '../../i18n/messages.ts'
-import { field, type Errors, type FormState, type FormValues } from '../../ui/fields.ts'
+import { field, type Errors, type Field, type FormState, type FormValues } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
 import {
   countryName,
@@ -41,16 +41,15 @@ function validateField(i18n: I18n, name: FieldName, text: string, country: strin
 
 /** Validates the submitted address fields. `errors` is empty when the address is valid. */
 export function validateAddress(i18n: I18n, typed: FormValues): { address: Address; errors: Errors } {
-  const texts = Object.fromEntries(fieldNames.map((name) => [name, (typed[name] ?? '').trim()])) as Record<
-    FieldName,
-    string
-  >
-  const found = fieldNames.flatMap((name) => {
-    const error = validateField(i18n, name, texts[name], texts.country)
-    return error === null ? [] : [[name, error] as const]
-  })
-  const given = Object.entries(texts).filter(([, text]) => text !== '')
-  return { address: Object.fromEntries(given), errors: Object.fromEntries(found) }
+  const read = (name: FieldName): string => (typed[name] ?? '').trim()
+  const address: Record<string, string> = {}
+  const errors: Record<string, string> = {}
+  for (const name of fieldNames) {
+    const error = validateField(i18n, name, read(name), read('country'))
+    if (error !== null) errors[name] = error
+    if (read(name) !== '') address[name] = read(name)
+  }
+  return { address, errors }
 }
 
 /** Converts an address to form field values. */
@@ -60,12 +59,7 @@ export function addressToFormValues(address: Address): FormValues {
 
 /** Renders the input fields of an address, with their values and errors. */
 export function addressFields(i18n: I18n, filled: FormState): Html {
-  const { typed } = filled
-  const text = (
-    name: FieldName,
-    autocomplete: string,
-    more: { isOptional?: boolean; rows?: number } = {},
-  ): Html =>
+  const input = (name: FieldName, autocomplete: string, more: Partial<Field> = {}): Html =>
     field(filled, {
       name,
       label: i18n.t(`address.${name}`),
@@ -73,17 +67,12 @@ export function addressFields(i18n: I18n, filled: FormState): Html {
       lengthMax: maxLengths[name],
       ...more,
     })
-  const country = field(filled, {
-    name: 'country',
-    label: i18n.t('address.country'),
-    autocomplete: 'country',
-    lengthMax: maxLengths.country,
-    options: countryOptions(i18n, typed['country'] ?? defaultCountry(i18n)),
-  })
+  const options = countryOptions(i18n, filled.typed['country'] ?? defaultCountry(i18n))
   return html`<div class="fields address">
-    ${country} ${text('name', 'name')} ${text('address', 'street-address', { rows: 2 })}
-    ${text('postalCode', 'postal-code')} ${text('city', 'address-level2')}
-    ${text('region', 'address-level1', { isOptional: true })} ${text('phone', 'tel', { isOptional: true })}
+    ${input('country', 'country', { options })} ${input('name', 'name')}
+    ${input('address', 'street-address', { rows: 2 })} ${input('postalCode', 'postal-code')}
+    ${input('city', 'address-level2')} ${input('region', 'address-level1', { isOptional: true })}
+    ${input('phone', 'tel', { isOptional: true })}
   </div>`
 }
 

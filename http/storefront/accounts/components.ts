@@ -1,15 +1,29 @@
-/** Components shared by the login, registration and password forms. */
+import { html } from 'hono/html'
+/** Components shared by the storefront's forms. */
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { accountBody } from '../../common/request-schemas.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { field, type Errors, type FormState } from '../../ui/fields.ts'
-import type { Html } from '../../ui/layout.ts'
-import type { Visit } from '../../ui/pages.ts'
+import type { Html, View } from '../../ui/layout.ts'
+import { bestEffort, type Visit } from '../../ui/pages.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
-import { bestEffort } from './prefill.ts'
 
 const passwordLengthMin = 8
 const passwordLengthMax = 200
+
+/** Returns a page with a heading and one narrow column. */
+export function narrowView(title: string, content: Html): View {
+  const body = html`<article class="narrow">
+    <h1>${title}</h1>
+    ${content}
+  </article>`
+  return { title, body }
+}
+
+/** Renders the input `email`. */
+export function emailInput(filled: FormState, label: string, hint = ''): Html {
+  return field(filled, { name: 'email', label, type: 'email', autocomplete: 'email', lengthMax: 254, hint })
+}
 
 type PasswordField = { readonly name: string; readonly label: string; readonly isNew?: boolean }
 
@@ -25,7 +39,7 @@ export function passwordField(
     type: 'password',
     autocomplete: isNew ? 'new-password' : 'current-password',
     lengthMax: passwordLengthMax,
-    ...(isNew ? { hint: i18n.t('entry.passwordHint', { length: passwordLengthMin }) } : {}),
+    hint: isNew ? i18n.t('entry.passwordHint', { length: passwordLengthMin }) : '',
   })
 }
 

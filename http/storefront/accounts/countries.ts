@@ -45,33 +45,28 @@ export function defaultCountry({ locale }: I18n): string {
   return isCountry(region) ? region : 'US'
 }
 
-type CountryNames = {
-  readonly names: Intl.DisplayNames
-  readonly sorted: readonly (readonly [string, string])[]
-}
-const countryNamesCache = new WeakMap<I18n, CountryNames>()
+const countryNamesCache = new WeakMap<I18n, ReadonlyMap<string, string>>()
 
-function getCountryNames(i18n: I18n): CountryNames {
+/** Returns the localized names by code, in the alphabetical order of the names. */
+function getCountryNames(i18n: I18n): ReadonlyMap<string, string> {
   const cached = countryNamesCache.get(i18n)
   if (cached !== undefined) return cached
   const names = new Intl.DisplayNames(i18n.locales, { type: 'region' })
   const { compare } = new Intl.Collator(i18n.locales)
-  const sorted = codes
-    .map((code) => [code, names.of(code) ?? code] as const)
-    .toSorted(([, one], [, other]) => compare(one, other))
-  const fresh = { names, sorted }
-  countryNamesCache.set(i18n, fresh)
-  return fresh
+  const pairs = codes.map((code) => [code, names.of(code) ?? code] as const)
+  const sorted = new Map(pairs.toSorted(([, one], [, other]) => compare(one, other)))
+  countryNamesCache.set(i18n, sorted)
+  return sorted
 }
 
 /** Returns a country's name in the shop's language, or `code` itself if it is unknown. */
 export function countryName(i18n: I18n, code: string): string {
-  return isCountry(code) ? (getCountryNames(i18n).names.of(code) ?? code) : code
+  return getCountryNames(i18n).get(code) ?? code
 }
 
 /** Renders an `<option>` per country. The CSS shows the region field only for options of class `with-region`. */
 export function countryOptions(i18n: I18n, chosen: string): Html {
-  return html`${getCountryNames(i18n).sorted.map(([code, name]) => {
+  return html`${[...getCountryNames(i18n)].map(([code, name]) => {
     const more = `${withRegion.has(code) ? ' class="with-region"' : ''}${code === chosen ? ' selected' : ''}`
     return html`<option value="${code}" ${raw(more)}>${name}</option>`
   })}`

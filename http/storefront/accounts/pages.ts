@@ -2,8 +2,6 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
-import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
-import { isGuest } from '../../../node/util/ids.ts'
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../../api/store/accounts.ts'
 import { checkForm } from '../../common/input.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../../common/request-schemas.ts'
@@ -13,46 +11,30 @@ import { alert, hidden } from '../../ui/components.ts'
 import { field, hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { readForm, seeOther, visitors, movedPage, type Page, type Visit } from '../../ui/pages.ts'
-import { withProblemStatus } from '../../ui/problem-view.ts'
+import { hasAccount, readForm, seeOther, visitors, movedPage, type Page, type Visit } from '../../ui/pages.ts'
+import { withFormErrors, type ErrorMessages } from '../../ui/problem-view.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 import { addressList, addressPages } from './address-pages.ts'
-import { loginCookies, emailError, collectErrors, passwordError, passwordField } from './components.ts'
+import {
+  loginCookies,
+  emailError,
+  emailInput,
+  narrowView,
+  collectErrors,
+  passwordError,
+  passwordField,
+} from './components.ts'
 import { passwordResetPages } from './password-reset-pages.ts'
 import { prefillContact, savedAddresses } from './prefill.ts'
 
-/** Returns the message for an error that the shopper can correct in the form, or null for any other error. */
-function formErrorMessage(i18n: I18n, { code }: SoukError): string | null {
-  switch (code) {
-    case 'unauthorized':
-      return i18n.t('entry.wrong')
-    case 'forbidden':
-      return i18n.t('account.passwordWrong')
-    case 'email-taken':
-      return i18n.t('entry.taken')
-    case 'too-many-requests':
-      return i18n.t('entry.often')
-    case 'conflict':
-      return i18n.t('account.changedMeanwhile')
-    case 'invalid-request':
-      return i18n.t('entry.incomplete')
-    default:
-      return null
-  }
-}
-
-async function withFormErrors(
-  i18n: I18n,
-  work: () => Promise<Response>,
-  form: (message: string) => View | Promise<View>,
-): Promise<View | Response> {
-  try {
-    return await work()
-  } catch (error) {
-    const text = isSoukError(error) ? formErrorMessage(i18n, error) : null
-    if (!isSoukError(error) || text === null) throw error
-    return withProblemStatus(await form(text), error)
-  }
+/** The errors that the shopper can correct in the form. */
+const formErrors: ErrorMessages = {
+  unauthorized: 'entry.wrong',
+  forbidden: 'account.passwordWrong',
+  'email-taken': 'entry.taken',
+  'too-many-requests': 'entry.often',
+  conflict: 'account.changedMeanwhile',
+  'invalid-request': 'entry.incomplete',
 }
 
 /** Returns `raw` if it is a local path, else `/`. Prevents an open redirect after login. */
@@ -72,21 +54,17 @@ function authView(i18n: I18n, kind: AuthFormKind, { typed, errors = {}, message 
     ? html`<a href="/login${toQueryString({ next })}">${i18n.t('entry.logOn')}</a>`
     : html`<a href="/register${toQueryString({ next })}">${i18n.t('entry.register')}</a>`
   const name = { name: 'name', label: i18n.t('entry.name'), autocomplete: 'name', lengthMax: 200 }
-  const email = { name: 'email', label: i18n.t('entry.email'), autocomplete: 'email', lengthMax: 254 }
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    ${alert(message)}
+  const body = html`${alert(message)}
     <form method="post" action="/${kind}" novalidate>
       ${hidden({ next, key: randomUUID() })} ${isNew ? field(filled, { ...name, isOptional: true }) : ''}
-      ${field(filled, { ...email, type: 'email' })}
+      ${emailInput(filled, i18n.t('entry.email'))}
       ${passwordField(i18n, filled, { name: 'password', label: i18n.t('entry.password'), isNew })}
       <button>${title}</button>
     </form>
     ${isNew ? '' : html`<p><a href="/forgot">${i18n.t('forgot.title')}</a></p>`}
     <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link: other })}</p>
-    <p><small>${i18n.t('entry.cartComes')}</small></p>
-  </article>`
-  return { title, body }
+    <p><small>${i18n.t('entry.cartComes')}</small></p>`
+  return narrowView(title, body)
 }
 
 function validateRegistration(i18n: I18n, { email, password }: FormValues): Errors {
@@ -115,7 +93,9 @@ function authPages(
         const cookies = await loginCookies(visit, await authenticate(visit, typed))
         return seeOther(shop, safeRedirectPath(typed['next']), ...cookies)
       }
-      return await withFormErrors(i18n, submit, (message) => authView(i18n, kind, { typed, message }))
+      return await withFormErrors(i18n, formErrors, submit, (message) =>
+        authView(i18n, kind, { typed, message }),
+      )
     }),
   ]
 }
@@ -158,10 +138,6 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
   return { title: i18n.t('account.title'), body }
 }
 
-function hasAccount(shopper: Shopper | null): shopper is Shopper {
-  return shopper !== null && !isGuest(shopper.claims.user)
-}
-
 function accountForm(
   path: string,
   run: (visit: Visit, shopper: Shopper, typed: FormValues) => Promise<Response>,
@@ -171,18 +147,14 @@ function accountForm(
     // These forms end the session, so a resubmission after a lost response arrives logged out.
     if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account&ended=true')
     const typed = await readForm(context)
-    const work = async (): Promise<Response> => await run(visit, shopper, typed)
-    return await withFormErrors(shop.i18n, work, (message) => accountView(visit, shopper, alert(message)))
+    const form = (message: string): Promise<View> => accountView(visit, shopper, alert(message))
+    return await withFormErrors(shop.i18n, formErrors, () => run(visit, shopper, typed), form)
   })
 }
 
 function loggedOutResponse({ shop, context }: Visit): Response {
-  return seeOther(
-    shop,
-    '/',
-    shop.auth.createSessionCookie(context, null),
-    itemCountCookie(shop, context, { items: [] }),
-  )
+  const session = shop.auth.createSessionCookie(context, null)
+  return seeOther(shop, '/', session, itemCountCookie(shop, context, { items: [] }))
 }
 
 /** All storefront pages for accounts, including password reset and the address book. */

@@ -9,47 +9,41 @@ import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { PasswordClaims } from '../../security/password-links.ts'
 import { alert, hidden } from '../../ui/components.ts'
-import { field, hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
+import { hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
-import { withProblemStatus } from '../../ui/problem-view.ts'
-import { loginCookies, emailError, collectErrors, passwordError, passwordField } from './components.ts'
-import { bestEffort, prefillContact } from './prefill.ts'
+import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
+import { withFormErrors } from '../../ui/problem-view.ts'
+import {
+  loginCookies,
+  emailError,
+  emailInput,
+  narrowView,
+  collectErrors,
+  passwordError,
+  passwordField,
+} from './components.ts'
+import { prefillContact } from './prefill.ts'
 
 function resetRequestForm(i18n: I18n, typed: FormValues, errors: Errors = {}): Html {
-  const email = { name: 'email', label: i18n.t('entry.email'), autocomplete: 'email', lengthMax: 254 }
   return html`<form method="post" action="/forgot" novalidate>
-    ${hidden({ key: randomUUID() })} ${field({ typed, errors, optional: '' }, { ...email, type: 'email' })}
+    ${hidden({ key: randomUUID() })} ${emailInput({ typed, errors, optional: '' }, i18n.t('entry.email'))}
     <button>${i18n.t('forgot.do')}</button>
   </form>`
 }
 
-function resetRequestView(
-  i18n: I18n,
-  typed: FormValues,
-  errors: Errors = {},
-  message: string | null = null,
-): View {
-  const title = i18n.t('forgot.title')
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    ${alert(message)}
+function resetRequestView(i18n: I18n, typed: FormValues, errors: Errors = {}, message?: string): View {
+  const body = html`${alert(message ?? null)}
     <p>${i18n.t('forgot.text')}</p>
-    ${resetRequestForm(i18n, typed, errors)}
-  </article>`
-  return { title, body, status: hasErrors(errors) ? 400 : 200 }
+    ${resetRequestForm(i18n, typed, errors)}`
+  return { ...narrowView(i18n.t('forgot.title'), body), status: hasErrors(errors) ? 400 : 200 }
 }
 
 /** Identical whether or not the account exists, to prevent account enumeration. */
 function emailSentView(i18n: I18n, email: string): View {
-  const title = i18n.t('forgot.sent')
   const again = html`<a href="/forgot">${i18n.t('forgot.sentAgain')}</a>`
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    <p>${i18n.write('forgot.sentText', { email: html`<strong>${email}</strong>` })}</p>
-    <p>${i18n.write('forgot.sentNone', { link: again })}</p>
-  </article>`
-  return { title, body }
+  const body = html`<p>${i18n.write('forgot.sentText', { email: html`<strong>${email}</strong>` })}</p>
+    <p>${i18n.write('forgot.sentNone', { link: again })}</p>`
+  return narrowView(i18n.t('forgot.sent'), body)
 }
 
 type ResetLink = PasswordClaims & { readonly token: string }
@@ -59,48 +53,39 @@ async function newPasswordView(
   { user, token }: ResetLink,
   errors: Errors,
 ): Promise<View> {
-  const title = i18n.t('forgot.new')
   const email = (await bestEffort(node.users.describe(user)))?.user.email
   const password = { name: 'password', label: i18n.t('account.passwordNew'), isNew: true }
   // The hidden username lets password managers match the password to the account.
   const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    ${email === undefined ? '' : html`<p>${i18n.t('forgot.newFor', { email })}</p>`}
+  const body = html`${email === undefined ? '' : html`<p>${i18n.t('forgot.newFor', { email })}</p>`}
     <form method="post" action="/new-password" novalidate>
       ${hidden({ token })} ${email === undefined ? '' : usernameField}
       ${passwordField(i18n, { typed: {}, errors, optional: '' }, password)}
       <button>${i18n.t('forgot.newDo')}</button>
     </form>
-    <p><small>${i18n.t('forgot.newText')}</small></p>
-  </article>`
-  return { title, body, status: hasErrors(errors) ? 400 : 200 }
+    <p><small>${i18n.t('forgot.newText')}</small></p>`
+  return { ...narrowView(i18n.t('forgot.new'), body), status: hasErrors(errors) ? 400 : 200 }
 }
 
 function linkExpiredView(i18n: I18n): View {
-  const title = i18n.t('forgot.over')
   const loginLink = html`<a href="/login">${i18n.t('forgot.overLogOn')}</a>`
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    <p>${i18n.write('forgot.overText', { link: loginLink })}</p>
-    ${resetRequestForm(i18n, {})}
-  </article>`
-  return { title, body, status: 410 }
+  const body = html`<p>${i18n.write('forgot.overText', { link: loginLink })}</p>
+    ${resetRequestForm(i18n, {})}`
+  return { ...narrowView(i18n.t('forgot.over'), body), status: 410 }
 }
 
-async function submitResetRequest({ shop, context }: Visit): Promise<View> {
+async function submitResetRequest({ shop, context }: Visit): Promise<View | Response> {
   const { i18n } = shop
   const typed = await readForm(context)
   const errors = collectErrors({ email: emailError(i18n, typed['email']) })
   if (hasErrors(errors)) return resetRequestView(i18n, typed, errors)
   const body = checkForm(resetRequestBody, typed)
-  try {
+  const submit = async (): Promise<View> => {
     await requestPasswordReset(shop, context, body, typed['key'])
     return emailSentView(i18n, body.email)
-  } catch (error) {
-    if (!isSoukError(error) || error.code !== 'too-many-requests') throw error
-    return withProblemStatus(resetRequestView(i18n, typed, {}, i18n.t('find.often')), error)
   }
+  const form = (message: string): View => resetRequestView(i18n, typed, {}, message)
+  return await withFormErrors(i18n, { 'too-many-requests': 'find.often' }, submit, form)
 }
 
 async function submitNewPassword(visit: Visit): Promise<View | Response> {
@@ -111,8 +96,8 @@ async function submitNewPassword(visit: Visit): Promise<View | Response> {
   const errors = collectErrors({ password: passwordError(shop.i18n, password) })
   if (hasErrors(errors)) return await newPasswordView(shop, { ...claims, token }, errors)
   try {
-    const admitted = await resetPassword(shop, context, check(resetBody, { token, password }, 'form'))
-    return seeOther(shop, '/account?changed=password', ...(await loginCookies(visit, admitted)))
+    const account = await resetPassword(shop, context, check(resetBody, { token, password }, 'form'))
+    return seeOther(shop, '/account?changed=password', ...(await loginCookies(visit, account)))
   } catch (error) {
     if (isSoukError(error) && (error.code === 'forbidden' || error.code === 'unauthorized'))
       return linkExpiredView(shop.i18n)

@@ -1,22 +1,10 @@
 /** Best-effort lookups that prefill forms with a shopper's stored details. */
-import { setTimeout } from 'node:timers/promises'
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../context.ts'
 import type { Shopper } from '../../security/auth.ts'
-
-const prefillTimeoutMs = 500
-
-/** Returns the result of `work`, or null if it fails with a SoukError or takes longer than 500 ms. */
-export async function bestEffort<T>(work: Promise<T>): Promise<T | null> {
-  const result = work.catch((error: unknown) => {
-    if (!isSoukError(error)) throw error
-    return null
-  })
-  return await Promise.race([result, setTimeout(prefillTimeoutMs, null, { ref: false })])
-}
+import { bestEffort } from '../../ui/pages.ts'
 
 /** Returns the shopper's saved addresses, or none if they cannot be loaded in time. */
 export async function savedAddresses(

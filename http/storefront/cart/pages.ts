@@ -14,9 +14,11 @@ import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Shopper } from '../../security/auth.ts'
 import { alert, hidden } from '../../ui/components.ts'
+import { productPath } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { renderStorefront, readForm, seeOther, visitors, type Page } from '../../ui/pages.ts'
+import { renderStorefront, readForm, seeOther, visitors, type Page, type Visit } from '../../ui/pages.ts'
+import type { ErrorMessages } from '../../ui/problem-view.ts'
 import { resolveSku } from '../catalog/product-page.ts'
 import { addedNotice, addFailedNotice } from './added-notice.ts'
 import { itemCountCookie } from './item-count.ts'
@@ -26,10 +28,7 @@ const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? 
 const addForm = z.object({ key: keyField, sku: skuSchema, quantity })
 const changeForm = addForm.extend({
   /** Set by the plus and minus buttons, which work without JavaScript. */
-  step: z
-    .enum(['1', '-1'])
-    .transform((text) => Number(text))
-    .optional(),
+  step: z.enum(['1', '-1']).transform(Number).optional(),
   remove: z.literal('true').optional(),
   /** The line's previous title and quantity (`was`), for the status message and for undoing a removal. */
   title: z.string().max(1_100).default(''),
@@ -89,11 +88,21 @@ function quantityField(i18n: I18n, { sku, title, quantity: count, forSale }: Car
   )
 }
 
+/** Renders the remark on an item that is unavailable, or whose price has changed. */
+export function itemRemark(
+  i18n: I18n,
+  { forSale, previousPrice }: CartItemView,
+  currency: string,
+): Html | '' {
+  if (!forSale) return html`<small class="remark">${i18n.t('cart.gone')}</small>`
+  if (previousPrice === undefined) return ''
+  const price = i18n.money(previousPrice, currency)
+  return html`<small class="remark">${i18n.t('cart.priceWas', { price })}</small>`
+}
+
 function itemRow(i18n: I18n, item: CartItemView, currency: string): Html {
-  const { sku, title, forSale, previousPrice } = item
-  const was = previousPrice === undefined ? null : i18n.money(previousPrice, currency)
-  const remark = forSale ? was !== null && i18n.t('cart.priceWas', { price: was }) : i18n.t('cart.gone')
-  const href = `/products/${encodeURIComponent(item.handle)}`
+  const { sku, title, forSale } = item
+  const href = productPath(item.handle)
   return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="unavailable"')}>
     <a class="thumb" href="${href}" tabindex="-1" aria-hidden="true"
       >${productImage(item.image, '', 'thumbnail')}</a
@@ -101,7 +110,7 @@ function itemRow(i18n: I18n, item: CartItemView, currency: string): Html {
     <div class="item-details">
       <a href="${href}">${title}</a>
       <small>${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
-      ${remark === false ? '' : html`<small class="remark">${remark}</small>`}
+      ${itemRemark(i18n, item, currency)}
     </div>
     ${quantityField(i18n, item)}
     <strong class="sum">${i18n.money(item.lineTotal, currency)}</strong>
@@ -148,29 +157,22 @@ type CartMessages = {
   readonly done?: Html | string
 }
 
-function cartView(i18n: I18n, cart: CartView, { error: wrong, done = '' }: CartMessages = {}): View {
+function cartView(i18n: I18n, cart: CartView, { error, done = '' }: CartMessages = {}): View {
   const body = html`<section id="cart">
     <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
     <div class="cart-status" role="status">${done}</div>
-    ${alert(wrong ?? null)} ${notices(i18n, cart)}
+    ${alert(error ?? null)} ${notices(i18n, cart)}
     ${cart.items.length === 0 ? emptyCart(i18n) : cartList(i18n, cart)}
   </section>`
   return { title: i18n.t('cart.title'), body }
 }
 
-/** Returns the shopper-facing message for a cart error, or null if the error gets the generic error page. */
-function cartErrorMessage(i18n: I18n, { code }: SoukError): string | null {
-  switch (code) {
-    case 'not-for-sale':
-    case 'not-found':
-      return i18n.t('cart.notForSale')
-    case 'too-large':
-      return i18n.t('cart.full')
-    case 'invalid-request':
-      return i18n.t('cart.quantityWrong', { max: quantityMax })
-    default:
-      return null
-  }
+/** The errors that the cart explains itself. Any other gets the generic error page. */
+const cartErrors: ErrorMessages = {
+  'not-for-sale': 'cart.notForSale',
+  'not-found': 'cart.notForSale',
+  'too-large': 'cart.full',
+  'invalid-request': 'cart.quantityWrong',
 }
 
 /** Returns whether htmx or the cart script sent the request and expects an HTML fragment. */
@@ -178,12 +180,7 @@ function wantsFragment(context: Context): boolean {
   return context.req.header('hx-request') === 'true'
 }
 
-type CartFormRequest<Form> = {
-  readonly shop: AppContext
-  readonly context: Context
-  readonly shopper: Shopper
-  readonly form: Form
-}
+type CartFormRequest<Form> = Visit & { readonly shopper: Shopper; readonly form: Form }
 type CartFormResult = { readonly cart: CartView; readonly response: View | Response }
 
 /** Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session. */
@@ -197,8 +194,8 @@ function cartForm<Form extends z.ZodType>(
     if ('page' in chosen) return seeOther(shop, chosen.page)
     const form = check(schema, chosen.fields, 'form')
     const shopper = known ?? (await guestSession(shop, context))
-    const { cart, response: made } = await run({ shop, context, shopper, form })
-    const response = await renderStorefront(shop, shopper, made)
+    const { cart, response: result } = await run({ shop, context, shopper, form })
+    const response = await renderStorefront(shop, shopper, result)
     response.headers.append('Set-Cookie', itemCountCookie(shop, context, cart))
     if (known === null) response.headers.append('Set-Cookie', shop.auth.createSessionCookie(context, shopper))
     return response
@@ -216,8 +213,9 @@ async function cartErrorResult(
   error: unknown,
   renderFragment: (view: View, text: string) => View | Promise<Response>,
 ): Promise<CartFormResult> {
-  const text = isSoukError(error) ? cartErrorMessage(shop.i18n, error) : null
-  if (text === null) throw error
+  const key = isSoukError(error) ? cartErrors[error.code] : undefined
+  if (key === undefined) throw error
+  const text = shop.i18n.t(key, { max: quantityMax })
   const cart = await shop.node.carts.view(shopper.claims.user)
   const view = cartView(shop.i18n, cart, { error: text })
   if (wantsFragment(context)) return { cart, response: await renderFragment(view, text) }
@@ -253,11 +251,11 @@ function changedText(i18n: I18n, cart: CartView, { sku, title, was }: z.output<t
   if (item !== undefined)
     return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
-  const back = cartChangeForm(
+  const undo = cartChangeForm(
     html`${hidden({ key: randomUUID(), sku, title, was: '0', quantity })}
       <button class="link" id="put-back">${i18n.t('cart.putBack')}</button>`,
   )
-  return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${back}`
+  return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`
 }
 
 async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
@@ -270,10 +268,8 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
     const user = shopper.claims.user
     const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), idempotencyKey)
     const done = changedText(shop.i18n, cart, form)
-    return {
-      cart,
-      response: wantsFragment(context) ? cartView(shop.i18n, cart, { done }) : seeOther(shop, '/cart'),
-    }
+    const response = wantsFragment(context) ? cartView(shop.i18n, cart, { done }) : seeOther(shop, '/cart')
+    return { cart, response }
   } catch (error) {
     return await cartErrorResult(request, error, (view) => view)
   }

@@ -1,9 +1,9 @@
-import type { z } from '@hono/zod-openapi'
 /** Facet filters for product lists, shared by the storefront and the admin UI. */
+import type { z } from '@hono/zod-openapi'
 import { html, raw } from 'hono/html'
 import type { FacetCount, ProductFacets } from '../../../node/shop/catalog/queries.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
-import { invalidRequest } from '../../common/input.ts'
+import { invalidField } from '../../common/input.ts'
 import { formatPrice, parsePrice } from '../../common/price.ts'
 import type { productsQuery } from '../../common/request-schemas.ts'
 import type { I18n } from '../../i18n/messages.ts'
@@ -47,16 +47,11 @@ function parseMinorUnits(name: string, text: string, { digits }: Currency): stri
   const whole = digits === 3 ? plain : plain.replace(/[.,](?=\d{3}(?!\d))/g, '')
   const amount = parsePrice(whole.replace(',', '.'), digits)
   if (typeof amount === 'number') return String(amount)
-  throw invalidRequest(`${name}: ${amount}`, [{ path: name, message: amount }])
+  throw invalidField(name, amount)
 }
 
 /** Renders a link that toggles a filter value. */
-function filterLink(
-  { path, filter }: FacetPanel,
-  change: { readonly [name: string]: string },
-  label: string,
-  count: number | null,
-): Html {
+function filterLink({ path, filter }: FacetPanel, change: Filter, label: string, count: number | null): Html {
   const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
   const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
   return html`<li>
@@ -137,10 +132,10 @@ function priceRange({ filter: { minPrice, maxPrice }, currency, i18n }: FacetPan
 export function activeFilters(panel: FacetPanel): Html | '' {
   const { path, filter, i18n } = panel
   const { category, vendor, tag } = filter
-  const made = Object.entries({ category, vendor, tag, price: priceRange(panel) })
-  if (made.every(([, text]) => text === undefined)) return ''
+  const active = Object.entries({ category, vendor, tag, price: priceRange(panel) })
+  if (active.every(([, text]) => text === undefined)) return ''
   return html`<p class="active-filters">
-    ${made.map(([name, text]) => {
+    ${active.map(([name, text]) => {
       if (text === undefined) return ''
       const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
       return html`<a

@@ -3,7 +3,8 @@ import type { Product, Variant } from '../../../node/shop/catalog/product.ts'
 
 /** The selected values, in the order of the product's options; undefined where none is selected. */
 type SelectedValues = readonly (string | undefined)[]
-type OptionValue = { readonly value: string; readonly isChosen: boolean; readonly isThere: boolean }
+type Fields = { readonly [name: string]: string | undefined }
+type OptionValue = { readonly value: string; readonly isChosen: boolean; readonly isAvailable: boolean }
 /** A product option as a form control: its name, its form field and its values. */
 export type OptionChoice = {
   readonly name: string
@@ -25,20 +26,20 @@ const optionFieldName = (index: number): string => `option${index + 1}`
 /** Returns whether every variant has a complete and unique combination of option values. */
 function hasUniqueOptions({ options, variants }: Product): boolean {
   const combinations = variants.map((variant) => options.map(({ name }) => variant.options[name]))
-  const isWhole = combinations.every((values) => values.every((value) => value !== undefined))
+  const isComplete = combinations.every((values) => values.every((value) => value !== undefined))
   return (
     options.length > 0 &&
-    isWhole &&
+    isComplete &&
     new Set(combinations.map((values) => JSON.stringify(values))).size === variants.length
   )
 }
 
 /** Narrows the variants option by option. A value is available if a variant has it along with all earlier selections. */
 function choose({ options, variants }: Product, wanted: SelectedValues): VariantSelection {
-  let left: readonly Variant[] = variants
+  let remaining: readonly Variant[] = variants
   let isExact = true
   const choices = options.map(({ name, values }, index): OptionChoice => {
-    const available = new Set(left.map((variant) => variant.options[name]))
+    const available = new Set(remaining.map((variant) => variant.options[name]))
     const requested = wanted[index]
     const chosen =
       requested !== undefined && available.has(requested)
@@ -46,40 +47,34 @@ function choose({ options, variants }: Product, wanted: SelectedValues): Variant
         : values.find((value) => available.has(value))
     if (requested !== undefined && requested !== chosen) isExact = false
     const shown = values.filter((value) => variants.some((variant) => variant.options[name] === value))
-    left = left.filter((variant) => variant.options[name] === chosen)
+    remaining = remaining.filter((variant) => variant.options[name] === chosen)
     return {
       name,
       field: optionFieldName(index),
-      values: shown.map((value) => ({ value, isChosen: value === chosen, isThere: available.has(value) })),
+      values: shown.map((value) => ({
+        value,
+        isChosen: value === chosen,
+        isAvailable: available.has(value),
+      })),
     }
   })
-  return { variant: left[0] as Variant, isExact, options: choices }
+  return { variant: remaining[0] as Variant, isExact, options: choices }
 }
 
 /** Resolves form or query fields to a variant. Option fields take precedence over `sku`. */
-export function selectVariant(
-  product: Product,
-  fields: { readonly [name: string]: string | undefined },
-): VariantSelection {
+export function selectVariant(product: Product, fields: Fields): VariantSelection {
   const named = product.variants.find(({ sku }) => sku === fields['sku'])
-  const first = product.variants[0] as Variant
-  if (!hasUniqueOptions(product))
-    return {
-      variant: named ?? first,
-      isExact: named !== undefined || fields['sku'] === undefined,
-      options: null,
-    }
+  const variant = named ?? (product.variants[0] as Variant)
+  const isExact = named !== undefined || fields['sku'] === undefined
+  if (!hasUniqueOptions(product)) return { variant, isExact, options: null }
   const typed = product.options.map((_, index) => fields[optionFieldName(index)])
   if (typed.some((value) => value !== undefined)) return choose(product, typed)
-  const ofVariant = product.options.map(({ name }) => (named ?? first).options[name])
-  return { ...choose(product, ofVariant), isExact: named !== undefined || fields['sku'] === undefined }
+  const values = product.options.map(({ name }) => variant.options[name])
+  return { ...choose(product, values), isExact }
 }
 
 /** Formats the option values in `fields` like a variant title: `M / Blue`. */
-export function formatSelection(
-  product: Product,
-  fields: { readonly [name: string]: string | undefined },
-): string {
+export function formatSelection(product: Product, fields: Fields): string {
   const values = product.options.map((_, index) => fields[optionFieldName(index)])
   return values.filter((value) => value !== undefined).join(' / ')
 }
@@ -95,8 +90,6 @@ export function findVariantImage(
     return values.filter((value) => value.split(/[^\p{L}\p{N}]+/u).every((word) => words.includes(word)))
       .length
   }
-  return images.reduce<Product['images'][number] | undefined>(
-    (best, image) => (best === undefined || countMatches(image) > countMatches(best) ? image : best),
-    undefined,
-  )
+  const counts = images.map(countMatches)
+  return images[counts.indexOf(Math.max(...counts))]
 }

@@ -1,36 +1,29 @@
 /** The storefront's product list and search, served from the local replica of the catalog. */
 import { html } from 'hono/html'
-import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { FacetCount, ProductPage, ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { toProductQuery } from '../../api/store/catalog.ts'
 import { checkQuery } from '../../common/input.ts'
 import { listLimitDefault, listLimitMax } from '../../common/limits.ts'
 import { findLowestPrice } from '../../common/price.ts'
 import { productsQuery } from '../../common/request-schemas.ts'
+import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { hidden, select } from '../../ui/components.ts'
-import { toQueryString } from '../../ui/format.ts'
+import { productPath, toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { visitors, type Visit } from '../../ui/pages.ts'
-import {
-  activeFilters,
-  facetPanel,
-  parseFilterParams,
-  toFilter,
-  type Filter,
-  type FacetPanel,
-} from './filters.ts'
-import { formatListPrice } from './price.ts'
+import { activeFilters, facetPanel, parseFilterParams, toFilter, type Filter } from './filters.ts'
 import { productPage } from './product-page.ts'
-import { suggestionsList } from './suggestions.ts'
+import { describeCorrection, formatListPrice, suggestionsList } from './suggestions.ts'
 
 const suggestedCategoriesMax = 12
 
 function card(i18n: I18n, product: Product): Html {
   const image = product.images[0]
-  return html`<a class="card" href="/products/${encodeURIComponent(product.handle)}">
+  return html`<a class="card" href="${productPath(product.handle)}">
     ${productImage(image?.src, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
@@ -114,32 +107,24 @@ function categoryLinks(categories: readonly FacetCount[]): Html {
 }
 
 /** Renders the empty state: a link to the search without filters, and suggested categories. */
-function noResults(
-  catalog: NodeApi['catalog'],
-  i18n: I18n,
-  { q, sort, limit }: ProductQuery,
-  filter: Filter,
-): Html {
-  const { total } = catalog.products({
-    ...(q === undefined ? {} : { q }),
-    nearest: true,
-    status: 'active',
-    sort,
-    limit,
-  })
+function noResults({ node: { catalog }, i18n }: AppContext, query: ProductQuery, filter: Filter): Html {
+  const { q, sort, limit } = query
+  const { total } = catalog.products(
+    omitUndefined({ q, nearest: true, status: 'active', sort, limit } as const),
+  )
   const isTooNarrow = total > 0 && Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
   const message = isTooNarrow
     ? i18n.t('catalog.noneFiltered')
     : q === undefined
       ? i18n.t('catalog.empty')
       : i18n.t('catalog.none', { q })
-  const everywhere = html`<p>
+  const clearFilters = html`<p>
     <a role="button" href="/${toQueryString({ q })}">${i18n.t('catalog.everywhere', { count: total })}</a>
   </p>`
   const categories = catalog.categories()
   return html`<div class="empty-state">
     <p>${message}</p>
-    ${isTooNarrow ? everywhere : ''}
+    ${isTooNarrow ? clearFilters : ''}
     ${
       categories.length === 0
         ? ''
@@ -147,15 +132,6 @@ function noResults(
             ${categoryLinks(categories)}`
     }
   </div>`
-}
-
-function correctionNotice(i18n: I18n, q: string, { nearest }: ProductPage): Html | '' {
-  if (nearest === null) return ''
-  const text =
-    nearest.fits === 'all'
-      ? i18n.t('catalog.spelled', { q, other: nearest.q })
-      : i18n.t('catalog.some', { q })
-  return html`<p class="notice" role="status">${text}</p>`
 }
 
 function browse({ shop, context }: Visit): View {
@@ -166,10 +142,11 @@ function browse({ shop, context }: Visit): View {
   const wanted = { ...toProductQuery(query, 'active'), nearest: true }
   const found = catalog.products(wanted)
   const filter = toFilter(query)
-  const panel: FacetPanel = { path: '/', filter, currency, i18n }
+  const panel = { path: '/', filter, currency, i18n }
   const q = query.q?.trim() ?? ''
   const named = query.category ?? query.tag ?? query.vendor
   const title = q === '' ? (named ?? i18n.t('catalog.title')) : i18n.t('catalog.quoted', { q })
+  const correction = describeCorrection(i18n, q, found.nearest)
   const body = html`<section id="results">
     <div class="results-head">
       <h1>
@@ -180,10 +157,11 @@ function browse({ shop, context }: Visit): View {
     <section class="facets" aria-label="${i18n.t('catalog.filters')}">
       ${facetPanel(panel, catalog.facets(wanted))} ${found.total === 0 ? '' : sortForm(i18n, filter)}
     </section>
-    ${activeFilters(panel)} ${correctionNotice(i18n, q, found)}
-    ${found.total === 0 ? noResults(catalog, i18n, wanted, filter) : ''}
+    ${activeFilters(panel)}
+    ${correction === '' ? '' : html`<p class="notice" role="status">${correction}</p>`}
+    ${found.total === 0 ? noResults(shop, wanted, filter) : ''}
     <ul class="grid-cards">
-      ${found.items.map((text, place) => html`<li id="product-${place}">${card(i18n, JSON.parse(text) as Product)}</li>`)}
+      ${found.items.map((text, index) => html`<li id="product-${index}">${card(i18n, JSON.parse(text) as Product)}</li>`)}
     </ul>
     ${found.total === 0 ? '' : pagination(i18n, filter, found, query)}
   </section>`

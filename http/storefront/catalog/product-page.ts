@@ -8,7 +8,7 @@ import { activeProduct, isActive } from '../../api/store/catalog.ts'
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { alert, hidden } from '../../ui/components.ts'
-import { toQueryString, safeDescription } from '../../ui/format.ts'
+import { productPath, toQueryString, safeDescription } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
@@ -20,18 +20,19 @@ import {
   type OptionChoice,
 } from './options.ts'
 
-const productPath = (handle: string): string => `/products/${encodeURIComponent(handle)}`
+type Fields = { [name: string]: string }
 
 function radio(
   name: string,
   value: string,
+  label: Html | string,
   isChosen: boolean,
-  more: Html | '' = '',
-  content: Html | string = value,
+  isDisabled = false,
 ): Html {
+  const state = raw(`${isChosen ? 'checked' : ''} ${isDisabled ? 'disabled' : ''}`)
   return html`<label>
-    <input type="radio" name="${name}" value="${value}" ${isChosen ? raw('checked') : ''} ${more} required />
-    <span>${content}</span>
+    <input type="radio" name="${name}" value="${value}" ${state} required />
+    <span>${label}</span>
   </label>`
 }
 
@@ -39,14 +40,8 @@ function optionChoice(i18n: I18n, { name, field, values }: OptionChoice): Html {
   const missing = html` <small>${i18n.t('product.missing')}</small>`
   return html`<fieldset class="option">
     <legend>${name}</legend>
-    ${values.map(({ value, isChosen, isThere }) =>
-      radio(
-        field,
-        value,
-        isChosen,
-        isThere ? '' : raw('disabled'),
-        isThere ? value : html`${value}${missing}`,
-      ),
+    ${values.map(({ value, isChosen, isAvailable }) =>
+      radio(field, value, isAvailable ? value : html`${value}${missing}`, isChosen, !isAvailable),
     )}
   </fieldset>`
 }
@@ -57,7 +52,7 @@ function variantChoice(i18n: I18n, product: Product, { variant, options }: Varia
     return html`${hidden({ product: product.handle })} ${options.map((option) => optionChoice(i18n, option))}`
   return html`<fieldset class="option">
     <legend>${i18n.t('product.choose')}</legend>
-    ${product.variants.map(({ sku, title }) => radio('sku', sku, sku === variant.sku, '', title || sku))}
+    ${product.variants.map(({ sku, title }) => radio('sku', sku, title || sku, sku === variant.sku))}
   </fieldset>`
 }
 
@@ -100,7 +95,7 @@ function substitutionMessage(
   i18n: I18n,
   product: Product,
   chosen: VariantSelection,
-  query: { [name: string]: string },
+  query: Fields,
 ): string | null {
   if (chosen.isExact) return null
   const { title, sku } = chosen.variant
@@ -151,8 +146,6 @@ export function productPage({ shop, context }: Visit): View {
   const headers = context.req.header('hx-request') === 'true' ? { 'HX-Replace-Url': variantUrl } : {}
   return { title, canonical: productPath(handle), product, body, headers }
 }
-
-type Fields = { [name: string]: string }
 
 /**
  * Resolves the options of an add-to-cart form to a SKU. If no variant matches, returns instead the URL of the product page,

@@ -4,7 +4,7 @@ import { contentPageHref } from '../../brand/content-page.ts'
 import { markCompressible } from '../../common/compression.ts'
 import type { AppContext } from '../../context.ts'
 import { serve } from '../../security/serve.ts'
-import { toQueryString } from '../../ui/format.ts'
+import { escapeHtml, productPath, toQueryString } from '../../ui/format.ts'
 
 /** The sitemap protocol allows 50,000 URLs per file; 10,000 render in a few milliseconds. */
 const urlsPerPage = 10_000
@@ -31,18 +31,9 @@ function getBaseUrl({ publicUrl }: AppContext, context: Context): string {
   return publicUrl ?? new URL(context.req.url).origin
 }
 
-function activeCount({ node }: AppContext): number {
-  return node.catalog.products({ status: 'active', sort: 'title', limit: 1 }).total
-}
-
-const escapes: { readonly [character: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
-
 function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string[]): string {
   const item = kind === 'urlset' ? 'url' : 'sitemap'
-  const items = urls.map(
-    (url) =>
-      `<${item}><loc>${url.replace(/[&<>]/g, (character) => escapes[character] ?? '')}</loc></${item}>`,
-  )
+  const items = urls.map((url) => `<${item}><loc>${escapeHtml(url)}</loc></${item}>`)
   const xmlns = 'http://www.sitemaps.org/schemas/sitemap/0.9'
   return `<?xml version="1.0" encoding="UTF-8"?>\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
 }
@@ -60,7 +51,7 @@ function sitemapPage(shop: AppContext, base: string, page: number): string {
     ...shop.branding.pages.map(contentPageHref),
   ]
   const more = page > 1 ? [] : others.map((path) => base + path)
-  const links = products.map((handle) => `${base}/products/${encodeURIComponent(handle)}`)
+  const links = products.map((handle) => base + productPath(handle))
   return renderSitemapXml('urlset', [...more, ...links])
 }
 
@@ -71,7 +62,8 @@ function sitemap(shop: AppContext, context: Context): string {
     if (!/^[1-9]\d{0,5}$/.test(page)) throw new SoukError('not-found', 'the sitemap has no such page')
     return sitemapPage(shop, base, Number(page))
   }
-  const pages = Math.ceil(activeCount(shop) / urlsPerPage)
+  const { total } = shop.node.catalog.products({ status: 'active', sort: 'title', limit: 1 })
+  const pages = Math.ceil(total / urlsPerPage)
   if (pages <= 1) return sitemapPage(shop, base, 1)
   const urls = Array.from({ length: pages }, (_, index) => `${base}/sitemap.xml?page=${index + 1}`)
   return renderSitemapXml('sitemapindex', urls)
@@ -86,8 +78,8 @@ export function searchEngineRoutes(shop: AppContext): void {
         'Cache-Control': 'public, max-age=3600',
         Vary: 'Accept-Encoding',
       }
-      const made = make(context)
-      return markCompressible(shop.responses.raw(made, 200, headers), made)
+      const body = make(context)
+      return markCompressible(shop.responses.raw(body, 200, headers), body)
     })
   text('/sitemap.xml', 'application/xml; charset=utf-8', (context) => sitemap(shop, context))
   text('/robots.txt', 'text/plain; charset=utf-8', (context) =>

@@ -1,16 +1,28 @@
 import { html } from 'hono/html'
 import { suggest, type Suggestions } from '../../api/store/suggestions.ts'
-import { checkQuery } from '../../common/input.ts'
+import { readQuery } from '../../common/input.ts'
+import type { ProductPrice } from '../../common/price.ts'
 import { suggestionsQuery } from '../../common/request-schemas.ts'
 import type { I18n } from '../../i18n/messages.ts'
-import { toQueryString } from '../../ui/format.ts'
+import { productPath, toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
-import { formatListPrice } from './price.ts'
 
 /** Lets the browser reuse earlier suggestions when the shopper deletes a letter. */
 const maxAgeSeconds = 60
+
+/** Formats a list price, as "from X" if the variants differ in price. */
+export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPrice): string {
+  const money = i18n.money(price.amount, price.currency)
+  return hasOtherPrices ? i18n.t('catalog.over', { price: money }) : money
+}
+
+/** Explains that the results are for the nearest match instead of `q`. Returns an empty string if they are for `q`. */
+export function describeCorrection(i18n: I18n, q: string, nearest: Suggestions['nearest']): string {
+  if (nearest === null) return ''
+  return i18n.t(nearest.fits === 'all' ? 'catalog.spelled' : 'catalog.some', { q, other: nearest.q })
+}
 
 /** Options are not tab stops, because the focus stays in the search box (ARIA combobox pattern). */
 function option(href: string, content: Html): Html {
@@ -20,17 +32,12 @@ function option(href: string, content: Html): Html {
 function list(i18n: I18n, q: string, found: Suggestions): Html {
   const { products, categories, total, nearest } = found
   const searched = nearest?.q ?? q
-  const note =
-    nearest === null
-      ? ''
-      : nearest.fits === 'all'
-        ? i18n.t('catalog.spelled', { q, other: searched })
-        : i18n.t('catalog.some', { q })
+  const note = describeCorrection(i18n, q, nearest)
   return html`<p class="note">${total === 0 ? i18n.t('suggestions.none') : note}</p>
     <div role="listbox" id="suggestions-list" aria-label="${i18n.t('suggestions.title')}">
       ${products.map((product) =>
         option(
-          `/products/${encodeURIComponent(product.handle)}`,
+          productPath(product.handle),
           html`${productImage(product.image, '', 'thumbnail')}<span>${product.title}</span>
             <strong>${formatListPrice(i18n, product)}</strong>`,
         ),
@@ -48,7 +55,7 @@ function list(i18n: I18n, q: string, found: Suggestions): Html {
 
 /** Responds with the suggestions as an HTML fragment. */
 export async function suggestionsList({ shop, context }: Visit): Promise<Response> {
-  const { q } = checkQuery(context.req.query(), suggestionsQuery)
+  const { q } = readQuery(context, suggestionsQuery)
   const text = await list(shop.i18n, q.trim(), suggest(shop.node.catalog, q))
   return shop.responses.html(text.toString(), 200, { 'Cache-Control': `private, max-age=${maxAgeSeconds}` })
 }

@@ -3,8 +3,8 @@ import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { noteLengthMax, type Contact } from '../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
-import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { isSoukError, type SoukError, type ErrorCode } from '../../../node/util/errors.ts'
+import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
+import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
@@ -19,10 +19,12 @@ import { field, hasErrors, type Errors, type FormState, type FormValues } from '
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
-import { withProblemStatus } from '../../ui/problem-view.ts'
+import { withProblemStatus, type ErrorMessages } from '../../ui/problem-view.ts'
 import { addressFields, addressLines, validateAddress, addressToFormValues } from '../accounts/address.ts'
+import { emailInput } from '../accounts/components.ts'
 import { prefillContact, savedAddresses } from '../accounts/prefill.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
+import { itemRemark } from '../cart/pages.ts'
 
 /** The value of the `to` field for a newly entered address. No saved address id can contain a plus sign. */
 const newAddress = '+'
@@ -31,7 +33,7 @@ const keyForm = z.object({ key: keyField, hash: z.string() })
 type Form = {
   readonly typed: FormValues
   readonly errors?: Errors
-  readonly message?: Html | string
+  readonly message?: Html
   /** Set after an attempt without a final outcome. Resubmitting the same key and hash cannot order twice. */
   readonly attempt?: { readonly key: string; readonly hash: string }
   readonly saved: readonly SavedAddress[]
@@ -63,14 +65,7 @@ function contactFields(i18n: I18n, form: Form): Html {
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
       ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
-      ${field(filled, {
-        name: 'email',
-        label: i18n.t('checkout.email'),
-        type: 'email',
-        autocomplete: 'email',
-        lengthMax: 254,
-        hint: i18n.t('checkout.emailHint'),
-      })}
+      ${emailInput(filled, i18n.t('checkout.email'), i18n.t('checkout.emailHint'))}
     </fieldset>
     <fieldset>
       <legend>${i18n.t('checkout.address')}</legend>
@@ -85,22 +80,22 @@ function contactFields(i18n: I18n, form: Form): Html {
     })}`
 }
 
+function summaryRow(i18n: I18n, item: CartItemView, currency: string): Html {
+  return html`<li>
+    ${productImage(item.image, '', 'thumbnail')}
+    <span class="item-details">
+      ${item.title}<br />
+      <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
+      ${itemRemark(i18n, item, currency)}
+    </span>
+    <span class="sum">${i18n.money(item.lineTotal, currency)}</span>
+  </li>`
+}
+
 function summary(i18n: I18n, { items, total, currency }: CartView): Html {
   return html`<h2>${i18n.t('checkout.summary')}</h2>
     <ul>
-      ${items.map(({ title, image, quantity, unitPrice, lineTotal, previousPrice, forSale }) => {
-        const was = previousPrice !== undefined && i18n.money(previousPrice, currency)
-        const remark = forSale ? was && i18n.t('cart.priceWas', { price: was }) : i18n.t('cart.gone')
-        return html`<li>
-          ${productImage(image, '', 'thumbnail')}
-          <span class="item-details">
-            ${title}<br />
-            <small>${quantity} × ${i18n.money(unitPrice, currency)}</small>
-            ${remark === false ? '' : html`<small class="remark">${remark}</small>`}
-          </span>
-          <span class="sum">${i18n.money(lineTotal, currency)}</span>
-        </li>`
-      })}
+      ${items.map((item) => summaryRow(i18n, item, currency))}
     </ul>
     <p class="total">${i18n.t('cart.total')} <strong id="total">${i18n.money(total, currency)}</strong></p>
     <p><a href="/cart">${i18n.t('checkout.changeCart')}</a></p>`
@@ -110,7 +105,7 @@ function checkoutView({ i18n, payments }: AppContext, cart: CartView, form: Form
   const title = i18n.t('checkout.title')
   const { message = null, errors = {}, attempt } = form
   const count = Object.keys(errors).length
-  const wrong = count > 0 ? i18n.t('checkout.wrong', { count }) : message
+  const notice = count > 0 ? i18n.t('checkout.wrong', { count }) : message
   const order = html`<form class="checkout" method="post" action="/checkout" novalidate data-keep="checkout">
     ${hidden(attempt ?? { key: randomUUID(), hash: cart.hash })}
     <div class="checkout-fields">${contactFields(i18n, form)}</div>
@@ -122,7 +117,7 @@ function checkoutView({ i18n, payments }: AppContext, cart: CartView, form: Form
   </form>`
   const nothing = html`<p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
   const body = html`<h1>${title}</h1>
-    ${alert(wrong === null ? null : html`<p>${wrong}</p>`)}
+    ${alert(notice === null ? null : html`<p>${notice}</p>`)}
     ${cart.items.length === 0 && attempt === undefined ? nothing : order}`
   // Browsers restore form input on Back only for pages that they may store, so guests get `no-cache`. Accounts keep
   // `no-store`, because their address book must not reappear after logout.
@@ -130,41 +125,25 @@ function checkoutView({ i18n, payments }: AppContext, cart: CartView, form: Form
 }
 
 /** Errors that are final for an idempotency key, so the next attempt needs a new key. */
-const finalErrorCodes: ReadonlySet<ErrorCode> = new Set([
-  'price-changed',
-  'not-for-sale',
-  'cart-changed',
-  'already-sold',
-  'empty-cart',
-  'conflict',
-  'key-reused',
-])
+const finalErrors: ErrorMessages = {
+  'price-changed': 'checkout.priceChanged',
+  'cart-changed': 'checkout.cartChanged',
+  'not-for-sale': 'checkout.notForSale',
+  'already-sold': 'checkout.ordered',
+  'key-reused': 'checkout.ordered',
+  'empty-cart': 'checkout.nothing',
+  conflict: 'checkout.nothing',
+}
+const checkoutErrors: ErrorMessages = {
+  ...finalErrors,
+  'too-many-requests': 'problem.oftenText',
+  'outcome-unknown': 'checkout.unknown',
+}
 
-function checkoutErrorMessage(i18n: I18n, { code, data }: SoukError): Html | string {
-  const order = data['order']
-  const link = html`<a href="/orders${typeof order === 'string' ? `/${order}` : ''}"
-    >${i18n.t('checkout.orderedLink')}</a
-  >`
-  switch (code) {
-    case 'price-changed':
-      return i18n.t('checkout.priceChanged')
-    case 'cart-changed':
-      return i18n.t('checkout.cartChanged')
-    case 'not-for-sale':
-      return i18n.t('checkout.notForSale')
-    case 'already-sold':
-    case 'key-reused':
-      return i18n.write('checkout.ordered', { link })
-    case 'empty-cart':
-    case 'conflict':
-      return i18n.t('checkout.nothing')
-    case 'too-many-requests':
-      return i18n.t('problem.oftenText')
-    case 'outcome-unknown':
-      return i18n.t('checkout.unknown')
-    default:
-      return i18n.t('checkout.later')
-  }
+function checkoutErrorMessage(i18n: I18n, { code, data: { order } }: SoukError): Html {
+  const href = typeof order === 'string' ? `/orders/${order}` : '/orders'
+  const link = html`<a href="${href}">${i18n.t('checkout.orderedLink')}</a>`
+  return i18n.write(checkoutErrors[code] ?? 'checkout.later', { link })
 }
 
 function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Address; errors: Errors } {
@@ -220,19 +199,15 @@ async function submitOrder({ shop, context }: Visit, shopper: Shopper): Promise<
     const placed = await placeOrder(shop, context, user, key, body)
     if (typed['save'] === 'true' && typed['to'] === newAddress && !form.isGuest)
       await saveAddress(shop, shopper, key, contact)
-    const isToPay = shop.payments.urlFor(placed) !== null
-    const next = `/orders/${placed.id}${isToPay ? '/pay' : '?new=true'}`
+    const isPayable = shop.payments.urlFor(placed) !== null
+    const next = `/orders/${placed.id}${isPayable ? '/pay' : '?new=true'}`
     return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }))
   } catch (error) {
     if (!isSoukError(error) || error.code === 'invalid-request') throw error
     const cart = await node.carts.view(user)
-    const attempt = finalErrorCodes.has(error.code) ? {} : { attempt: { key, hash } }
-    const view = checkoutView(shop, cart, {
-      ...form,
-      ...attempt,
-      message: checkoutErrorMessage(i18n, error),
-    })
-    return withProblemStatus(view, error)
+    const attempt = error.code in finalErrors ? {} : { attempt: { key, hash } }
+    const message = checkoutErrorMessage(i18n, error)
+    return withProblemStatus(checkoutView(shop, cart, { ...form, ...attempt, message }), error)
   }
 }
 

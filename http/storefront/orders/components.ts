@@ -1,6 +1,7 @@
 /** Storefront components that display an order. */
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { trackingUrl } from '../../common/carriers.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Html } from '../../ui/layout.ts'
 import { addressHtml } from '../accounts/address.ts'
@@ -49,13 +50,25 @@ export function orderHistory(i18n: I18n, { history }: OrderRecord): Html {
 /** Renders the recipient and the shopper's note. */
 export function orderContact(i18n: I18n, { contact, note }: OrderRecord): Html {
   const { email, phone, ...address } = contact ?? {}
-  const reached = [email, phone].filter((text) => text !== undefined)
+  const contacts = [email, phone].filter((text) => text !== undefined)
   return html`${
     contact === undefined
       ? ''
       : html`<h2>${i18n.t('order.for')}</h2>
           ${addressHtml(i18n, address)}
-          <p>${reached.join(' · ')}</p>`
+          <p>${contacts.join(' · ')}</p>`
   }
   ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
+}
+
+/** Renders an order's carrier and tracking number for the shopper. */
+export function shipmentHtml(i18n: I18n, { shipment }: Pick<OrderRecord, 'shipment'>): Html | '' {
+  if (shipment === undefined) return ''
+  const { carrier, tracking = '' } = shipment
+  const url = trackingUrl(shipment)
+  const number = url === null ? html`${tracking}` : html`<a href="${url}" rel="noopener">${tracking}</a>`
+  return html`<p class="shipment">
+    ${carrier === undefined ? '' : i18n.t('shipment.carrier', { carrier })}
+    ${tracking === '' ? '' : i18n.write('shipment.tracking', { number })}
+  </p>`
 }

@@ -1,7 +1,7 @@
 /** Guest order lookup by order number and email, without a session. */
 import { html } from 'hono/html'
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import { normalizeEmail } from '../../../node/util/ids.ts'
 import { getIncoming } from '../../common/input.ts'
 import type { AppContext } from '../../context.ts'
@@ -10,10 +10,10 @@ import { alert } from '../../ui/components.ts'
 import { field, type FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, visitors, type Visit } from '../../ui/pages.ts'
-import { withProblemStatus } from '../../ui/problem-view.ts'
-import { orderHistory, orderLines, staleNotice, statusBadge } from './components.ts'
+import { withFormErrors, type ErrorMessages } from '../../ui/problem-view.ts'
+import { emailInput } from '../accounts/components.ts'
+import { orderHistory, orderLines, shipmentHtml, staleNotice, statusBadge } from './components.ts'
 import { paymentNotice } from './pay.ts'
-import { shipmentHtml } from './shipment.ts'
 
 const numberLengthMax = 40
 
@@ -28,13 +28,7 @@ export function lookupForm(
     ${title}
     <p>${i18n.t('find.text')}</p>
     ${field(filled, { name: 'number', label: i18n.t('find.number'), lengthMax: numberLengthMax })}
-    ${field(filled, {
-      name: 'email',
-      label: i18n.t('find.email'),
-      type: 'email',
-      autocomplete: 'email',
-      lengthMax: 254,
-    })}
+    ${emailInput(filled, i18n.t('find.email'))}
     <button>${i18n.t('find.do')}</button>
   </form>`
 }
@@ -76,21 +70,14 @@ function foundView(shop: AppContext, found: OrderReadResult): View {
   return { title: number ?? '', body }
 }
 
-function lookupErrorMessage(i18n: I18n, { code }: SoukError): string | null {
-  if (code === 'not-found') return i18n.t('find.none')
-  return code === 'too-many-requests' ? i18n.t('find.often') : null
-}
+const lookupErrors: ErrorMessages = { 'not-found': 'find.none', 'too-many-requests': 'find.often' }
 
-async function find({ shop, context }: Visit): Promise<View> {
+async function find({ shop, context }: Visit): Promise<View | Response> {
   const typed = await readForm(context)
   const address = shop.clientIps.resolve(getIncoming(context))
-  try {
-    return foundView(shop, await shop.attempts.withOrderNumber(address, () => findOrder(shop, typed)))
-  } catch (error) {
-    const text = isSoukError(error) ? lookupErrorMessage(shop.i18n, error) : null
-    if (!isSoukError(error) || text === null) throw error
-    return withProblemStatus(formView(shop.i18n, typed, text), error)
-  }
+  const submit = async (): Promise<View> =>
+    foundView(shop, await shop.attempts.withOrderNumber(address, () => findOrder(shop, typed)))
+  return await withFormErrors(shop.i18n, lookupErrors, submit, (text) => formView(shop.i18n, typed, text))
 }
 
 /** The `/find-order` page. */

@@ -3,7 +3,7 @@ import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../node/shop/carts/cart.ts'
 import type { OrderReadResult, OrderRecord } from '../../../node/shop/orders/order.ts'
-import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import { changeCart, deriveIdempotencyKey } from '../../api/store/cart.ts'
@@ -22,10 +22,16 @@ import { addressLines } from '../accounts/address.ts'
 import { savedAddresses } from '../accounts/prefill.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 import { checkoutPages } from './checkout.ts'
-import { orderContact, orderHistory, orderLines, staleNotice, statusBadge } from './components.ts'
+import {
+  orderContact,
+  orderHistory,
+  orderLines,
+  shipmentHtml,
+  staleNotice,
+  statusBadge,
+} from './components.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
 import { payLink, payPages, paymentNotice } from './pay.ts'
-import { shipmentHtml } from './shipment.ts'
 
 type OrderViewOptions = {
   /** Show the confirmation of a just-placed order. */
@@ -35,21 +41,18 @@ type OrderViewOptions = {
   readonly isAddressNew: boolean
   /** The number of page loads since returning from the payment page, or 0 if the shopper did not come from there. */
   readonly paying: number
-  readonly message?: string
+  readonly message: string | null
 }
 
 /** Five minutes at one poll per 2 s. A slower payment, such as a bank transfer, may take days. */
 const paymentPollsMax = 150
 
-function confirmation(
-  shop: AppContext,
-  order: OrderRecord,
-  { isGuest: isForGuest, paying }: OrderViewOptions,
-): Html {
+function confirmation(shop: AppContext, order: OrderRecord, options: OrderViewOptions): Html {
+  const { isGuest: isForGuest, paying } = options
   const { i18n, payments } = shop
   const { id, status, number, contact } = order
   const name = contact?.name
-  const isToPay = payments.urlFor(order) !== null
+  const isPayable = payments.urlFor(order) !== null
   const isPending = status === 'pending'
   const register = html`<a href="/register?next=/orders/${id}">${i18n.t('order.registerLink')}</a>`
   return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
@@ -59,7 +62,7 @@ function confirmation(
     ${paymentNotice(shop, order, paying > 0)}
     <h2>${i18n.t('order.next')}</h2>
     <ol>
-      <li>${i18n.t(isToPay ? 'order.nextPay' : 'order.nextPack')}</li>
+      <li>${i18n.t(isPayable ? 'order.nextPay' : 'order.nextPack')}</li>
       <li>${i18n.t('order.nextShip')}</li>
       <li>${i18n.t(isForGuest ? 'order.nextFind' : 'order.nextList')}</li>
     </ol>
@@ -103,27 +106,27 @@ function pollingAttributes(
   return html`hx-get="/orders/${order.id}${query}" hx-trigger="every 2s"`
 }
 
-function orderView(shop: AppContext, found: OrderReadResult, shown: OrderViewOptions): View {
+function orderView(shop: AppContext, found: OrderReadResult, options: OrderViewOptions): View {
   const { i18n } = shop
   const { order } = found
   const { id, number, status } = order
   const isOpen = status === 'pending' || status === 'placed' || status === 'paid'
-  const isNew = shown.isNew && isOpen
+  const isNew = options.isNew && isOpen
   const isRepeatable = number !== null && !isNew
   const body = html`<section
     id="order"
     class="order"
     data-status="${status}"
     ${raw(isNew ? 'data-new="true"' : '')}
-    ${pollingAttributes(shop, order, isNew, shown.paying)}
+    ${pollingAttributes(shop, order, isNew, options.paying)}
     hx-select="#order"
     hx-swap="outerMorph"
   >
-    ${staleNotice(i18n, found)} ${alert(shown.message ?? null)}
-    ${isNew ? confirmation(shop, order, shown) : html`${headline(i18n, order)} ${paymentNotice(shop, order, shown.paying > 0)}`}
+    ${staleNotice(i18n, found)} ${alert(options.message)}
+    ${isNew ? confirmation(shop, order, options) : html`${headline(i18n, order)} ${paymentNotice(shop, order, options.paying > 0)}`}
     ${shipmentHtml(i18n, order)} ${orderLines(i18n, order)} ${orderContact(i18n, order)}
     ${
-      shown.isAddressNew
+      options.isAddressNew
         ? html`<p><a href="/account/addresses/new?order=${id}">${i18n.t('order.saveAddress')}</a></p>`
         : ''
     }
@@ -161,7 +164,7 @@ async function orderPage({ shop, context }: Visit, shopper: Shopper, message?: s
     paying: Number(/^\d{1,4}$/.exec(context.req.query('paying') ?? '')?.[0] ?? 0),
     isGuest: isGuest(shopper.claims.user),
     isAddressNew: await isAddressNew(shop, shopper, found.order),
-    ...(message === undefined ? {} : { message }),
+    message: message ?? null,
   })
 }
 
@@ -217,7 +220,7 @@ async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Resp
       await changeCart(shop, user, change, deriveIdempotencyKey(key, sku))
       return true
     } catch (error) {
-      if (!isGone(error)) throw error
+      if (!isSoukError(error) || (error.code !== 'not-for-sale' && error.code !== 'not-found')) throw error
       return false
     }
   }
@@ -227,10 +230,6 @@ async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Resp
   const isMissing = added.includes(false)
   const cart = await shop.node.carts.view(user)
   return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, itemCountCookie(shop, context, cart))
-}
-
-function isGone(error: unknown): error is SoukError {
-  return isSoukError(error) && (error.code === 'not-for-sale' || error.code === 'not-found')
 }
 
 /** Shows the order. If the session belongs to the other loopback host name, a return from payment is redirected there. */

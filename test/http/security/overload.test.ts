@@ -65,6 +65,8 @@ describe('the load shedder', () => {
     ['/api/cluster/events', false],
     ['/api/admin/cluster/primary', false],
     ['/api/admin/cluster/members/n2?x', false],
+    ['/admin/login', false],
+    ['/admin/log-on', false],
     ['/healthzz', true],
     ['/api/cluster/', true],
     ['/api/admin/products?status=/healthz', true],

@@ -43,13 +43,13 @@ test('each selection resolves to a variant, and unavailable values are disabled'
   const white = selectVariant(shirt, {})
   expect([white.variant.sku, white.isExact]).toEqual(['White-S', true])
   expect(white.options?.[1]?.values).toEqual([
-    { value: 'S', isChosen: true, isThere: true },
-    { value: 'M', isChosen: false, isThere: true },
+    { value: 'S', isChosen: true, isAvailable: true },
+    { value: 'M', isChosen: false, isAvailable: true },
   ])
   const blue = selectVariant(shirt, { option1: 'Blue', option2: 'S' })
   expect([blue.variant.sku, blue.isExact]).toEqual(['Blue-M', false])
-  expect(blue.options?.[0]?.values.map(({ isThere }) => isThere)).toEqual([true, true])
-  expect(blue.options?.[1]?.values.map(({ isThere }) => isThere)).toEqual([false, true])
+  expect(blue.options?.[0]?.values.map(({ isAvailable }) => isAvailable)).toEqual([true, true])
+  expect(blue.options?.[1]?.values.map(({ isAvailable }) => isAvailable)).toEqual([false, true])
   expect(selectVariant(shirt, { sku: 'White-M' }).variant.sku).toBe('White-M')
   expect(findVariantImage(shirt, blue.variant)?.src).toBe('b.jpg')
   expect(findVariantImage(shirt, white.variant)?.src).toBe('a.jpg')

@@ -22,7 +22,7 @@ import { FlushTimes } from './flush-times.ts'
 import { MemoryImageStorage } from './memory-image-storage.ts'
 import { SimKeyring, type SimNetwork } from './network.ts'
 import type { SeededRandom } from './random.ts'
-import { SimClock, type SimClockOptions } from './scheduler.ts'
+import { GuardedClock, type SimClock } from './scheduler.ts'
 
 /** The events that a host reports to its cluster. */
 export type HostEvents = Omit<DiskHooks, 'killed' | 'failed'> & {
@@ -54,26 +54,6 @@ export type HostOptions = {
   network: SimNetwork
   random: SeededRandom
   events: HostEvents
-}
-
-/** A clock that passes exceptions from its callbacks to `failed`. */
-class GuardedClock extends SimClock {
-  readonly #failed: (error: unknown) => void
-
-  constructor(network: SimNetwork, options: SimClockOptions, failed: (error: unknown) => void) {
-    super(network.scheduler, options)
-    this.#failed = failed
-  }
-
-  override run(callback: () => void): void {
-    super.run(() => {
-      try {
-        callback()
-      } catch (error) {
-        this.#failed(error)
-      }
-    })
-  }
 }
 
 const diskSizeBytes = 1_000_000_000
@@ -210,7 +190,7 @@ export class Host {
     const processRandom = random.fork(`life ${this.starts}`)
     const rate = processRandom.between(1 - drift, 1 + drift)
     const wallOffsetMs = processRandom.between(-2_000, 2_000) + this.#clockAheadMs
-    const clock = new GuardedClock(network, { rate, wallOffsetMs }, (error) => this.#failed(clock, error))
+    const clock = new GuardedClock(network.scheduler, { rate, wallOffsetMs }, (error) => this.#failed(clock, error))
     const stores = this.#open(createIncarnationId(processRandom.fork('id').bytes(16)))
     const hooks = {
       ...events,

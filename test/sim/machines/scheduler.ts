@@ -299,3 +299,23 @@ export class SimClock implements Clock {
     this.#wallOffsetMs += byMs
   }
 }
+
+/** A clock that passes exceptions from its callbacks to `failed`. */
+export class GuardedClock extends SimClock {
+  readonly #failed: (error: unknown) => void
+
+  constructor(scheduler: Scheduler, options: SimClockOptions, failed: (error: unknown) => void) {
+    super(scheduler, options)
+    this.#failed = failed
+  }
+
+  override run(callback: () => void): void {
+    super.run(() => {
+      try {
+        callback()
+      } catch (error) {
+        this.#failed(error)
+      }
+    })
+  }
+}

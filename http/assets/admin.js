@@ -79,7 +79,7 @@ const tools = [
   ['H', 'Heading', 'formatBlock', 'h3'],
   ['¶', 'Paragraph', 'formatBlock', 'p'],
   ['•', 'Bulleted list', 'insertUnorderedList'],
-  ['1.', 'Numbered list', 'insertOrderedList'],
+  ['1.', 'Numbered list: 1., 2., 3.', 'insertOrderedList'],
   ['⌫', 'Clear formatting', 'removeFormat'],
 ]
 

@@ -93,7 +93,7 @@ describe('lost responses', needs(chromium), () => {
     await page.click('.account-link')
     const password = 'form[action="/account/password"]'
     await fill({ current: 'correct horse', password: 'battery staple' }, password)
-    const changed = '.notice:text("log on with the new one")'
+    const changed = '.notice:text("log in with the new one")'
     await losing(page, 'POST /account/password', press(`${password} button`), changed)
     await fill({ email: 'ada@example.org', password: 'battery staple' })
     await losing(page, 'POST /login', press('article form button'), '.account-link')

@@ -53,7 +53,7 @@ const frameSchemas = {
   /** Rejects a proof or hello. The connection then closes. */
   refused: z.object({ kind: z.literal('refused'), fault: wireErrorSchema }),
   raft: z.object({ kind: z.literal('raft'), message: raftMessageSchema as z.ZodType<RaftMessage> }),
-  gossip: z.object({ kind: z.literal('gossip'), topic: z.string(), message: opaque }),
+  gossip: z.object({ kind: z.literal('gossip'), topic: text(), message: opaque }),
   request: z.object({ kind: z.literal('request'), id, request: rawRequest }),
   /** A successful response, and an error response. */
   answer: z.object({ kind: z.literal('answer'), id, value: opaque }),

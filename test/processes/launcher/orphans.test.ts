@@ -11,7 +11,7 @@ import { root } from '../../repository/sources.ts'
 const program = `
   import { prepareCluster } from ${JSON.stringify(join(root, 'test/fixtures/real-cluster.ts'))}
   const { cluster } = await prepareCluster({ entry: ${JSON.stringify(join(root, 'test/processes/launcher/fake-node.ts'))} })
-  const { nodes } = await cluster.verb('up', '2', '--no-sample')
+  const { nodes } = await cluster.command('up', '2', '--no-sample')
   console.log(JSON.stringify({ directory: cluster.directory, pids: nodes.map(({ pid }) => pid) }))
   setInterval(() => undefined, 1_000)
 `

@@ -48,7 +48,7 @@ const problemsIn = (text: string): string[] =>
 
 test('the README tour and the client examples work as written', needs(program('curl')), async () => {
   await withCluster({ nodes: 3, sample: true }, async (cluster) => {
-    const tour = extractExamples('README.md', 'A tour')
+    const tour = extractExamples('README.md', 'Tour')
     expect(tour).toContain('launch-cluster.sh kill')
     const seen = paste(cluster, tour)
     expect(problemsIn(seen)).toEqual([])

@@ -190,7 +190,9 @@ export class Host {
     const processRandom = random.fork(`life ${this.starts}`)
     const rate = processRandom.between(1 - drift, 1 + drift)
     const wallOffsetMs = processRandom.between(-2_000, 2_000) + this.#clockAheadMs
-    const clock = new GuardedClock(network.scheduler, { rate, wallOffsetMs }, (error) => this.#failed(clock, error))
+    const clock = new GuardedClock(network.scheduler, { rate, wallOffsetMs }, (error) =>
+      this.#failed(clock, error),
+    )
     const stores = this.#open(createIncarnationId(processRandom.fork('id').bytes(16)))
     const hooks = {
       ...events,

@@ -127,7 +127,7 @@ test('an operator creates a webhook in the admin UI and sees the receiver’s re
   const taken = await clerk.post(page, { ...form, url: 'https://other.example/', key: 'form-2' })
   expect([taken.status, taken.text]).toEqual([
     409,
-    expect.stringContaining('There is a webhook books already.'),
+    expect.stringContaining('The webhook books already exists.'),
   ])
   expect(taken.text).toContain('value="form-2"')
   expect((await call(app, '/books')).json['url']).toBe(receiver.url)

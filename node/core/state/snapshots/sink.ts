@@ -94,6 +94,8 @@ export class FileSink implements SnapshotSink {
     try {
       await appendFile(this.#path, bytes, { mode: ownerOnly })
     } catch (error) {
+      // The data directory was deleted. A `StorageError` would end the process before it has rescued its open databases.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw toRejection(error)
       throw translateError(this.#path, error)
     }
   }

@@ -1,5 +1,5 @@
 /** A node killed while creating or installing a snapshot keeps the old rows or the new, and no temporary files. */
-import { cpSync, mkdirSync, readdirSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
@@ -88,4 +88,14 @@ test('closing during creation or validation changes nothing, and the next start 
   expect(reopened.shop.versions.current().version).toBe(0)
   expect(listTemporaryFiles(directory)).toEqual([])
   reopened.close()
+})
+
+test('deleting the data directory during a download rejects the snapshot, and is not fatal', async () => {
+  const directory = join(temporaryDirectory(), 'n1')
+  const stores = openStores(directory, options())
+  const sink = stores.shop.receive('catalog')
+  rmSync(directory, { recursive: true })
+  await expect(sink.write(Buffer.from('soukcop1'))).rejects.toMatchObject({ code: 'conflict' })
+  await sink.abandon()
+  stores.close()
 })

@@ -17,7 +17,7 @@ import { findListenHosts } from './core/network/listen.ts'
 import { createIdentity, createTransport } from './core/network/transport.ts'
 import { openStores, type OpenedStores } from './core/state/databases.ts'
 import { openForRecovery } from './core/state/recovery.ts'
-import { SoukNode, type NodeOptions } from './node.ts'
+import { SoukNode } from './node.ts'
 import { BackupDirectory } from './process/backup-directory.ts'
 import { UsageError } from './process/command-line.ts'
 import type { NodeFlags } from './process/flags.ts'
@@ -35,9 +35,9 @@ import {
   systemPasswordHasher,
   systemRandom,
 } from './process/system.ts'
-import type { ScheduleSettings } from './shop/backup/schedule.ts'
 import { application, type ShopStores } from './shop/modules.ts'
 import type { Clock } from './util/clock.ts'
+import { closing } from './util/closing.ts'
 import { checkCurrencyFlag } from './util/currencies.ts'
 import { isSoukError } from './util/errors.ts'
 import { createIncarnationId } from './util/ids.ts'
@@ -52,18 +52,16 @@ const adminTokenLengthMin = 16
 /** The sampling interval of event loop utilization. */
 const loadIntervalMs = 1_000
 
-const version = (
-  JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }
-).version
+const manifest = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
+const { version } = JSON.parse(manifest) as { version: string }
 
 /** Reads the file that a flag names. Errors never include its contents, which may be secret. */
 function readFile(path: string, flag: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
-    throw new UsageError(
-      `--${flag}: ${path} can't be read (${(error as NodeJS.ErrnoException).code ?? 'unknown error'})`,
-    )
+    const { code = 'unknown error' } = error as NodeJS.ErrnoException
+    throw new UsageError(`--${flag}: ${path} can't be read (${code})`)
   }
 }
 
@@ -93,27 +91,13 @@ function loadTheme(directory: string): Brand {
   }
 }
 
-/** The configuration that a node reads from files at startup and again on SIGHUP. */
-type ReloadableConfig = {
-  readonly keyring: Keyring
-  readonly adminToken: string
-  readonly logLevel: LogLevel
-  readonly theme: Brand | null
-}
-
-/** Throws if any of the files is unreadable or invalid. */
-function readReloadableConfig({
-  secretFile,
-  adminTokenFile,
-  logLevelFile,
-  logLevel,
-  themeDirectory,
-}: NodeFlags): ReloadableConfig {
+/** Reads the configuration that is in files, at startup and on SIGHUP. Throws if any file is unreadable or invalid. */
+function readReloadableConfig(flags: NodeFlags) {
   return {
-    keyring: new Keyring(readFile(secretFile, 'secret-file')),
-    adminToken: readAdminToken(adminTokenFile),
-    logLevel: logLevelFile === null ? logLevel : readLogLevel(logLevelFile),
-    theme: themeDirectory === null ? null : loadTheme(themeDirectory),
+    keyring: new Keyring(readFile(flags.secretFile, 'secret-file')),
+    adminToken: readAdminToken(flags.adminTokenFile),
+    logLevel: flags.logLevelFile === null ? flags.logLevel : readLogLevel(flags.logLevelFile),
+    theme: flags.themeDirectory === null ? null : loadTheme(flags.themeDirectory),
   }
 }
 
@@ -166,7 +150,7 @@ class NodeProcess {
     this.#flags = flags
     this.#keyring = keyring
     this.#passwordLinks = new PasswordLinks(keyring, flags.shopUrl, () => this.#node.api.clusterTime.nowMs())
-    const { nodeConfig } = flags
+    const { nodeConfig, backups, webhooksToPrivateAddresses: toPrivate } = flags
     this.#logger = systemLogger({ level: logLevel, base: { node: nodeConfig.node } })
     const clock = systemClock()
     const random = systemRandom()
@@ -200,27 +184,19 @@ class NodeProcess {
       logger: this.#logger,
       loadPercent: startLoadMeter(clock),
       diskSpace: () => readDiskSpace(flags.dataDirectory),
-      ...this.#webhookOptions(),
+      post: createHttpPoster({ toPrivate }),
+      checkUrl: createUrlCheck({ toPrivate }),
+      eventDocument: (event, isNamed) =>
+        serializeEvent(event, this.#node.api.catalog.currency(), isNamed ? this.#passwordLinks : null),
       isSignedBy,
       currentTrace,
       onFatal: (error) => this.fail(error, 'this node cannot continue'),
-      schedule: toBackupSchedule(flags),
+      schedule: backups && { ...backups, storage: new BackupDirectory(backups.directory, nodeConfig.node) },
     })
     this.#httpApp = this.#createHttpApp(keyring, adminToken)
     if (theme !== null) this.#httpApp.setTheme(theme)
     const { starts } = this.#stores.log.incarnation()
     this.#logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
-  }
-
-  /** Returns the dependencies for delivering events to external systems. */
-  #webhookOptions(): Pick<NodeOptions, 'post' | 'checkUrl' | 'eventDocument'> {
-    const toPrivate = this.#flags.webhooksToPrivateAddresses
-    return {
-      post: createHttpPoster({ toPrivate }),
-      checkUrl: createUrlCheck({ toPrivate }),
-      eventDocument: (event, isNamed) =>
-        serializeEvent(event, this.#node.api.catalog.currency(), isNamed ? this.#passwordLinks : null),
-    }
   }
 
   #createHttpApp(signer: Keyring, adminToken: string): HttpApp {
@@ -338,11 +314,6 @@ class NodeProcess {
   }
 }
 
-function toBackupSchedule({ backups, nodeConfig }: NodeFlags): ScheduleSettings | null {
-  if (backups === null) return null
-  return { ...backups, storage: new BackupDirectory(backups.directory, nodeConfig.node) }
-}
-
 /** Starts a node and resolves once it listens. It runs until a signal stops the process. @throws UsageError */
 export async function runNode(flags: NodeFlags): Promise<void> {
   await new NodeProcess(flags).run()
@@ -350,13 +321,9 @@ export async function runNode(flags: NodeFlags): Promise<void> {
 
 /** Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the operator. */
 export function recoverNode(dataDirectory: string, confirm: string | null): string {
-  const stores = openForRecovery(application, dataDirectory)
-  try {
-    const logger = systemLogger({ level: 'warn', base: {} })
-    return runRecovery(stores, confirm, { random: systemRandom(), logger, sign: signAs })
-  } finally {
-    stores.close()
-  }
+  using stores = closing(openForRecovery(application, dataDirectory))
+  const logger = systemLogger({ level: 'warn', base: {} })
+  return runRecovery(stores, confirm, { random: systemRandom(), logger, sign: signAs })
 }
 
 /**
@@ -364,9 +331,6 @@ export function recoverNode(dataDirectory: string, confirm: string | null): stri
  * the lines of a report for the operator.
  */
 export function restoreBackup(file: string, directory: string | null): string[] {
-  return runRestore(file, directory, {
-    random: systemRandom(),
-    nowMs: Date.now(),
-    identity: createIdentity(),
-  })
+  const ports = { random: systemRandom(), nowMs: Date.now(), identity: createIdentity() }
+  return runRestore(file, directory, ports)
 }

@@ -1,20 +1,21 @@
+import type { LogIndex, UserId } from '../util/ids.ts'
+/** The interface between the core and the features that run on it. See "Modules" in ARCHITECTURE.md. */
 import type { CounterHelp } from '../util/metrics.ts'
 import type { Changes } from './cluster/changes.ts'
 import type { Fields } from './cluster/fields.ts'
 import type { AnyCommand } from './log/commands.ts'
-/** The interface between the core and the features that run on it. See "Modules" in ARCHITECTURE.md. */
 import type { Rpc, Topic } from './network/messages.ts'
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
+import type { StorageDefinition } from './state/layout.ts'
+import type { CoreRows } from './state/rows.ts'
 import type { Core } from './wiring.ts'
 
 export { command } from './log/commands.ts'
 export { collectEffects, effect, failed, succeeded } from './log/outcome.ts'
 export { query } from './log/reads.ts'
-import type { LogIndex, UserId } from '../util/ids.ts'
-import type { StorageDefinition } from './state/layout.ts'
-import type { CoreRows } from './state/rows.ts'
 
+/** Turns `A | B` into `A & B`. */
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
   all: infer All,
 ) => void
@@ -31,12 +32,7 @@ export type Services = { readonly [name: string]: object }
 export type Database = { readonly connection: Connection; readonly meta: Meta }
 
 /** What a module contributes to the types of a node. */
-type ModuleTypes = {
-  readonly rows: unknown
-  readonly localRows: unknown
-  readonly services: unknown
-  readonly ports: unknown
-}
+type ModuleTypes = Readonly<Record<'rows' | 'localRows' | 'services' | 'ports', unknown>>
 
 /** Combines one contribution of all `Modules`. */
 export type Combined<Modules extends readonly Module[], Key extends keyof ModuleTypes> = Intersection<

@@ -1,9 +1,9 @@
 import { SoukError, StaleDataError, isSoukError } from '../util/errors.ts'
 import { omitUndefined } from '../util/id-schemas.ts'
-import type { LogIndex, MemberId } from '../util/ids.ts'
+import type { MemberId } from '../util/ids.ts'
 import { Metrics } from '../util/metrics.ts'
 import { NodeClock } from '../util/node-clock.ts'
-import { noPrimary } from '../util/timing.ts'
+import { noPrimary, pause } from '../util/timing.ts'
 import { createServices, type Application } from './application.ts'
 import { MessageFields } from './cluster/fields.ts'
 import { RecoveryFence } from './cluster/incarnations/fencing.ts'
@@ -27,9 +27,7 @@ const lingerMs = 200
 
 type BackgroundService = { start?(): void; stop?(): void }
 
-/**
- * A node without its HTTP server. The simulator runs this class with a fake network, a virtual clock and in-memory SQLite.
- */
+/** A node without its HTTP server. The simulator runs it with a fake network, a virtual clock and in-memory SQLite. */
 export class ClusterNode<Modules extends readonly Module[]> {
   readonly #options: CoreOptions
   readonly #protocol: Protocol
@@ -154,9 +152,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
   async transferPrimary(): Promise<void> {
     const { raftDriver, clock, selfId, failureDetector } = this.parts
     if (!raftDriver.isPrimary() || raftDriver.config.voters.length < 2) return
-    const timeout = new Promise<boolean>((resolve) => {
-      clock.timer(transferTimeoutMs, () => resolve(false))
-    })
+    const timeout = pause(clock, transferTimeoutMs).then(() => false)
     const isTransferred = await Promise.race([raftDriver.transfer(null), timeout])
     // When the whole cluster shuts down, the last voter has no successor. That deserves no warning.
     const others = raftDriver.config.voters.filter((voter) => voter !== selfId)
@@ -191,9 +187,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
   #halt(): void {
     this.#clock.stop()
     // No timer fires any more, so each service must reject its pending requests itself.
-    const { raftDriver, snapshots, userEvents, log } = this.parts
-    for (const service of [...this.#moduleServices, raftDriver, snapshots, userEvents]) service.stop?.()
-    log.abandon()
+    const { raftDriver, snapshotStore, userEvents, log } = this.parts
+    const services = [...this.#moduleServices, raftDriver, snapshotStore, userEvents, log]
+    for (const service of services) service.stop?.()
   }
 
   #fatal(error: unknown): void {
@@ -273,10 +269,5 @@ export class ClusterNode<Modules extends readonly Module[]> {
     const { membersVersion } = message as { membersVersion?: number }
     if (membersVersion !== undefined) void members.learn(membersVersion, from)
     return members.get(from) === null ? 'ignore' : this.#rpc.validate(topic, message, from)
-  }
-
-  /** Returns the index through which this node has applied the log. */
-  appliedIndex(): LogIndex {
-    return this.parts.raftDriver.appliedIndex
   }
 }

@@ -1,8 +1,9 @@
 import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
 import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
+import type { AppliedState } from '../core/log/rows.ts'
 import type { Identity } from '../core/log/store.ts'
 import { Applier } from '../core/state/applier.ts'
-import type { LogStart, RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
+import type { RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
 import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
 import type { ShopTimeline } from '../shop/events/timeline.ts'
 import { application, type ShopStores } from '../shop/modules.ts'
@@ -200,7 +201,7 @@ function computeLogStart(
   { log, shop }: RecoveryStores,
   { lastIndex, pulledIndex, member }: Survivor,
   id: ClusterId,
-): LogStart {
+): AppliedState {
   const known = [shop.members.version(), shop.orders.newestIndex(), shop.accounts.newestIndex()]
   const index = skipAhead(Math.max(lastIndex, pulledIndex, ...known), id)
   return { index, term: log.hardState().term + 1, config: { voters: [member.id], learners: [] } }

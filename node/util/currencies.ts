@@ -31,9 +31,7 @@ const isoDigits = digitsByCode({
   4: 'CLF UYW',
 })
 
-/**
- * The digits that `Intl` reported for release 0.5.0 (Node.js 26.15, CLDR 48); other codes had 2. Never change this table.
- */
+/** The digits that `Intl` reported for release 0.5.0 (Node.js 26.15, CLDR 48); other codes had 2. Never change this table. */
 const legacyDigits = digitsByCode({
   0: `ADP AFN ALL BIF BYR CLP COP DJF ESP GNF HUF IDR IQD IRR ISK ITL JPY KMF KPW KRW LAK LBP LUF MGA MGF MMK MRO PKR
       PYG RWF SLL SOS STD SYP TMM TRL UGX UYI VND VUV XAF XOF XPF YER ZMK ZWD`,

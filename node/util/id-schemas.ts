@@ -9,16 +9,9 @@ import {
   parseSku,
   parseUserId,
   type ClusterId,
-  type CommandId,
   type Digest,
-  type Handle,
   type IncarnationId,
-  type MemberId,
-  type NodeName,
-  type OrderId,
-  type Sku,
   type Tag,
-  type UserId,
 } from './ids.ts'
 
 /** Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`. */
@@ -45,28 +38,27 @@ export function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
   return compiledSchemas.getOrInsertComputed(schema, () => z.compile(schema)) as Schema
 }
 
+type Defined<T> = { [Name in keyof T]: Exclude<T[Name], undefined> }
+
 /** Returns a copy without `undefined` properties, as `exactOptionalPropertyTypes` requires. */
-export function omitUndefined<T extends object>(
-  parsed: T,
-): { [Name in keyof T]: Exclude<T[Name], undefined> } {
-  const present = Object.entries(parsed).filter(([, value]) => value !== undefined)
-  return Object.fromEntries(present) as { [Name in keyof T]: Exclude<T[Name], undefined> }
+export function omitUndefined<T extends object>(parsed: T): Defined<T> {
+  return Object.fromEntries(Object.entries(parsed).filter(([, value]) => value !== undefined)) as Defined<T>
 }
 
 /** Validates a `Sku`. */
-export const skuSchema = idSchema<Sku>(parseSku)
+export const skuSchema = idSchema(parseSku)
 /** Validates a product `Handle`. */
-export const handleSchema = idSchema<Handle>(parseHandle)
+export const handleSchema = idSchema(parseHandle)
 /** Validates a `MemberId`. */
-export const memberIdSchema = idSchema<MemberId>(parseMemberId)
+export const memberIdSchema = idSchema(parseMemberId)
 /** Validates a `NodeName`. */
-export const nodeNameSchema = idSchema<NodeName>(parseNodeName)
+export const nodeNameSchema = idSchema(parseNodeName)
 /** Validates a `UserId`. */
-export const userIdSchema = idSchema<UserId>(parseUserId)
+export const userIdSchema = idSchema(parseUserId)
 /** Validates an `OrderId`. */
-export const orderIdSchema = idSchema<OrderId>(parseOrderId)
+export const orderIdSchema = idSchema(parseOrderId)
 /** Validates a `CommandId`. */
-export const commandIdSchema = idSchema<CommandId>(parseCommandId)
+export const commandIdSchema = idSchema(parseCommandId)
 /** Validates the name of a zone: a failure domain such as a data center or a rack. */
 export const zoneSchema = text().regex(
   /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/,

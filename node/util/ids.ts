@@ -18,7 +18,7 @@ export type OrderId = string & { readonly __brand: 'OrderId' }
 /** A command's id. The log deduplicates by it: a retry gets the stored result. */
 export type CommandId = string & { readonly __brand: 'CommandId' }
 /** Identifies one run of a node: 32 random hex digits, generated at each start. */
-export type IncarnationId = string & { readonly __brand: 'LifeId' }
+export type IncarnationId = string & { readonly __brand: 'IncarnationId' }
 /** A 256-bit digest as 64 lowercase hex digits. */
 export type Digest = string & { readonly __brand: 'Digest' }
 /** The unique tag of a cart entry: `k:…` if derived from an idempotency key, otherwise its dot `writer.n`. */
@@ -31,10 +31,8 @@ export type LogIndex = number
 /** The number of catalog changes applied so far. */
 export type CatalogVersion = number
 
-/** The maximum length of a SKU. It matches Shopify's limit. */
-const skuLengthMax = 255
-/** Matches Shopify's limit. */
-const handleLengthMax = 255
+/** The maximum length of a SKU or a handle. It matches Shopify's limit. */
+const textLengthMax = 255
 /** One day in milliseconds. */
 export const dayMs = 86_400_000
 
@@ -48,8 +46,8 @@ export function isCleanText(value: string): boolean {
 
 const printable = /^[^\p{Cc}\p{Cs}]+$/u
 
-function isText(raw: unknown, lengthMax: number): raw is string {
-  return typeof raw === 'string' && raw.length > 0 && raw.length <= lengthMax && printable.test(raw)
+function isText(raw: unknown): raw is string {
+  return typeof raw === 'string' && raw.length > 0 && raw.length <= textLengthMax && printable.test(raw)
 }
 
 function invalidIdError(what: string): SoukError {
@@ -58,38 +56,37 @@ function invalidIdError(what: string): SoukError {
 
 /** Parses a SKU. @throws `invalid-request` */
 export function parseSku(raw: unknown): Sku {
-  if (!isText(raw, skuLengthMax) || raw.trim() !== raw) throw invalidIdError('SKU')
+  if (!isText(raw) || raw.trim() !== raw) throw invalidIdError('SKU')
   return raw as Sku
 }
 
 /** Parses a product handle: text without whitespace, slashes, `?`, `#` or control characters. @throws `invalid-request` */
 export function parseHandle(raw: unknown): Handle {
-  if (!isText(raw, handleLengthMax) || /[\s/?#\\]/u.test(raw)) throw invalidIdError('handle')
+  if (!isText(raw) || /[\s/?#\\]/u.test(raw)) throw invalidIdError('handle')
   return raw as Handle
 }
 
-/** Parses a node name. @throws `invalid-request` */
-export function parseNodeName(raw: unknown): NodeName {
-  if (typeof raw !== 'string' || !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(raw))
-    throw invalidIdError('node name')
-  return raw as NodeName
+function createParser<Id extends string>(what: string, pattern: RegExp): (raw: unknown) => Id {
+  return (raw) => {
+    if (typeof raw !== 'string' || !pattern.test(raw)) throw invalidIdError(what)
+    return raw as Id
+  }
 }
 
+/** Parses a node name. @throws `invalid-request` */
+export const parseNodeName = createParser<NodeName>('node name', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/)
 /** Parses a member id. @throws `invalid-request` */
-export function parseMemberId(raw: unknown): MemberId {
-  if (typeof raw !== 'string' || !/^[A-Za-z0-9]{1,100}$/.test(raw)) throw invalidIdError('member id')
-  return raw as MemberId
-}
+export const parseMemberId = createParser<MemberId>('member id', /^[A-Za-z0-9]{1,100}$/)
+/** Parses an order id. @throws `invalid-request` */
+export const parseOrderId = createParser<OrderId>('order id', /^o[0-9a-f]{32}$/)
+/** Parses a command id. @throws `invalid-request` */
+export const parseCommandId = createParser<CommandId>('command id', /^[\x21-\x7e]{1,200}$/)
+/** Parses a user id: `gDAY-` (days since 1970) and 24 hex digits, or `a` and 32 hex digits. @throws `invalid-request` */
+export const parseUserId = createParser<UserId>('user id', /^(g\d{1,6}-[0-9a-f]{24}|a[0-9a-f]{32})$/)
 
 /** Creates an incarnation id from 16 random bytes. */
 export function createIncarnationId(random: Uint8Array): IncarnationId {
   return Buffer.from(random.subarray(0, 16)).toString('hex') as IncarnationId
-}
-
-/** Parses an order id. @throws `invalid-request` */
-export function parseOrderId(raw: unknown): OrderId {
-  if (typeof raw !== 'string' || !/^o[0-9a-f]{32}$/.test(raw)) throw invalidIdError('order id')
-  return raw as OrderId
 }
 
 /** Creates a command id from random bytes. Only the proposing node can retry with it; a client cannot. */
@@ -100,19 +97,6 @@ export function randomCommandId(random: Uint8Array): CommandId {
 /** Returns whether `id` came from `randomCommandId`. */
 export function isRandomCommandId(id: CommandId): boolean {
   return id.startsWith('c:')
-}
-
-/** Parses a command id. @throws `invalid-request` */
-export function parseCommandId(raw: unknown): CommandId {
-  if (typeof raw !== 'string' || !/^[\x21-\x7e]{1,200}$/.test(raw)) throw invalidIdError('command id')
-  return raw as CommandId
-}
-
-/** Parses a user id: `gDAY-` (days since 1970) and 24 hex digits, or `a` and 32 hex digits. @throws `invalid-request` */
-export function parseUserId(raw: unknown): UserId {
-  if (typeof raw !== 'string' || !/^(g\d{1,6}-[0-9a-f]{24}|a[0-9a-f]{32})$/.test(raw))
-    throw invalidIdError('user id')
-  return raw as UserId
 }
 
 /** Normalizes the case and Unicode form of an e-mail address for account lookup. */

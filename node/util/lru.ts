@@ -1,11 +1,9 @@
-type Entry<Value> = { readonly value: Value; readonly sequence: number }
-
 /**
  * An approximate LRU cache of at most `sizeMax` entries, plus pinned entries. It always retains the most recently used
  * seven eighths.
  */
 export class LruMap<Key, Value> {
-  readonly #entries = new Map<Key, Entry<Value>>()
+  readonly #entries = new Map<Key, { readonly value: Value; readonly sequence: number }>()
   readonly #sizeMax: number
   readonly #isPinned: (key: Key, value: Value) => boolean
   /** Incremented whenever an entry moves to the end. */

@@ -28,7 +28,7 @@ export type Collector = (report: { readonly gauge: Report; readonly counter: Rep
 /** A node's Prometheus metrics. Counters are plain numbers until a scrape, so they are cheap and can be read synchronously. */
 export class Metrics {
   readonly #help: CounterHelp
-  readonly #counters: Map<CounterName, number>
+  readonly counters: Map<CounterName, number>
   readonly #histograms = new Map(
     Object.entries(histogramHelp).map(([name, help]) => [
       name,
@@ -40,20 +40,15 @@ export class Metrics {
   /** The counters in `help` start at 0, because Prometheus misses the increase to the first value that it sees. */
   constructor(help: CounterHelp = {}) {
     this.#help = help
-    this.#counters = new Map(Object.keys(help).map((name) => [name as CounterName, 0]))
-  }
-
-  /** The values of all counters. */
-  get counters(): ReadonlyMap<CounterName, number> {
-    return this.#counters
+    this.counters = new Map(Object.keys(help).map((name) => [name as CounterName, 0]))
   }
 
   add(name: CounterName, amount = 1): void {
-    this.#counters.set(name, this.value(name) + amount)
+    this.counters.set(name, this.value(name) + amount)
   }
 
   value(name: CounterName): number {
-    return this.#counters.get(name) ?? 0
+    return this.counters.get(name) ?? 0
   }
 
   observe(name: keyof typeof histogramHelp, durationMs: number): void {
@@ -78,7 +73,7 @@ export class Metrics {
         metric.inc(labels, value)
       }
     const report = { gauge: reportAs(Gauge), counter: reportAs(Counter) }
-    for (const [name, value] of this.#counters) report.counter(name, this.#help[name] ?? name, value)
+    for (const [name, value] of this.counters) report.counter(name, this.#help[name] ?? name, value)
     for (const histogram of this.#histograms.values()) registry.registerMetric(histogram)
     for (const collector of [...this.#collectors, extra]) collector(report)
     return registry

@@ -8,6 +8,5 @@ export const priceAmountMax = 1_000_000_000
 export const currencySchema = text().regex(/^[A-Z]{3}$/, 'an ISO 4217 code')
 /** Validates the number of minor-unit digits of a currency. */
 export const currencyDigitsSchema = z.int().min(0).max(4)
-const moneySchema = z.object({ amount: z.int().min(0), currency: currencySchema })
 /** An amount in minor units, with its ISO 4217 currency code. */
-export type Money = z.infer<typeof moneySchema>
+export type Money = { amount: number; currency: string }

@@ -1,4 +1,4 @@
-import type { CancelTimer, Clock, Logger } from './clock.ts'
+import type { Clock, Logger } from './clock.ts'
 import { SoukError } from './errors.ts'
 
 /** Awaits `work`, or rejects with `createError()` after `timeoutMs`. It does not cancel the work. */
@@ -8,12 +8,10 @@ export async function withTimeout<T>(
   timeoutMs: number,
   createError: () => SoukError,
 ): Promise<T> {
-  let cancel: CancelTimer = () => undefined
-  const timeout = new Promise<never>((_resolve, reject) => {
-    cancel = clock.timer(timeoutMs, () => reject(createError()))
-  })
+  const timeout = Promise.withResolvers<never>()
+  const cancel = clock.timer(timeoutMs, () => timeout.reject(createError()))
   try {
-    return await Promise.race([work, timeout])
+    return await Promise.race([work, timeout.promise])
   } finally {
     cancel()
   }
@@ -148,12 +146,11 @@ export function outcomeUnknown(): SoukError {
   return new SoukError('outcome-unknown', 'the change was sent to the log, but did not commit in time')
 }
 
-type Backoff = { readonly minMs: number; readonly maxMs: number }
 /**
  * The default backoff range. The minimum is about one election. The maximum only limits idle work, because a returning
  * primary is noticed immediately.
  */
-export const defaultBackoff: Backoff = { minMs: 100, maxMs: 5_000 }
+export const defaultBackoff = { minMs: 100, maxMs: 5_000 }
 /** Keeps the exponentiation from overflowing. */
 const doublingsMax = 10
 

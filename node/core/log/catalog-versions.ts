@@ -54,12 +54,8 @@ export class VersionTable {
     const before = this.#size()
     // A version should never be appended twice. If it is, the row is replaced and the cached size is invalidated.
     const replaced = this.#connection.run('DELETE FROM catalog_versions WHERE version = ?', record.version)
-    this.#connection.run(
-      'INSERT INTO catalog_versions (version, size_bytes, json) VALUES (?, ?, ?)',
-      record.version,
-      sizeBytes,
-      json,
-    )
+    const sql = 'INSERT INTO catalog_versions (version, size_bytes, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, record.version, sizeBytes, json)
     this.#sizeBytes = replaced > 0 ? null : before + sizeBytes
     this.#dropOldest(record.version)
   }
@@ -67,9 +63,8 @@ export class VersionTable {
   #dropOldest(newest: CatalogVersion): void {
     const needed = this.oldestNeeded() ?? newest
     for (;;) {
-      const oldest = this.#connection.one<Row>(
-        'SELECT version, size_bytes FROM catalog_versions ORDER BY version LIMIT 1',
-      )
+      const sql = 'SELECT version, size_bytes FROM catalog_versions ORDER BY version LIMIT 1'
+      const oldest = this.#connection.one<Row>(sql)
       if (oldest === undefined || oldest.version >= newest) return
       const sizeBytes = this.#size()
       const isTooMuch = oldest.version <= newest - versionsMax || sizeBytes > versionsSizeBytesMax
@@ -90,10 +85,8 @@ export class VersionTable {
     const records: Stored[] = []
     let sizeBytes = 0
     for (let version = afterVersion + 1; version <= current; version += 1) {
-      const row = this.#connection.one<Row & { json: string }>(
-        'SELECT * FROM catalog_versions WHERE version = ?',
-        version,
-      )
+      const sql = 'SELECT * FROM catalog_versions WHERE version = ?'
+      const row = this.#connection.one<Row & { json: string }>(sql, version)
       if (row === undefined) return records.length === 0 ? null : records
       sizeBytes += row.size_bytes
       if (records.length > 0 && sizeBytes > sizeBytesMax) break

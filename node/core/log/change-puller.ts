@@ -6,7 +6,7 @@ import { LagTracker } from '../../util/lag.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
 import type { LogClient } from './client.ts'
 
-const pullTimeoutMs = 2_000
+const pullOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /** The delay after a pull that no member could serve. */
 const retryDelayMs = 1_000
 
@@ -26,11 +26,7 @@ interface ChangeSource<Page extends ChangePage> {
   watermark(): LogIndex
   /** Reads a page from this node's own rows. */
   localPage(afterIndex: LogIndex): Page
-  fetchPage(
-    member: MemberId,
-    afterIndex: LogIndex,
-    options: { timeoutMs: number; lane: 'bulk' },
-  ): Promise<Page>
+  fetchPage(member: MemberId, afterIndex: LogIndex, options: typeof pullOptions): Promise<Page>
   /** Resolves once the page and the new watermark are durable. */
   storePage(page: Page): Promise<void>
 }
@@ -117,10 +113,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     if (own.throughIndex > afterIndex) return own
     for (const member of this.#sources()) {
       try {
-        const page = await this.#source.fetchPage(member, afterIndex, {
-          timeoutMs: pullTimeoutMs,
-          lane: 'bulk',
-        })
+        const page = await this.#source.fetchPage(member, afterIndex, pullOptions)
         if (page.throughIndex > afterIndex) return page
       } catch (error) {
         if (!isSoukError(error)) throw error

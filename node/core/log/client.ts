@@ -1,4 +1,3 @@
-import type { CancelTimer } from '../../util/clock.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
@@ -61,11 +60,13 @@ export class LogClient {
       for (const entry of batch) this.#entries.resolve(entry.index, entry)
     })
     options.shop.replaced.on((by) => {
-      if (by === 'full') this.#rejectThrough(options.raftDriver.appliedIndex)
+      if (by !== 'full') return
+      // A snapshot does not reveal which commands committed.
+      for (const index of this.#entries.keys())
+        if (index <= options.raftDriver.appliedIndex) this.#entries.reject(index, outcomeUnknown)
     })
-    options.rpc.handle(
-      proposeRpc,
-      async (_from, { id, body, timeoutMs }) => await this.proposeLocally(id, body, timeoutMs),
+    options.rpc.handle(proposeRpc, async (_from, { id, body, timeoutMs }) =>
+      this.proposeLocally(id, body, timeoutMs),
     )
   }
 
@@ -82,12 +83,6 @@ export class LogClient {
   /** Returns a random command id, for an operation without an idempotency key. */
   freshCommandId(): CommandId {
     return randomCommandId(this.#options.random.bytes(16))
-  }
-
-  /** Rejects the waiters up to `index` after a snapshot install, which does not reveal which commands committed. */
-  #rejectThrough(index: LogIndex): void {
-    for (const waitingIndex of this.#entries.keys())
-      if (waitingIndex <= index) this.#entries.reject(waitingIndex, outcomeUnknown)
   }
 
   /**
@@ -127,17 +122,18 @@ export class LogClient {
   }
 
   async #proposeWithRetry(id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
-    const startMs = this.#options.clock.monotonicMs()
+    const { clock, primaryTracker } = this.#options
+    const startMs = clock.monotonicMs()
     const deadlineMs = startMs + timeoutMs
     let maybeSent = false
     let diskFullError: SoukError | null = null
     for (;;) {
-      const remainingMs = deadlineMs - this.#options.clock.monotonicMs()
+      const remainingMs = deadlineMs - clock.monotonicMs()
       if (remainingMs <= 0)
         throw maybeSent ? outcomeUnknown() : (diskFullError ?? noPrimary('no primary could be reached'))
       const primary = this.#targetPrimary()
       // A long `timeoutMs` is meant for slow commands. A missing primary is still reported after the default timeout.
-      if (!maybeSent && this.#options.clock.monotonicMs() - startMs >= proposeTimeoutMs)
+      if (!maybeSent && clock.monotonicMs() - startMs >= proposeTimeoutMs)
         throw diskFullError ?? noPrimary('no primary is accepting commands')
       if (primary !== null) {
         try {
@@ -149,13 +145,11 @@ export class LogClient {
           if (verdict === 'unknown') maybeSent = true
           // A primary with a full disk transfers its role, so a retry helps unless it is the only voter.
           if (isDiskFull(error)) diskFullError = error
-          if (diskFullError !== null && !maybeSent && this.#options.primaryTracker.voters().length === 1)
+          if (diskFullError !== null && !maybeSent && primaryTracker.voters().length === 1)
             throw diskFullError
         }
       }
-      await this.#waitForPrimary(
-        Math.min(retryDelayMs, Math.max(1, deadlineMs - this.#options.clock.monotonicMs())),
-      )
+      await this.#waitForPrimary(Math.min(retryDelayMs, Math.max(1, deadlineMs - clock.monotonicMs())))
     }
   }
 
@@ -196,20 +190,17 @@ export class LogClient {
    * @throws `no-primary` or `disk-full` if it was not appended; `outcome-unknown` if it was not committed in time.
    */
   proposeLocally(id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
-    const { diskFull } = this.#options.raftDriver
-    if (diskFull !== null) return Promise.reject(diskFull)
+    const { raftDriver, checks, clock } = this.#options
+    if (raftDriver.diskFull !== null) return Promise.reject(raftDriver.diskFull)
     if (!this.#acceptsCommands()) {
-      const primary = this.#options.primaryTracker.primary()
-      const data = { primary: primary?.id ?? null }
+      const data = { primary: this.primary()?.id ?? null }
       return Promise.reject(
         new SoukError('no-primary', 'this node is not the primary', data, { retryAfterSeconds: 1 }),
       )
     }
-    const stored = this.#options.checks.storedResult({ id, body })
-    if (stored !== null)
-      return Promise.resolve({ result: stored, index: this.#options.raftDriver.appliedIndex })
-    const inFlight = this.#inFlight.get(id) ?? this.#append(id, body)
-    return withTimeout(this.#options.clock, inFlight, timeoutMs, outcomeUnknown)
+    const stored = checks.storedResult({ id, body })
+    if (stored !== null) return Promise.resolve({ result: stored, index: raftDriver.appliedIndex })
+    return withTimeout(clock, this.#inFlight.get(id) ?? this.#append(id, body), timeoutMs, outcomeUnknown)
   }
 
   /**
@@ -223,30 +214,25 @@ export class LogClient {
   }
 
   #append(id: CommandId, body: CommandBody): Promise<Committed> {
-    this.#lastAtMs = nextTimestampMs(this.#lastAtMs, this.#options.clock.wallMs())
-    const logTimeMs = this.#options.clusterTime.advance()
+    const { metrics, clock, clusterTime, checks, raftDriver } = this.#options
+    this.#lastAtMs = nextTimestampMs(this.#lastAtMs, clock.wallMs())
+    const logTimeMs = clusterTime.advance()
     const command: Command = { v: commandVersion, id, atMs: this.#lastAtMs, logTimeMs, body }
-    const refusal = this.#options.checks.refusal(command)
+    const refusal = checks.refusal(command)
     if (refusal !== null) return Promise.reject(refusal)
     const data = JSON.stringify(command)
     if (Buffer.byteLength(data) > commandSizeBytesMax) {
       return Promise.reject(new SoukError('too-large', 'the change is too large for one command'))
     }
-    const { metrics, clock } = this.#options
     metrics.add('commands_proposed_total')
     const startMs = clock.monotonicMs()
-    const appended = this.#options.raftDriver
-      .propose(data)
-      .then(({ index }) => this.#waitForResult(command, index))
+    const appended = raftDriver.propose(data).then(({ index }) => this.#waitForResult(command, index))
     this.#inFlight.set(id, appended)
-    const forget = (): void => {
-      this.#inFlight.delete(id)
-    }
-    const committed = (): void => {
+    const forget = () => this.#inFlight.delete(id)
+    appended.then(() => {
       metrics.observe('log_commit_duration_seconds', clock.monotonicMs() - startMs)
       forget()
-    }
-    appended.then(committed, forget)
+    }, forget)
     return appended
   }
 
@@ -266,7 +252,7 @@ export class LogClient {
   }
 
   /** Rejects all locally appended commands that are still waiting with `outcome-unknown`. */
-  abandon(): void {
+  stop(): void {
     this.#entries.rejectAll(outcomeUnknown)
   }
 
@@ -292,14 +278,13 @@ export class LogClient {
 
   #waitForPrimary(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
-      let cancel: CancelTimer = () => undefined
       const wakeUp = (): void => {
         this.#wakeUps.delete(wakeUp)
         cancel()
         resolve()
       }
       this.#wakeUps.add(wakeUp)
-      cancel = this.#options.clock.timer(timeoutMs, wakeUp)
+      const cancel = this.#options.clock.timer(timeoutMs, wakeUp)
     })
   }
 }
@@ -307,17 +292,9 @@ export class LogClient {
 /** Classifies a failed attempt. `final` is thrown to the caller; the other two are retried with the same id. */
 function classifyFailure(error: unknown): 'final' | 'not-done' | 'unknown' {
   if (!isSoukError(error)) return 'final'
-  switch (error.code) {
-    case 'no-primary':
-    case 'disk-full':
-      return 'not-done'
-    case 'outcome-unknown':
-      return 'unknown'
-    case 'internal':
-      return error.data['notSent'] === true ? 'not-done' : 'unknown'
-    default:
-      return 'final'
-  }
+  if (error.code === 'no-primary' || error.code === 'disk-full') return 'not-done'
+  if (error.code === 'internal') return error.data['notSent'] === true ? 'not-done' : 'unknown'
+  return error.code === 'outcome-unknown' ? 'unknown' : 'final'
 }
 
 /** Returns whether the command itself is invalid, so that no primary can have accepted it. */

@@ -62,14 +62,9 @@ type Definition<Rows, Body, Value, Stored> = {
 }
 
 /** One kind of command, as `command` returns it. `Rows` are the tables that it needs. */
-export type CommandDefinition<Rows, Body, Value, Kind extends string = string> = Definition<
-  Rows,
-  Body,
-  Value,
-  object
-> & {
+export type CommandDefinition<Rows, Body, Value, Kind extends string = string> = {
   readonly kind: Kind
-}
+} & Definition<Rows, Body, Value, object>
 
 /** A command with any body and result that can be applied to `Rows`. */
 export type AnyCommand<Rows = never> = Omit<CommandDefinition<Rows, never, unknown>, 'body'> & {

@@ -1,7 +1,7 @@
+/** The log compaction policy (Raft dissertation, section 5.1.3). */
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import type { MemberProgress } from '../raft/types.ts'
-/** The log compaction policy (Raft dissertation, section 5.1.3). */
-import { productionLogLimits, type LogLimits } from './limits.ts'
+import { productionLimits, type Limits } from './limits.ts'
 import type { LogStore } from './store.ts'
 
 /** The log is also compacted above this size, beyond which a compressed snapshot is faster than replaying it. */
@@ -27,7 +27,7 @@ export type LogExtent = {
 }
 
 /** Returns the index through which to compact now, or null if no compaction is due. */
-export function compactionIndex(extent: LogExtent, limits = productionLogLimits): LogIndex | null {
+export function compactionIndex(extent: LogExtent, limits = productionLimits): LogIndex | null {
   const { snapshotIndex, lastIndex, appliedIndex, sizeBytes, needed, erasedIndex } = extent
   const entries = lastIndex - snapshotIndex
   if (entries <= 0) return null
@@ -53,7 +53,7 @@ export function planCompaction(
   appliedIndex: LogIndex,
   progress: ReadonlyMap<MemberId, MemberProgress>,
   oldestRead: LogIndex | null,
-  limits: LogLimits,
+  limits: Limits,
 ): { index: LogIndex; term: Term } | null {
   const needed = [...progress.values()]
     .filter(({ recentActive, state }) => recentActive && state !== 'snapshot')

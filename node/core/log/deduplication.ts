@@ -1,4 +1,4 @@
-import type { CommandId, LogIndex } from '../../util/ids.ts'
+import { dayMs, type CommandId, type LogIndex } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 
 /**
@@ -6,7 +6,6 @@ import type { Connection } from '../sqlite/connection.ts'
  * minute.
  */
 const entriesMax = 200_000
-const dayMs = 86_400_000
 /** The capacity for 24-hour results: 100 changes per second all day, which takes 2 GB. A bulk import makes 6 per second. */
 const dayRowsMax = 10_000_000
 /** Expired rows deleted per insert: more than one so that the table shrinks, but few enough to keep commands fast. */

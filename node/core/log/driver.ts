@@ -11,7 +11,7 @@ import type { AppliedEntry, StateMachine } from './commands.ts'
 import { planCompaction } from './compaction.ts'
 import { DiskFullGuard, chooseSuccessor } from './full-disk.ts'
 import type { Limits } from './limits.ts'
-import { RaftWaiters } from './pending.ts'
+import { RaftWaiters, type LogPosition, type WaiterMap } from './pending.ts'
 import type { LogRows } from './rows.ts'
 import { RaftSender, partitionAppends } from './sender.ts'
 import { hasWrites, type LogStore } from './store.ts'
@@ -23,10 +23,7 @@ const inboxInputsMax = 20_000
 type RaftDriverOptions = Environment & {
   limits: Limits
   transport: Transport
-  stores: {
-    readonly log: LogStore
-    readonly shop: LogRows & { erasedIndex(): LogIndex }
-  }
+  stores: { readonly log: LogStore; readonly shop: LogRows & { erasedIndex(): LogIndex } }
   applier: StateMachine
   /** Returns the lowest index from which a member that is downloading a full snapshot will resume, or null. */
   oldestRead: () => LogIndex | null
@@ -52,6 +49,7 @@ export class RaftDriver {
   #raft: Raft
   readonly #applier: StateMachine
   readonly #waiters = new RaftWaiters()
+  #nextRef = 1
   readonly #sender: RaftSender
   readonly #ticks: Ticker
   #inbox: RaftInput[] = []
@@ -82,7 +80,10 @@ export class RaftDriver {
     this.#commitIndex = this.#applier.applied.index
     this.#raft = this.#coreFromDisk()
     stores.shop.replaced.on((by) => {
-      if (by === 'full') this.#stateReplaced()
+      if (by !== 'full') return
+      // Otherwise the entries that the snapshot includes would be applied again.
+      this.#applier.reload()
+      this.#isRepairing = this.halted !== null
     })
   }
 
@@ -165,39 +166,36 @@ export class RaftDriver {
   }
 
   receive(from: MemberId, message: RaftMessage): void {
-    if (this.#inbox.length < inboxInputsMax) this.#enqueue({ kind: 'message', from, message })
+    if (this.#inbox.length < inboxInputsMax) this.input({ kind: 'message', from, message })
   }
 
+  /** Queues an input for the next cycle. */
   input(input: RaftInput): void {
-    this.#enqueue(input)
+    if (this.#stopped) return
+    this.#inbox.push(...this.#ticks.takeElapsed(), input)
+    this.#cycleTask.schedule()
   }
 
   /** Appends a command and resolves with its position. A later primary may still overwrite the entry. */
-  propose(data: string): Promise<{ index: LogIndex; term: Term }> {
+  propose(data: string): Promise<LogPosition> {
     if (this.#inbox.length >= inboxInputsMax)
       return Promise.reject(overloaded('too many commands are waiting'))
-    return this.#whileRunning(() =>
-      this.#waiters.proposal((ref) => this.#enqueue({ kind: 'propose', ref, data })),
-    )
+    return this.#request(this.#waiters.proposals, (ref) => ({ kind: 'propose', ref, data }))
   }
 
-  changeConfig(config: RaftConfig): Promise<{ index: LogIndex; term: Term }> {
-    return this.#whileRunning(() =>
-      this.#waiters.proposal((ref) => this.#enqueue({ kind: 'change-config', ref, config })),
-    )
+  changeConfig(config: RaftConfig): Promise<LogPosition> {
+    return this.#request(this.#waiters.proposals, (ref) => ({ kind: 'change-config', ref, config }))
   }
 
   /** Returns the index that a linearizable read must wait for (ReadIndex, dissertation 6.4). @throws `no-primary` */
   readIndex(): Promise<LogIndex> {
-    return this.#whileRunning(() => this.#waiters.read((ref) => this.#enqueue({ kind: 'read', ref })))
+    return this.#request(this.#waiters.reads, (ref) => ({ kind: 'read', ref }))
   }
 
   /** Transfers the primary role to `to`, or to the best voter if null. Resolves to whether the transfer succeeded. */
   async transfer(to: MemberId | null): Promise<boolean> {
     const { term } = this.#raft
-    const isDone = await this.#whileRunning(() =>
-      this.#waiters.transfer((ref) => this.#enqueue({ kind: 'transfer', ref, to })),
-    )
+    const isDone = await this.#request(this.#waiters.transfers, (ref) => ({ kind: 'transfer', ref, to }))
     if (isDone) this.transferred.emit(term)
     return isDone
   }
@@ -212,27 +210,19 @@ export class RaftDriver {
     this.#updateCanLead()
   }
 
-  /** Reloads the applied index, so that entries which the snapshot includes are not applied again. */
-  #stateReplaced(): void {
-    this.#applier.reload()
-    this.#isRepairing = this.halted !== null
-  }
-
   /** Tells the core that a snapshot was installed, so that the log restarts after it. */
   snapshotInstalled(): void {
     const { index, term, config } = this.#applier.applied
-    this.#enqueue({ kind: 'snapshot-installed', index, term, config })
+    this.input({ kind: 'snapshot-installed', index, term, config })
   }
 
-  #whileRunning<T>(work: () => Promise<T>): Promise<T> {
-    if (!this.#stopped) return work()
-    return Promise.reject(noPrimary('this node is stopping'))
-  }
-
-  #enqueue(input: RaftInput): void {
-    if (this.#stopped) return
-    this.#inbox.push(...this.#ticks.takeElapsed(), input)
-    this.#cycleTask.schedule()
+  /** Queues an input, and resolves with the result that the core reports under its `ref`. */
+  #request<Result>(waiters: WaiterMap<Result>, createInput: (ref: number) => RaftInput): Promise<Result> {
+    if (this.#stopped) return Promise.reject(noPrimary('this node is stopping'))
+    const ref = this.#nextRef++
+    const result = waiters.wait(ref)
+    this.input(createInput(ref))
+    return result
   }
 
   #wake(isLate: boolean): void {
@@ -265,7 +255,7 @@ export class RaftDriver {
     if (can === this.#canLead) return
     this.#canLead = can
     const notifyCore = (): void => {
-      if (this.#canLead === can) this.#enqueue({ kind: 'can-lead', can })
+      if (this.#canLead === can) this.input({ kind: 'can-lead', can })
     }
     if (can || this.#raft.role !== 'primary') notifyCore()
     else this.transfer(null).then(notifyCore, notifyCore)
@@ -279,7 +269,7 @@ export class RaftDriver {
     if (this.#stopped) return
     try {
       const inputs = this.#fullDisk.admit(this.#inbox, this.#raft.term, (ref, error) =>
-        this.#waiters.rejectProposal(ref, error),
+        this.#waiters.proposals.reject(ref, () => error),
       )
       this.#inbox = []
       const effects = inputs.length === 0 ? null : this.#raft.step(inputs, this.#options.clock.monotonicMs())
@@ -326,7 +316,7 @@ export class RaftDriver {
     const former = this.#raft
     const successor = chooseSuccessor(former)
     this.#raft = this.#coreFromDisk()
-    if (!this.#canLead) this.#enqueue({ kind: 'can-lead', can: false })
+    if (!this.#canLead) this.input({ kind: 'can-lead', can: false })
     if (this.#fullDisk.recordFailure(error)) {
       metrics.add('log_disk_full_total')
       logger.error({ role: former.role, successor }, 'the disk is full; log writes are paused')
@@ -377,12 +367,12 @@ export class RaftDriver {
   #compact(): void {
     const { stores, oldestRead, logger } = this.#options
     const { index, config } = this.#applier.applied
-    const cut = planCompaction(stores, index, this.#raft.progress(), oldestRead(), this.#options.limits)
-    if (cut === null) return
+    const through = planCompaction(stores, index, this.#raft.progress(), oldestRead(), this.#options.limits)
+    if (through === null) return
     ignoreDiskFull(logger, 'log compaction is postponed', () => {
       stores.shop.flush()
       // `config` may be newer than the compaction point. That is safe: replaying the remaining entries yields it again.
-      stores.log.compact(cut.index, cut.term, config)
+      stores.log.compact(through.index, through.term, config)
     })
   }
 

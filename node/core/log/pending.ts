@@ -1,10 +1,10 @@
 import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, Term } from '../../util/ids.ts'
 import { outcomeUnknown, overloaded, noPrimary } from '../../util/timing.ts'
-import type { ProposalResult, RaftEffects } from '../raft/types.ts'
+import type { RaftEffects, RejectionReason } from '../raft/types.ts'
 
-type RejectionReason = Extract<ProposalResult, { accepted: false }>['reason']
-type LogPosition = { readonly index: LogIndex; readonly term: Term }
+/** The index and term of an appended entry. */
+export type LogPosition = { readonly index: LogIndex; readonly term: Term }
 
 /** Pending promises by numeric key, with at most one waiter per key. A result without a waiter is dropped. */
 export class WaiterMap<Value> {
@@ -38,39 +38,19 @@ export class WaiterMap<Value> {
 
 /** Tracks the callers that wait for the Raft core: proposals, ReadIndex requests and primary transfers. */
 export class RaftWaiters {
-  readonly #proposals = new WaiterMap<LogPosition>()
-  readonly #reads = new WaiterMap<LogIndex>()
-  readonly #transfers = new WaiterMap<boolean>()
-  #nextRef = 1
-
-  proposal(enqueue: (ref: number) => void): Promise<LogPosition> {
-    return this.#wait(this.#proposals, enqueue)
-  }
-
-  read(enqueue: (ref: number) => void): Promise<LogIndex> {
-    return this.#wait(this.#reads, enqueue)
-  }
-
-  transfer(enqueue: (ref: number) => void): Promise<boolean> {
-    return this.#wait(this.#transfers, enqueue)
-  }
-
-  #wait<Value>(pending: WaiterMap<Value>, enqueue: (ref: number) => void): Promise<Value> {
-    const ref = this.#nextRef++
-    const promise = pending.wait(ref)
-    enqueue(ref)
-    return promise
-  }
+  readonly proposals = new WaiterMap<LogPosition>()
+  readonly reads = new WaiterMap<LogIndex>()
+  readonly transfers = new WaiterMap<boolean>()
 
   /** Settles the waiters that a step has results for. The step's writes must be durable. */
   settle(effects: RaftEffects): void {
     for (const result of effects.proposals) {
-      if (result.accepted) this.#proposals.resolve(result.ref, { index: result.index, term: result.term })
-      else this.rejectProposal(result.ref, toSoukError(result.reason))
+      if (result.accepted) this.proposals.resolve(result.ref, { index: result.index, term: result.term })
+      else this.proposals.reject(result.ref, () => toSoukError(result.reason))
     }
-    for (const { ref, index } of effects.reads) this.#reads.resolve(ref, index)
-    for (const ref of effects.readsFailed) this.#reads.reject(ref, () => toSoukError('not-primary'))
-    for (const { ref, ok } of effects.transfers) this.#transfers.resolve(ref, ok)
+    for (const { ref, index } of effects.reads) this.reads.resolve(ref, index)
+    for (const ref of effects.readsFailed) this.reads.reject(ref, () => toSoukError('not-primary'))
+    for (const { ref, ok } of effects.transfers) this.transfers.resolve(ref, ok)
   }
 
   /**
@@ -81,19 +61,14 @@ export class RaftWaiters {
     for (const result of effects.proposals) {
       const isSent = result.accepted && result.index <= sentThrough
       const reason = result.accepted ? error : toSoukError(result.reason)
-      this.rejectProposal(result.ref, isSent ? outcomeUnknown() : reason)
+      this.proposals.reject(result.ref, () => (isSent ? outcomeUnknown() : reason))
     }
-    this.#reads.rejectAll(() => toSoukError('not-primary'))
-    for (const ref of this.#transfers.keys()) this.#transfers.resolve(ref, false)
-  }
-
-  /** Rejects a proposal. */
-  rejectProposal(ref: number, error: SoukError): void {
-    this.#proposals.reject(ref, () => error)
+    this.reads.rejectAll(() => toSoukError('not-primary'))
+    for (const ref of this.transfers.keys()) this.transfers.resolve(ref, false)
   }
 
   rejectAll(error: SoukError): void {
-    for (const pending of [this.#proposals, this.#reads, this.#transfers]) pending.rejectAll(() => error)
+    for (const pending of [this.proposals, this.reads, this.transfers]) pending.rejectAll(() => error)
   }
 }
 

@@ -132,12 +132,7 @@ export class VoterReads {
     return candidates[(start + attempt) % candidates.length] ?? null
   }
 
-  async #queryAt(
-    voter: MemberId,
-    message: VoterQuery,
-    current: boolean,
-    timeoutMs: number,
-  ): Promise<unknown> {
+  async #queryAt(voter: MemberId, message: VoterQuery, current: boolean, timeoutMs: number) {
     if (voter === this.#options.selfId) return this.queryLocally(message, current, timeoutMs)
     const request = { query: message, current }
     const response = this.#options.rpc.request(voter, voterQueryRpc, request, { timeoutMs })
@@ -148,12 +143,12 @@ export class VoterReads {
 
   /** Serves a query from this node's rows. With `current`, it first waits until the read index is applied. */
   async queryLocally(message: VoterQuery, current: boolean, timeoutMs: number): Promise<unknown> {
-    if (!this.#options.primaryTracker.voters().includes(this.#options.selfId))
-      throw noPrimary('this node is not a voter')
+    const { primaryTracker, raftDriver, selfId, clock } = this.#options
+    if (!primaryTracker.voters().includes(selfId)) throw noPrimary('this node is not a voter')
     // A halted voter's rows are diverged or stale.
-    if (this.#options.raftDriver.halted !== null) throw noPrimary('this voter has stopped applying the log')
+    if (raftDriver.halted !== null) throw noPrimary('this voter has stopped applying the log')
     if (current) {
-      const index = await withTimeout(this.#options.clock, this.#readIndex(timeoutMs), timeoutMs, () =>
+      const index = await withTimeout(clock, this.#readIndex(timeoutMs), timeoutMs, () =>
         noPrimary('no quorum confirmed the read'),
       )
       await this.waitApplied(index, timeoutMs)

@@ -1,6 +1,6 @@
 import type { LogIndex, MemberId } from '../../util/ids.ts'
 import type { Transport } from '../network/port.ts'
-import type { RaftEffects, RaftMessage } from '../raft/types.ts'
+import type { RaftEffects } from '../raft/types.ts'
 
 type Outgoing = RaftEffects['messages'][number]
 
@@ -20,10 +20,6 @@ function supersedesHeartbeat({ to, message }: Outgoing, heartbeat: Outgoing): bo
 export function partitionAppends(messages: RaftEffects['messages']): [Outgoing[], Outgoing[]] {
   const isAppend = ({ message }: Outgoing): boolean => message.kind === 'append'
   return [messages.filter(isAppend), messages.filter((outgoing) => !isAppend(outgoing))]
-}
-
-function lastAppendedIndex({ previousIndex, entries }: Extract<RaftMessage, { kind: 'append' }>): LogIndex {
-  return previousIndex + entries.length
 }
 
 /** Sends Raft messages. A heartbeat that only announces a commit is deferred by one cycle, in case an append carries it. */
@@ -56,7 +52,9 @@ export class RaftSender {
    */
   sendAppends(appends: RaftEffects['messages']): LogIndex {
     this.send(appends, false)
-    const through = appends.map(({ message }) => (message.kind === 'append' ? lastAppendedIndex(message) : 0))
+    const through = appends.map(({ message }) =>
+      message.kind === 'append' ? message.previousIndex + message.entries.length : 0,
+    )
     return Math.max(0, ...through)
   }
 

@@ -1,6 +1,7 @@
 import { InvariantError, assert } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, LogIndex, MemberId, Term } from '../../util/ids.ts'
-import type { HardState, LogEntry, LogReader, RaftConfig } from '../raft/types.ts'
+import { emptyConfig } from '../raft/config.ts'
+import type { HardState, LogEntry, LogReader, RaftConfig, RaftEffects } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { zeroFreePages } from '../sqlite/free-pages.ts'
 import type { Schema } from '../sqlite/open.ts'
@@ -73,11 +74,7 @@ type NodeRow = {
   snapshot_config: string
   successions: string
 }
-type Write = {
-  hardState: HardState | null
-  truncateFrom: LogIndex | null
-  append: readonly LogEntry[]
-}
+type Write = Pick<RaftEffects, 'hardState' | 'truncateFrom'> & { append: readonly LogEntry[] }
 
 /** A node's permanent identity. `clusterId` is null until it has joined or bootstrapped a cluster. */
 export type Identity = {
@@ -94,7 +91,6 @@ const measureAfterBytes = 256 * 1024
  * older one suspects a rollback, and the node must rejoin.
  */
 const incarnationsMax = 10_000
-const noConfig: RaftConfig = { voters: [], learners: [] }
 const selectEntry = 'SELECT "index", term, kind, data FROM entries WHERE "index" = ?'
 
 /** Writes the identity of a new `log.db`. */
@@ -104,7 +100,7 @@ export function createNode(connection: Connection, memberId: MemberId, privateKe
      VALUES (1, ?, ?, 0, 0, 0, ?)`,
     memberId,
     Buffer.from(privateKey),
-    JSON.stringify(noConfig),
+    JSON.stringify(emptyConfig),
   )
 }
 
@@ -134,13 +130,8 @@ export class LogStore implements LogReader {
   constructor(connection: Connection, incarnationId: IncarnationId | null) {
     this.#connection = connection
     if (incarnationId !== null) this.#beginIncarnation(incarnationId)
-    this.#incarnation = connection.one<Incarnation>(
-      'SELECT starts, id, age FROM lives ORDER BY starts DESC LIMIT 1',
-    ) ?? {
-      starts: 0,
-      id: '' as IncarnationId,
-      age: 0,
-    }
+    const sql = 'SELECT starts, id, age FROM lives ORDER BY starts DESC LIMIT 1'
+    this.#incarnation = connection.one<Incarnation>(sql) ?? { starts: 0, id: '' as IncarnationId, age: 0 }
     const row = connection.one<NodeRow>('SELECT * FROM node')
     assert(row !== undefined, 'log.db has its identity from the moment it exists')
     this.#identity = {
@@ -218,11 +209,8 @@ export class LogStore implements LogReader {
   entries(from: LogIndex, through: LogIndex, sizeBytesMax: number): readonly LogEntry[] {
     const entries: LogEntry[] = []
     let sizeBytes = 0
-    for (
-      let index = Math.max(from, this.#snapshot.index + 1);
-      index <= Math.min(through, this.#lastIndex);
-      index += 1
-    ) {
+    const last = Math.min(through, this.#lastIndex)
+    for (let index = Math.max(from, this.#snapshot.index + 1); index <= last; index += 1) {
       const entry = this.#tail.get(index) ?? this.#connection.one<LogEntry>(selectEntry, index)
       if (entry === undefined)
         throw new InvariantError(`the log has no entry ${index} between its first and last`)
@@ -236,10 +224,10 @@ export class LogStore implements LogReader {
   /** Writes a Raft step atomically. With `isFlushed: false`, it is durable only once `flushed` resolves. */
   persist(write: Write, durability?: Durability): void {
     const { hardState, truncateFrom, append } = write
-    const lastKept = truncateFrom === null ? this.#lastIndex : Math.min(this.#lastIndex, truncateFrom - 1)
-    assert(lastKept >= this.#snapshot.index, 'compacted entries are never truncated')
+    const lastRetained = truncateFrom === null ? this.#lastIndex : Math.min(this.#lastIndex, truncateFrom - 1)
+    assert(lastRetained >= this.#snapshot.index, 'compacted entries are never truncated')
     append.forEach((entry, position) =>
-      assert(entry.index === lastKept + 1 + position, 'the log has no gaps and no entry twice'),
+      assert(entry.index === lastRetained + 1 + position, 'the log has no gaps and no entry twice'),
     )
     if (hardState !== null) assert(hardState.term >= this.#hardState.term, 'the term must not go back')
     this.#connection.transaction(() => this.#write(write), durability)
@@ -250,7 +238,7 @@ export class LogStore implements LogReader {
     }
     this.#tail.append(append)
     for (const entry of append) this.#addedBytes += entrySizeBytes(entry)
-    this.#lastIndex = lastKept + append.length
+    this.#lastIndex = lastRetained + append.length
   }
 
   #write({ hardState, truncateFrom, append }: Write): void {
@@ -284,19 +272,15 @@ export class LogStore implements LogReader {
     })
     this.#setSnapshotPoint({ index, term, config })
     if (term > this.#hardState.term) this.#hardState = { term, vote: null }
-    this.#tail.clear()
+    this.#tail.dropThrough(Infinity)
     this.#lastIndex = index
   }
 
   #writeSnapshotPoint({ index, term, config }: SnapshotPoint, keepFrom: LogIndex): void {
     this.#connection.transaction(() => {
       this.#connection.run('DELETE FROM entries WHERE "index" < ?', keepFrom)
-      this.#connection.run(
-        'UPDATE node SET snapshot_index = ?, snapshot_term = ?, snapshot_config = ?',
-        index,
-        term,
-        JSON.stringify(config),
-      )
+      const sql = 'UPDATE node SET snapshot_index = ?, snapshot_term = ?, snapshot_config = ?'
+      this.#connection.run(sql, index, term, JSON.stringify(config))
     })
   }
 
@@ -309,10 +293,8 @@ export class LogStore implements LogReader {
   #beginIncarnation(id: IncarnationId): void {
     this.#connection.transaction(() => {
       this.#connection.run('INSERT INTO lives SELECT coalesce(max(starts), 0) + 1, ?, 0 FROM lives', id)
-      this.#connection.run(
-        'DELETE FROM lives WHERE starts <= (SELECT max(starts) FROM lives) - ?',
-        incarnationsMax,
-      )
+      const sql = 'DELETE FROM lives WHERE starts <= (SELECT max(starts) FROM lives) - ?'
+      this.#connection.run(sql, incarnationsMax)
     })
   }
 
@@ -333,28 +315,21 @@ export class LogStore implements LogReader {
 
   /** Stores the peers' incarnations (null deletes one), and increments this node's age if `incrementAge` is set. */
   saveIncarnations(incrementAge: boolean, known: ReadonlyMap<MemberId, KnownIncarnation | null>): void {
-    const { starts } = this.#incarnation
-    const age = this.#incarnation.age + (incrementAge ? 1 : 0)
+    const own = { ...this.#incarnation, age: this.#incarnation.age + (incrementAge ? 1 : 0) }
     this.#connection.transaction(() => {
-      if (incrementAge) this.#connection.run('UPDATE lives SET age = ? WHERE starts = ?', age, starts)
+      if (incrementAge) this.#connection.run('UPDATE lives SET age = ? WHERE starts = ?', own.age, own.starts)
       for (const [peer, incarnation] of known) {
         if (incarnation === null) {
           this.#connection.run('DELETE FROM peer_lives WHERE peer = ?', peer)
           continue
         }
-        this.#connection.run(
-          `INSERT OR REPLACE INTO peer_lives (peer, starts, id, age, last_term, last_index)
-           VALUES (?, ?, ?, ?, ?, ?)`,
-          peer,
-          incarnation.starts,
-          incarnation.id,
-          incarnation.age,
-          incarnation.lastTerm,
-          incarnation.lastIndex,
-        )
+        const { starts, id, age, lastTerm, lastIndex } = incarnation
+        const sql = `INSERT OR REPLACE INTO peer_lives (peer, starts, id, age, last_term, last_index)
+           VALUES (?, ?, ?, ?, ?, ?)`
+        this.#connection.run(sql, peer, starts, id, age, lastTerm, lastIndex)
       }
     })
-    this.#incarnation = { ...this.#incarnation, age }
+    this.#incarnation = own
   }
 
   recoveryRecords(): readonly RecoveryRecord[] {

@@ -12,58 +12,34 @@ export function entrySizeBytes(entry: LogEntry): number {
 
 /** An in-memory cache of the newest contiguous log entries, so that replication rarely reads the disk. */
 export class LogTail {
-  #entries: LogEntry[] = []
-  /** The offset of the first live entry. The array is trimmed once half of it is dead. */
-  #start = 0
+  readonly #entries = new Map<LogIndex, LogEntry>()
+  /** Meaningless while the cache is empty. */
+  #firstIndex = 0
   #sizeBytes = 0
 
-  firstIndex(): LogIndex | null {
-    return this.#entries[this.#start]?.index ?? null
-  }
-
   get(index: LogIndex): LogEntry | undefined {
-    const first = this.firstIndex()
-    return first === null || index < first ? undefined : this.#entries[this.#start + index - first]
+    return this.#entries.get(index)
   }
 
   append(entries: readonly LogEntry[]): void {
     for (const entry of entries) {
-      this.#entries.push(entry)
+      if (this.#entries.size === 0) this.#firstIndex = entry.index
+      this.#entries.set(entry.index, entry)
       this.#sizeBytes += entrySizeBytes(entry)
     }
-    while (this.#sizeBytes > tailSizeBytesMax && this.#start < this.#entries.length - 1) this.#dropFirst()
-    this.#trim()
+    while (this.#sizeBytes > tailSizeBytesMax && this.#entries.size > 1) this.#delete(this.#firstIndex++)
   }
 
   truncateFrom(index: LogIndex): void {
-    const first = this.firstIndex()
-    if (first === null) return
-    const keep = Math.max(0, index - first)
-    for (const entry of this.#entries.splice(this.#start + keep)) this.#sizeBytes -= entrySizeBytes(entry)
+    for (let next = Math.max(index, this.#firstIndex); this.#entries.has(next); next += 1) this.#delete(next)
   }
 
   dropThrough(index: LogIndex): void {
-    for (let first = this.firstIndex(); first !== null && first <= index; first = this.firstIndex())
-      this.#dropFirst()
-    this.#trim()
+    while (this.#entries.size > 0 && this.#firstIndex <= index) this.#delete(this.#firstIndex++)
   }
 
-  clear(): void {
-    this.#entries = []
-    this.#start = 0
-    this.#sizeBytes = 0
-  }
-
-  #dropFirst(): void {
-    const entry = this.#entries[this.#start]
-    if (entry === undefined) return
-    this.#sizeBytes -= entrySizeBytes(entry)
-    this.#start += 1
-  }
-
-  #trim(): void {
-    if (this.#start * 2 <= this.#entries.length) return
-    this.#entries = this.#entries.slice(this.#start)
-    this.#start = 0
+  #delete(index: LogIndex): void {
+    this.#sizeBytes -= entrySizeBytes(this.#entries.get(index) as LogEntry)
+    this.#entries.delete(index)
   }
 }

@@ -41,9 +41,7 @@ type TickerOptions = Environment & {
   readonly onStall: (lastedMs: number) => void
 }
 
-/**
- * Generates ticks for the Raft core from the monotonic clock. It sleeps until a tick matters and counts the others lazily.
- */
+/** Generates ticks for the Raft core from the monotonic clock. It sleeps until a tick matters, and counts the rest lazily. */
 export class Ticker {
   readonly #options: TickerOptions
   readonly #tickMs: number
@@ -114,10 +112,10 @@ export class Ticker {
 
   /** Logs a stall. Short ones are normal on a busy machine, so it warns only if an election was possible. */
   #reportStall(lateMs: number): void {
-    const { logger, nodeConfig, onStall: stoodStill } = this.#options
+    const { logger, nodeConfig, onStall } = this.#options
     const message = 'this process stalled'
     if (lateMs < nodeConfig.electionTimeoutMaxMs) return logger.debug({ lateMs: Math.round(lateMs) }, message)
     logger.warn({ lateMs: Math.round(lateMs) }, message)
-    stoodStill(lateMs)
+    onStall(lateMs)
   }
 }

@@ -1,5 +1,5 @@
-/** The configuration of a node that belongs to no cluster yet. */
 import type { LogIndex, MemberId } from '../../util/ids.ts'
+import { tryParseJson } from '../../util/json.ts'
 import type { RaftConfig } from './types.ts'
 
 /** The configuration of a node that has not joined a cluster. */
@@ -17,12 +17,7 @@ function parseMemberIds(raw: unknown): MemberId[] | null {
 
 /** Decodes a `config` entry. Returns null if it is malformed. */
 export function decodeConfig(data: string): RaftConfig | null {
-  let raw: unknown
-  try {
-    raw = JSON.parse(data)
-  } catch {
-    return null
-  }
+  const raw = tryParseJson(data)
   if (typeof raw !== 'object' || raw === null) return null
   const voters = parseMemberIds((raw as { voters?: unknown }).voters)
   const learners = parseMemberIds((raw as { learners?: unknown }).learners)

@@ -4,7 +4,7 @@ import { revertConfig } from './proposals.ts'
 import { isMajority, voteResult } from './quorum.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate, becomePrimary } from './roles.ts'
 import type { RaftState } from './state.ts'
-import type { RaftMessage } from './types.ts'
+import type { MessageOfKind } from './types.ts'
 
 /** The maximum jitter before the first campaign after `peer-gone`. `yieldToRival` resolves collisions. */
 const goneSpreadTicks = 1
@@ -12,8 +12,6 @@ const goneSpreadTicks = 1
 const goneMemoryTimeouts = 10
 /** The initial backoff between fast failover campaigns. It doubles with each attempt. */
 const retryTicks = 2
-
-type MessageOfKind<Kind extends RaftMessage['kind']> = Extract<RaftMessage, { kind: Kind }>
 
 /**
  * Voters may campaign. So may a member whose removal is uncommitted, because it may be needed to commit that removal

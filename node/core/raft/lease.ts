@@ -1,5 +1,5 @@
 /** Above this many unconfirmed rounds, every second one is dropped. That can only shorten the lease. */
-const roundsKeptMax = 1024
+const roundsMax = 1024
 
 /** The primary's lease (dissertation 6.4.1). It runs from the send time of the latest round that a quorum acknowledged. */
 export class Lease {
@@ -27,7 +27,7 @@ export class Lease {
   beginRound(nowMs: number): number {
     this.#latestRound += 1
     this.#rounds.push({ round: this.#latestRound, sentAtMs: nowMs })
-    if (this.#rounds.length > roundsKeptMax)
+    if (this.#rounds.length > roundsMax)
       this.#rounds = this.#rounds.filter((_, position) => position % 2 === 0)
     return this.#latestRound
   }

@@ -1,4 +1,3 @@
-/** Applies the term rules to a message (Raft 5.1), then dispatches it to its handler. */
 import { assert } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { ignoresVote, onPreVote, onPreVoteReply, onTimeoutNow, onVote, onVoteReply } from './election.ts'

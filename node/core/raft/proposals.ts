@@ -3,14 +3,12 @@ import { encodeConfig, isAllowedChange } from './config.ts'
 import { entrySizeBytes } from './log.ts'
 import { syncProgress } from './roles.ts'
 import type { RaftState } from './state.ts'
-import type { EntryKind, ProposalResult, RaftConfig } from './types.ts'
+import type { EntryKind, RaftConfig, RejectionReason } from './types.ts'
 
 /** The limit of uncommitted entries: about half a second at the target peak throughput. */
 export const uncommittedEntriesMax = 16_384
 /** The limit of uncommitted bytes, which all stay in memory. The entry that crosses it is still accepted. */
 const uncommittedBytesMax = 32 * 1024 * 1024
-
-type RejectionReason = Extract<ProposalResult, { accepted: false }>['reason']
 
 function rejectionReason(core: RaftState): RejectionReason | null {
   if (core.role !== 'primary') return 'not-primary'

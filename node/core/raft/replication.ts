@@ -6,14 +6,12 @@ import { entrySizeBytes } from './log.ts'
 import type { Progress } from './progress.ts'
 import { committedIndex, reachedByMajority } from './quorum.ts'
 import type { RaftState } from './state.ts'
-import type { LogEntry, RaftMessage } from './types.ts'
+import type { LogEntry, MessageOfKind } from './types.ts'
 
 /** The size limit of an append. It keeps heartbeats and votes from queuing for more than a few milliseconds. */
 export const appendBytesMax = 256 * 1024
 /** Keeps a member that catches up from disk from delaying the others. */
 const appendsPerStepMax = 4
-
-type MessageOfKind<Kind extends RaftMessage['kind']> = Extract<RaftMessage, { kind: Kind }>
 
 /** Sends each member its missing entries, as far as flow control allows, and the new commit index. */
 export function replicate(core: RaftState): void {

@@ -78,6 +78,9 @@ export type RaftMessage =
   | { kind: 'heartbeat-reply'; term: Term; round: number; lastIndex: LogIndex }
   | { kind: 'timeout-now'; term: Term }
 
+/** The message of one kind. */
+export type MessageOfKind<Kind extends RaftMessage['kind']> = Extract<RaftMessage, { kind: Kind }>
+
 /** A member's role. Souk calls Raft's leader the primary. */
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'primary'
 
@@ -123,11 +126,14 @@ export type RaftInput =
 /** Whether a proposal was appended to the log. An accepted proposal is not committed yet. */
 export type ProposalResult =
   | { ref: number; accepted: true; index: LogIndex; term: Term }
-  | {
-      ref: number
-      accepted: false
-      reason: 'not-primary' | 'transferring' | 'change-pending' | 'too-many' | 'invalid-change'
-    }
+  | { ref: number; accepted: false; reason: RejectionReason }
+/** Why a proposal was not appended. */
+export type RejectionReason =
+  | 'not-primary'
+  | 'transferring'
+  | 'change-pending'
+  | 'too-many'
+  | 'invalid-change'
 
 /** The output of one step. The driver performs it in this order: persist, send, apply. */
 export type RaftEffects = {

@@ -5,6 +5,7 @@
 import { constants, setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import Database from 'better-sqlite3'
+import { closing } from '../../util/closing.ts'
 import { StorageError, assert } from '../../util/errors.ts'
 import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
@@ -12,21 +13,13 @@ import { translateError } from './connection.ts'
 /** Each round checkpoints what was written during the previous one. The WAL restarts only when fully checkpointed. */
 const roundsMax = 4
 
-function checkpoint(file: string): void {
-  const database = new Database(file, { fileMustExist: true })
-  try {
-    for (let round = 0; round < roundsMax; round += 1) {
-      const [done] = database.pragma('wal_checkpoint(PASSIVE)') as { log: number; checkpointed: number }[]
-      if (done === undefined || done.checkpointed >= done.log) return
-    }
-  } finally {
-    database.close()
-  }
-}
-
 function runJob({ file }: CheckpointJob): number {
   try {
-    checkpoint(file)
+    using database = closing(new Database(file, { fileMustExist: true }))
+    for (let round = 0; round < roundsMax; round += 1) {
+      const [done] = database.pragma('wal_checkpoint(PASSIVE)') as { log: number; checkpointed: number }[]
+      if (done === undefined || done.checkpointed >= done.log) break
+    }
   } catch (error) {
     // A full disk is not fatal: the pages stay in the WAL until the next checkpoint.
     if (translateError(file, error) instanceof StorageError) return checkpointStates.failed

@@ -1,6 +1,7 @@
 import { close, fdatasync, openSync } from 'node:fs'
 import { promisify } from 'node:util'
 import Database from 'better-sqlite3'
+import { Emitter } from '../../util/emitter.ts'
 import { CorruptDatabaseError, SoukError, InvariantError, StorageError, assert } from '../../util/errors.ts'
 import { Checkpointer } from './checkpoints.ts'
 import { DatabaseFiles } from './files.ts'
@@ -18,7 +19,6 @@ const statementsMax = 1_000
 const checkpointPages = 1_000
 /** The WAL size is checked only this often, because checking costs as much as writing a few rows. */
 const transactionsPerWalCheck = 16
-const diskFullRetryAfterSeconds = 5
 
 /** After these errors the file cannot be trusted, although SQLite would continue. */
 const fatalCodes = /^SQLITE_(IOERR|CANTOPEN|READONLY|PERM|AUTH|NOLFS|PROTOCOL)/
@@ -39,7 +39,7 @@ export function translateError(file: string, error: unknown): unknown {
       'disk-full',
       'the disk of this node is full',
       {},
-      { retryAfterSeconds: diskFullRetryAfterSeconds, cause: error },
+      { retryAfterSeconds: 5, cause: error },
     )
   if (corruptionCodes.test(code)) return new CorruptDatabaseError(file, `damaged (${code})`, error)
   const isFileError = error instanceof Error && 'errno' in error && 'syscall' in error
@@ -75,7 +75,7 @@ export class Connection {
   #writeError: StorageError | null = null
   readonly #wiper: Wiper
   #transactions = 0
-  readonly #resetListeners: (() => void)[] = []
+  readonly #reset = new Emitter()
   #failed: (failure: StorageError) => void = () => undefined
 
   constructor(file: string, database: Database.Database) {
@@ -92,7 +92,7 @@ export class Connection {
 
   /** Registers a listener for when caches must be invalidated: after a rollback, or after the database was replaced. */
   onReset(listener: () => void): void {
-    this.#resetListeners.push(listener)
+    this.#reset.on(listener)
   }
 
   /** Sets the listener for fatal storage errors. It runs before the error is thrown, so no caller can swallow it. */
@@ -106,12 +106,12 @@ export class Connection {
     return this
   }
 
-  /** Returns what another program did to the files of this database, or null. Does not call the `onFailure` listener. */
+  /** Returns an error if another process deleted, replaced or overwrote the files. Does not call the `onFailure` listener. */
   findFileFailure(): StorageError | null {
     return this.#files?.findFailure() ?? null
   }
 
-  /** Makes all later writes and flushes throw `failure`. Reads go on. */
+  /** Makes all later writes and flushes throw `failure`. Reads still work. */
   refuseWrites(failure: StorageError): void {
     this.#writeError = failure
   }
@@ -168,7 +168,7 @@ export class Connection {
       this.#checkpoint()
       return result
     } catch (error) {
-      this.#reset()
+      this.#reset.emit()
       throw this.#translated(error)
     }
   }
@@ -254,7 +254,7 @@ export class Connection {
     this.#statements = new Map()
     this.#database = database
     this.#transaction = database.transaction((work: () => unknown) => work())
-    this.#reset()
+    this.#reset.emit()
   }
 
   /** Returns the whole database as bytes, as a crash would leave it. Call it only between transactions. */
@@ -314,9 +314,5 @@ export class Connection {
     const translated = translateError(this.file, error)
     if (translated instanceof StorageError) this.#failed(translated)
     return translated
-  }
-
-  #reset(): void {
-    for (const listener of this.#resetListeners) listener()
   }
 }

@@ -1,4 +1,5 @@
 import { SoukError } from '../../util/errors.ts'
+import { tryParseJson } from '../../util/json.ts'
 
 /** A keyset pagination position: the sort key and id of a page's last row. */
 export type CursorPosition = { readonly key: string | number; readonly id: string }
@@ -18,12 +19,7 @@ export function encodeCursor(list: string, position: CursorPosition): string {
 /** Decodes a pagination cursor. @throws `invalid-request` if it is malformed or belongs to another list. */
 export function decodeCursor(list: string, keyType: 'string' | 'number', cursor: string): CursorPosition {
   if (cursor.length > cursorLengthMax || !/^[A-Za-z0-9_-]+$/.test(cursor)) throw invalidCursor()
-  let parsed: unknown
-  try {
-    parsed = JSON.parse(Buffer.from(cursor, 'base64url').toString('utf8'))
-  } catch {
-    throw invalidCursor()
-  }
+  const parsed = tryParseJson(Buffer.from(cursor, 'base64url').toString('utf8'))
   if (!Array.isArray(parsed) || parsed.length !== 3) throw invalidCursor()
   const [name, key, id] = parsed as unknown[]
   if (name !== list || typeof id !== 'string' || typeof key !== keyType) throw invalidCursor()

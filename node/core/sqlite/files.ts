@@ -1,5 +1,5 @@
 /**
- * Detects that another program deleted, replaced, or overwrote the files of an open database. SQLite does not: it keeps writing
+ * Detects that another process deleted, replaced, or overwrote the files of an open database. SQLite does not: it keeps writing
  * through its descriptors, and every commit succeeds. File formats: https://www.sqlite.org/walformat.html
  */
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
@@ -26,11 +26,8 @@ export class OpenFile {
       const isSame = found.dev === own.dev && found.ino === own.ino
       return isSame ? null : new UnlinkedFileError(this.path, 'was replaced while the node ran')
     } catch (error) {
-      return new UnlinkedFileError(
-        this.path,
-        `can't be reached (${(error as NodeJS.ErrnoException).code})`,
-        error,
-      )
+      const { code } = error as NodeJS.ErrnoException
+      return new UnlinkedFileError(this.path, `can't be reached (${code})`, error)
     }
   }
 
@@ -119,9 +116,7 @@ export class DatabaseFiles {
     this.#findOverwrite()
   }
 
-  /**
-   * Returns an error if a restart would lose committed data, otherwise null. It makes a constant number of system calls.
-   */
+  /** Returns an error if a restart would lose committed data, otherwise null. It makes a constant number of system calls. */
   findFailure(): UnlinkedFileError | CorruptDatabaseError | null {
     const loss = this.#database.findLoss() ?? this.#wal.findLoss() ?? this.#walIndex.findLoss()
     if (loss !== null) return loss

@@ -1,6 +1,6 @@
-import type { CancelTimer, Clock } from '../../util/clock.ts'
-import type { Metrics } from '../../util/metrics.ts'
-import type { Durability } from './connection.ts'
+import type { CancelTimer } from '../../util/clock.ts'
+import type { Environment } from '../../util/environment.ts'
+import type { Connection } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
 /** Long enough for many writes to share one fsync, and short enough that little is redone after a crash. */
@@ -10,15 +10,11 @@ const retryDelayMs = 1_000
 
 type PendingWrite = { work: () => void; resolve: () => void; reject: (error: unknown) => void }
 
-type Database = {
-  transaction<T>(work: () => T, durability: Durability): T
-  flushed(): Promise<void>
-}
+type Database = Pick<Connection, 'transaction' | 'flushed'>
 
 /** Batches the writes that arrive during an fsync into one transaction. */
 export class GroupCommit {
-  readonly #clock: Clock
-  readonly #metrics: Metrics
+  readonly #context: Pick<Environment, 'clock' | 'metrics'>
   readonly #local: Database
   readonly #onDiskFull: () => void
   #waiting: PendingWrite[] = []
@@ -27,13 +23,8 @@ export class GroupCommit {
   #isFlushing = false
   #failures = 0
 
-  constructor(
-    { clock, metrics }: { readonly clock: Clock; readonly metrics: Metrics },
-    local: Database,
-    onDiskFull: () => void,
-  ) {
-    this.#clock = clock
-    this.#metrics = metrics
+  constructor(context: Pick<Environment, 'clock' | 'metrics'>, local: Database, onDiskFull: () => void) {
+    this.#context = context
     this.#local = local
     this.#onDiskFull = onDiskFull
   }
@@ -47,7 +38,7 @@ export class GroupCommit {
   write(work: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ work, resolve, reject })
-      if (this.#waiting.length === 1) this.#clock.defer(() => this.#flush())
+      if (this.#waiting.length === 1) this.#context.clock.defer(() => this.#flush())
     })
   }
 
@@ -63,7 +54,7 @@ export class GroupCommit {
   }
 
   #flushAfter(delayMs: number): void {
-    this.#cancelLater ??= this.#clock.timer(delayMs, () => {
+    this.#cancelLater ??= this.#context.clock.timer(delayMs, () => {
       this.#cancelLater = null
       this.#flush()
     })
@@ -76,7 +67,8 @@ export class GroupCommit {
     this.#waiting = []
     this.#cancelLater?.()
     this.#cancelLater = null
-    const startMs = this.#clock.monotonicMs()
+    const { clock, metrics } = this.#context
+    const startMs = clock.monotonicMs()
     try {
       const write = (): void => {
         for (const { work } of later) work()
@@ -93,7 +85,7 @@ export class GroupCommit {
     this.#local.flushed().then(
       () => {
         this.#isFlushing = false
-        this.#metrics.observe('local_flush_duration_seconds', this.#clock.monotonicMs() - startMs)
+        metrics.observe('local_flush_duration_seconds', clock.monotonicMs() - startMs)
         for (const { resolve } of later) resolve()
         for (const { resolve } of batch) resolve()
         this.#flush()

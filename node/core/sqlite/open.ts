@@ -1,4 +1,4 @@
-/** The identity and migrations of one kind of database file. */
+/** Opens, validates and migrates database files. */
 import { closeSync, fsyncSync, openSync, statSync } from 'node:fs'
 import Database from 'better-sqlite3'
 import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
@@ -14,9 +14,7 @@ export type Schema = {
   readonly migrations: readonly Migration[]
 }
 
-/**
- * The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still use the file.
- */
+/** The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still use the file. */
 export type Migration = string | { readonly additive: string }
 
 /** `readableSince` is the oldest schema version whose releases can still use the file. */
@@ -30,10 +28,6 @@ export function readFormat(database: Database.Database): Format {
   const number = Number(pragma(database, 'user_version'))
   const version = number % formatBase
   return { version, readableSince: Math.floor(number / formatBase) || version }
-}
-
-function setFormat(database: Database.Database, { version, readableSince }: Format): void {
-  pragma(database, `user_version = ${readableSince * formatBase + version}`)
 }
 
 /** Only an external tool that reads the file holds a lock for long. */
@@ -69,7 +63,7 @@ function hasMalformedJson(database: Database.Database, table: string): boolean {
 }
 
 /** Returns the name of the first corrupt table, or null. */
-function findCorruptTable(database: Database.Database, check: 'whole' | 'small'): string | null {
+function findCorruptTable(database: Database.Database, check: IntegrityCheck): string | null {
   const tables = database
     .prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'")
     .pluck()
@@ -90,7 +84,7 @@ function checkExisting(
   database: Database.Database,
   file: string,
   schema: Schema,
-  check: 'whole' | 'small',
+  check: IntegrityCheck,
 ): void {
   if (pragma(database, 'application_id') !== schema.applicationId)
     throw new CorruptDatabaseError(file, `damaged, or not Souk's ${schema.title}`)
@@ -110,11 +104,12 @@ function migrate(database: Database.Database, schema: Schema): void {
     const { version, readableSince } = readFormat(database)
     if (index < version) continue
     const isAdditive = typeof step !== 'string'
+    const since = isAdditive ? readableSince : index + 1
     database
       .transaction(() => {
         database.exec(isAdditive ? step.additive : step)
         pragma(database, `application_id = ${schema.applicationId}`)
-        setFormat(database, { version: index + 1, readableSince: isAdditive ? readableSince : index + 1 })
+        pragma(database, `user_version = ${since * formatBase + index + 1}`)
       })
       .immediate()
   }

@@ -1,6 +1,5 @@
-import type { Logger } from '../../util/clock.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { LogIndex } from '../../util/ids.ts'
-import type { Metrics } from '../../util/metrics.ts'
 import { clusterCommands } from '../cluster/commands.ts'
 import type { AppliedEntry, StateMachine } from '../log/commands.ts'
 import type { AppliedState, LogRows } from '../log/rows.ts'
@@ -18,32 +17,24 @@ const applySizeBytesMax = 128 * 1024
 /** `read` is null for config and no-op entries. */
 type ParsedEntry = { readonly entry: LogEntry; readonly read: Exclude<ReadEntry, { kind: 'unknown' }> | null }
 
+type ApplierOptions = Pick<Environment, 'logger' | 'metrics'> & {
+  commands: CommandTable
+  log: LogStore
+  shop: LogRows
+}
+
 /** Applies committed log entries to `shop.db`, in order and exactly once. */
 export class Applier implements StateMachine {
-  readonly #commands: CommandTable
-  readonly #log: LogStore
-  readonly #shop: LogRows
-  readonly #logger: Logger
-  readonly #metrics: Metrics
+  readonly #options: ApplierOptions
   /** The applied index, term and Raft configuration, as stored in `shop.db`. */
   #applied: AppliedState
   /** Why applying has stopped (an unknown command or diverged state), or null. */
   #halted: string | null = null
 
-  constructor(options: {
-    commands: CommandTable
-    log: LogStore
-    shop: LogRows
-    logger: Logger
-    metrics: Metrics
-  }) {
-    this.#commands = options.commands
-    this.#log = options.log
-    this.#shop = options.shop
-    this.#logger = options.logger
-    this.#metrics = options.metrics
-    this.#applied = this.#shop.applied()
-    this.#halted = this.#shop.diverged()
+  constructor(options: ApplierOptions) {
+    this.#options = options
+    this.#applied = options.shop.applied()
+    this.#halted = options.shop.diverged()
   }
 
   get applied(): AppliedState {
@@ -61,8 +52,8 @@ export class Applier implements StateMachine {
 
   /** Rereads the applied state after a snapshot install, which may also clear a halt. */
   reload(): void {
-    this.#applied = this.#shop.applied()
-    this.#halted = this.#shop.diverged()
+    this.#applied = this.#options.shop.applied()
+    this.#halted = this.#options.shop.diverged()
   }
 
   /**
@@ -70,16 +61,16 @@ export class Applier implements StateMachine {
    * to do. If the store throws, the whole batch is rolled back.
    */
   applyNext(commitIndex: LogIndex): AppliedEntry[] {
+    const { log, shop, metrics } = this.#options
     const from = this.#applied.index + 1
-    const through = Math.min(commitIndex, this.#log.lastIndex(), from + applyEntriesMax - 1)
+    const through = Math.min(commitIndex, log.lastIndex(), from + applyEntriesMax - 1)
     // Compacted entries can't be applied. Installing a snapshot moves `applied` past them.
-    if (this.#halted !== null || from > through || from <= this.#log.snapshotIndex()) return []
-    const entries = this.#log.entries(from, through, applySizeBytesMax)
-    const parsed = this.#parse(entries)
+    if (this.#halted !== null || from > through || from <= log.snapshotIndex()) return []
+    const parsed = this.#parse(log.entries(from, through, applySizeBytesMax))
     if (parsed.length === 0) return []
     const applied = this.#applyAll(parsed)
-    this.#applied = this.#shop.applied()
-    this.#metrics.add('commands_applied_total', applied.length)
+    this.#applied = shop.applied()
+    metrics.add('commands_applied_total', applied.length)
     applied.forEach((one, position) => this.#logFailure(one, parsed[position]?.read ?? null))
     return applied
   }
@@ -90,16 +81,14 @@ export class Applier implements StateMachine {
    * rows to find its peers.
    */
   #applyAll(parsed: readonly ParsedEntry[]): AppliedEntry[] {
-    const isFlushed = parsed.some(changesMembers)
+    const { shop } = this.#options
+    const durability = { isFlushed: parsed.some(changesMembers) }
     const withAll = (apply: typeof applyEntry): AppliedEntry[] =>
-      this.#shop.transaction(
-        () => {
-          const done = parsed.map((one) => this.#applyOne(one, apply))
-          this.#shop.setApplied(this.#stateAfter(parsed.map(({ entry }) => entry)))
-          return done
-        },
-        { isFlushed },
-      )
+      shop.transaction(() => {
+        const done = parsed.map((one) => this.#applyOne(one, apply))
+        shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
+        return done
+      }, durability)
     try {
       return withAll(applyEntry)
     } catch (error) {
@@ -109,14 +98,10 @@ export class Applier implements StateMachine {
   }
 
   #applyOne({ entry: { index, term }, read }: ParsedEntry, apply: typeof applyEntry): AppliedEntry {
+    const { commands, shop } = this.#options
     if (read?.kind === 'command')
-      return {
-        index,
-        term,
-        command: read.command,
-        outcome: apply(this.#commands, this.#shop, read.command, index),
-      }
-    const outcome = read?.kind === 'invalid' ? rejectEntry(this.#shop, read.invalid, index) : null
+      return { index, term, command: read.command, outcome: apply(commands, shop, read.command, index) }
+    const outcome = read?.kind === 'invalid' ? rejectEntry(shop, read.invalid, index) : null
     return { index, term, command: null, outcome }
   }
 
@@ -124,10 +109,10 @@ export class Applier implements StateMachine {
   #parse(entries: readonly LogEntry[]): ParsedEntry[] {
     const parsed: ParsedEntry[] = []
     for (const entry of entries) {
-      const read = entry.kind === 'command' ? readEntry(this.#commands, entry.data) : null
+      const read = entry.kind === 'command' ? readEntry(this.#options.commands, entry.data) : null
       if (read?.kind === 'unknown') {
         this.#halted = `log entry ${entry.index} is not a command this release knows; run a newer release`
-        this.#logger.error({ index: entry.index }, this.#halted)
+        this.#options.logger.error({ index: entry.index }, this.#halted)
         break
       }
       parsed.push({ entry, read })
@@ -140,20 +125,16 @@ export class Applier implements StateMachine {
     const failure = read?.kind === 'unreadable' ? read.failure : (outcome?.failure ?? null)
     if (failure === null) return
     const fields = { index, kind: command?.body.kind ?? null, reason: failure.message }
-    this.#logger.error(
+    this.#options.logger.error(
       fields,
       'a command in the log can’t be applied; every voter rejects it, and it has no effect',
     )
   }
+}
 
-  #stateAfter(entries: readonly LogEntry[]): AppliedState {
-    let state = this.#applied
-    for (const entry of entries) {
-      const config = entry.kind === 'config' ? (JSON.parse(entry.data) as RaftConfig) : state.config
-      state = { index: entry.index, term: entry.term, config }
-    }
-    return state
-  }
+function advanceApplied(before: AppliedState, { entry }: ParsedEntry): AppliedState {
+  const config = entry.kind === 'config' ? (JSON.parse(entry.data) as RaftConfig) : before.config
+  return { index: entry.index, term: entry.term, config }
 }
 
 function changesMembers({ read }: ParsedEntry): boolean {

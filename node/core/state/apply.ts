@@ -66,29 +66,26 @@ export function applyOrReject(
 }
 
 /** Stores and returns an error result for a command that can't be applied. */
-export function rejectEntry(tables: LogRows, refused: InvalidCommand, index: LogIndex): ApplyOutcome {
-  const { id, logTimeMs, failure } = refused
+export function rejectEntry(tables: LogRows, invalid: InvalidCommand, index: LogIndex): ApplyOutcome {
+  const { id, logTimeMs, failure } = invalid
   advanceClusterTime(tables, logTimeMs)
   const outcome = notApplicable(failure)
   if (tables.results.get(id) === null) tables.results.put(id, index, outcome.result)
   return outcome
 }
 
-class RollBack extends Error {
-  outcome: ApplyOutcome | null = null
-}
-
 /** Returns the outcome that the command would have now, by applying it and rolling back. */
 export function dryRun(commands: CommandTable, tables: LogRows, command: Command): ApplyOutcome {
-  const rollBack = new RollBack()
+  const rollBack = new Error('a dry run is rolled back')
+  let outcome: ApplyOutcome | undefined
   try {
     tables.transaction(() => {
-      rollBack.outcome = applyOrReject(commands, tables, command, tables.applied().index + 1)
+      outcome = applyOrReject(commands, tables, command, tables.applied().index + 1)
       throw rollBack
     })
   } catch (error) {
     if (error !== rollBack) throw error
   }
-  assert(rollBack.outcome !== null, 'a dry run has an outcome before its rollback')
-  return rollBack.outcome
+  assert(outcome !== undefined, 'a dry run has an outcome before its rollback')
+  return outcome
 }

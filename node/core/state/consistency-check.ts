@@ -4,7 +4,6 @@ import type { Digest, MemberId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import type { LogClient } from '../log/client.ts'
 import { clusterTimePersistIntervalMs } from '../log/cluster-clock.ts'
-import type { AppliedEntry } from '../log/commands.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import { collectEffects } from '../log/outcome.ts'
 import type { RpcRouter } from '../network/rpc.ts'
@@ -37,7 +36,9 @@ export class ConsistencyChecker {
 
   constructor(options: ConsistencyCheckerOptions) {
     this.#options = options
-    options.raftDriver.applied.on((batch) => this.#onApplied(batch))
+    options.raftDriver.applied.on((batch) => {
+      for (const digest of collectEffects(batch, digestMismatch)) this.#compareDigests(digest)
+    })
     options.rpc.handle(stateDigestRpc, async (_from, { mark }) => this.#handleDigestRequest(mark))
   }
 
@@ -46,9 +47,8 @@ export class ConsistencyChecker {
   }
 
   #propose(): void {
-    const { shop, log, logger, metrics } = this.#options
-    const raftDriver = this.#options.raftDriver
-    if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm || !this.#isDue(raftDriver)) return
+    const { shop, log, logger, metrics, raftDriver } = this.#options
+    if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm || !this.#isDue()) return
     metrics.add('state_checks_total')
     const claim = shop.stateDigests().at(-1) ?? null
     log.propose(checkState, log.freshCommandId(), { claim }).catch((error: unknown) => {
@@ -57,30 +57,24 @@ export class ConsistencyChecker {
   }
 
   /** Returns false if the latest digest is current and already verified. */
-  #isDue(raftDriver: RaftDriver): boolean {
-    const { shop } = this.#options
-    if (this.#options.clusterTime.nowMs() - shop.logTimeMs() >= clusterTimePersistIntervalMs) return true
+  #isDue(): boolean {
+    const { shop, raftDriver, clusterTime } = this.#options
+    if (clusterTime.nowMs() - shop.logTimeMs() >= clusterTimePersistIntervalMs) return true
     const [last, newest] = shop.stateDigests().slice(-2)
     if (last === undefined || newest === undefined) return true
     return raftDriver.appliedIndex > newest.index || newest.index > last.index + 1
   }
 
-  #onApplied(batch: readonly AppliedEntry[]): void {
-    for (const digest of collectEffects(batch, digestMismatch)) this.#compareDigests(digest)
-  }
-
   /** Fetches all voters' digests and compares them. One comparison runs at a time; the next check catches any skipped. */
   #compareDigests(own: StateDigest): void {
-    const raftDriver = this.#options.raftDriver
+    const { raftDriver, selfId, fatal } = this.#options
     const { voters } = raftDriver.config
-    if (this.#isComparing || raftDriver.halted !== null || !voters.includes(this.#options.selfId)) return
+    if (this.#isComparing || raftDriver.halted !== null || !voters.includes(selfId)) return
     this.#isComparing = true
     Promise.all(voters.map(async (voter) => [voter, await this.#fetchDigest(voter, own)] as const))
-      .then((responses) => this.#resolveMismatch(own, voters, new Map(responses)))
-      .catch(this.#options.fatal)
-      .finally(() => {
-        this.#isComparing = false
-      })
+      .then((responses) => this.#resolveMismatch(own, new Map(responses)))
+      .catch(fatal)
+      .finally(() => (this.#isComparing = false))
   }
 
   async #fetchDigest(voter: MemberId, mark: StateDigest): Promise<Digest | null> {
@@ -90,12 +84,9 @@ export class ConsistencyChecker {
     return response?.digest ?? null
   }
 
-  #resolveMismatch(
-    own: StateDigest,
-    voters: readonly MemberId[],
-    digests: ReadonlyMap<MemberId, Digest | null>,
-  ): void {
+  #resolveMismatch(own: StateDigest, digests: ReadonlyMap<MemberId, Digest | null>): void {
     const { logger } = this.#options
+    const voters = [...digests.keys()]
     const agreed = agreedByMajority(voters, (voter) => digests.get(voter) ?? null)
     if (agreed === null) {
       const states = Object.fromEntries(digests)
@@ -111,8 +102,7 @@ export class ConsistencyChecker {
   }
 
   #onDiverged(index: number): void {
-    const { logger, metrics, clock } = this.#options
-    const raftDriver = this.#options.raftDriver
+    const { logger, metrics, clock, raftDriver } = this.#options
     if (raftDriver.halted !== null) return
     const nowMs = clock.monotonicMs()
     const repair = nowMs - this.#repairedAtMs >= repairCooldownMs
@@ -128,7 +118,7 @@ export class ConsistencyChecker {
 
   #handleDigestRequest({ index, digest }: StateDigest): { digest: Digest | null } {
     if (this.#options.raftDriver.halted !== null) return { digest: null }
-    const own = this.#options.shop.stateDigests().find((mark) => mark.index === index)
+    const own = this.#options.shop.stateDigests().find((each) => each.index === index)
     // A diverged primary matches its own claim, so it detects the mismatch only through another voter's request.
     if (own !== undefined && own.digest !== digest) this.#compareDigests(own)
     return { digest: own?.digest ?? null }

@@ -170,7 +170,7 @@ export function openStores<Modules extends readonly Module[]>(
       ? new DirectoryStorage(application.layout, location)
       : new MemoryStorage(application.layout, location.memory)
   const isNew = !storeNames.some((name) => storage.has(name))
-  if (isNew) storage.beginCreation?.()
+  if (isNew) storage.mark?.('creating')
   let shopWasRebuilt = false
   const openExisting = (name: StoreName): Connection => {
     if (name !== 'shop') return openRequired(storage, name)
@@ -182,7 +182,7 @@ export function openStores<Modules extends readonly Module[]>(
     if (isNew) {
       const { memberId, privateKey } = options.createIdentity()
       createNode(connections.log, memberId, privateKey)
-      storage.endCreation?.()
+      storage.unmark?.('creating')
     }
     const monitor = new StorageMonitor(storage, connections, options.onFailure)
     checkClusterIds(storage.title, connections)

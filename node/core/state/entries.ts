@@ -1,16 +1,11 @@
 /** Parses log entries. Every voter must interpret an entry identically. */
 import { InvariantError, isSoukError } from '../../util/errors.ts'
-import type { CommandId } from '../../util/ids.ts'
 import { tryParseJson } from '../../util/json.ts'
 import { commandVersion, envelopeSchema, type Command } from '../log/commands.ts'
 import type { CommandTable } from './commands.ts'
 
 /** A command of a known kind whose body fails validation. */
-export type InvalidCommand = {
-  readonly id: CommandId
-  readonly logTimeMs: number
-  readonly failure: Error
-}
+export type InvalidCommand = Pick<Command, 'id' | 'logTimeMs'> & { readonly failure: Error }
 
 /** A parsed log entry. `unknown` is a command from a newer release and halts applying. `unreadable` is not a command. */
 export type ReadEntry =
@@ -22,12 +17,11 @@ export type ReadEntry =
 /** The envelope fields needed to store a rejection. */
 const minimalEnvelopeSchema = envelopeSchema.pick({ id: true, logTimeMs: true })
 
-/** Returns whether this release knows the command's version and kind, or null if `raw` is not a command. */
-function isKnown(commands: CommandTable, raw: unknown): boolean | null {
+/** Returns whether `raw` is a command whose version or kind this release does not know. */
+function isUnknownCommand(commands: CommandTable, raw: unknown): boolean {
   const { v, body } = (raw ?? {}) as { v?: unknown; body?: { kind?: unknown } | null }
-  const kind = body?.kind
-  if (typeof v !== 'number' || typeof kind !== 'string') return null
-  return v === commandVersion && commands.byKind.has(kind)
+  if (typeof v !== 'number' || typeof body?.kind !== 'string') return false
+  return v !== commandVersion || !commands.byKind.has(body.kind)
 }
 
 /** Parses a log entry's data. */
@@ -36,7 +30,7 @@ export function readEntry(commands: CommandTable, data: string): ReadEntry {
   const parsed = commands.parse(raw)
   if ('command' in parsed) return { kind: 'command', command: parsed.command }
   const failure = new InvariantError(parsed.reason)
-  if (isKnown(commands, raw) === false) return { kind: 'unknown' }
+  if (isUnknownCommand(commands, raw)) return { kind: 'unknown' }
   const named = minimalEnvelopeSchema.safeParse(raw).data
   return named === undefined
     ? { kind: 'unreadable', failure }

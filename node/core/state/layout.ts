@@ -60,7 +60,7 @@ export type Layout = {
 
 type Owner = StorageDefinition & { readonly name: string }
 
-/** "Soup" and "Soul". */
+/** SQLite's `application_id` of each file: "Soup" and "Soul" in ASCII. */
 const applicationIds = { shop: 0x536f7570, local: 0x536f756c }
 
 /** Returns the names of the tables or keys whose declaration matches. */
@@ -87,12 +87,8 @@ function toSet(names: readonly string[] = []): Declarations<true> {
 }
 
 function normalize(declarations: Declarations<Scope | Declaration>): Declarations {
-  return Object.fromEntries(
-    Object.entries(declarations).map(([name, each]) => [
-      name,
-      typeof each === 'string' ? { scope: each } : each,
-    ]),
-  )
+  const expand = (each: Scope | Declaration) => (typeof each === 'string' ? { scope: each } : each)
+  return Object.fromEntries(Object.entries(declarations).map(([name, each]) => [name, expand(each)]))
 }
 
 function createSchema(owners: readonly Owner[], name: keyof Baseline, baseline: Baseline): Schema {

@@ -54,10 +54,8 @@ export class LocalDatabase {
   /** Checks that `sizeBytes` can be written. @throws `disk-full` */
   reserve(sizeBytes: number): void {
     // Two transactions, because SQLite never writes pages that are allocated and freed within one.
-    this.#connection.run(
-      `INSERT OR REPLACE INTO meta (key, value) VALUES ('reserve', zeroblob(?))`,
-      sizeBytes,
-    )
+    const sql = `INSERT OR REPLACE INTO meta (key, value) VALUES ('reserve', zeroblob(?))`
+    this.#connection.run(sql, sizeBytes)
     this.#connection.run(`DELETE FROM meta WHERE key = 'reserve'`)
   }
 

@@ -3,14 +3,14 @@
  * all three are done, and a repeated recovery skips the finished ones.
  */
 import { StorageError } from '../../util/errors.ts'
-import type { ClusterId, LogIndex, MemberId, Term } from '../../util/ids.ts'
+import type { ClusterId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
 import { mergeRecoveryRecords } from '../cluster/incarnations/recovery-record.ts'
 import type { MemberRecord } from '../cluster/member.ts'
 import { skipAhead } from '../cluster/timelines/timeline-rules.ts'
 import type { RecoveryRecord } from '../log/incarnations.ts'
+import type { AppliedState } from '../log/rows.ts'
 import type { Module } from '../module.ts'
-import type { RaftConfig } from '../raft/types.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import {
   connect,
@@ -19,38 +19,17 @@ import {
   readStaleReason,
   type Stores,
   type StoreHandles,
-  type StoresOf,
 } from './databases.ts'
 import { DirectoryStorage, type StoreName } from './storage.ts'
 
-/** The snapshot position at which the new cluster's log starts. */
-export type LogStart = { readonly index: LogIndex; readonly term: Term; readonly config: RaftConfig }
-
 /** A survivor's databases, with the steps of a recovery. */
-export type RecoveryStores = Stores &
-  StoreHandles & {
-    /** Returns the marker of an unfinished recovery, or null. */
-    marker(): unknown
-    /** Writes the marker, which prevents a node from starting here until `finish`. */
-    begin(marker: object): void
-    /** Returns the cluster id currently stored in a database. */
-    readClusterId(name: StoreName): ClusterId | null
-    /** Rewrites `shop.db`: `member` is the only member, and the catalog version and applied index join the new timeline. */
-    rebindShop(clusterId: ClusterId, member: MemberRecord, logStart: LogStart): void
-    /** Rewrites `local.db`: this node becomes the home server of every user it knows. */
-    rebindLocal(clusterId: ClusterId, member: MemberId): void
-    /** Rewrites `log.db` to an empty log with no peer incarnations. Call it last: its cluster id is authoritative. */
-    rebindLog(succession: RecoveryRecord, logStart: LogStart): void
-    /** Returns why this directory is fenced, or null. */
-    superseded(): string | null
-    finish(): void
-  }
+export type RecoveryStores = ReturnType<typeof openForRecovery<readonly Module[]>>
 
 /** Opens and locks a stopped node's databases for recovery. @throws StorageError if they are missing, corrupt or in use. */
 export function openForRecovery<Modules extends readonly Module[]>(
   application: Application<Modules>,
   directory: string,
-): RecoveryStores & StoresOf<Modules> {
+) {
   const storage = new DirectoryStorage(application.layout, directory, 'recover')
   const open = (name: StoreName): Connection => {
     if (storage.has(name)) return storage.open(name)
@@ -60,46 +39,48 @@ export function openForRecovery<Modules extends readonly Module[]>(
     const stores = createStores(application, storage, connections, null)
     return {
       ...stores,
+      /** Returns the marker of an unfinished recovery, or null. */
       marker: () => storage.recoveryMarker(),
-      begin: (marker) => storage.beginRecovery(marker),
-      readClusterId: (name) => readClusterId(connections, name),
-      rebindShop: (clusterId, member, logStart) => rebindShop(stores, clusterId, member, logStart),
-      rebindLocal: (clusterId, member) =>
+      /** Writes the marker, which prevents a node from starting here until `finish`. */
+      begin: (marker: object) => storage.beginRecovery(marker),
+      finish: () => storage.unmark('recovering'),
+      readClusterId: (name: StoreName) => readClusterId(connections, name),
+      /** Returns why this directory is fenced, or null. */
+      superseded: () => readStaleReason(connections),
+      /** Rewrites `shop.db`: `member` is the only member, and the catalog version and applied index join the new timeline. */
+      rebindShop: (clusterId: ClusterId, member: MemberRecord, logStart: AppliedState) =>
+        rebindShop(stores, clusterId, member, logStart),
+      /** Rewrites `local.db`: this node becomes the home server of every user it knows. */
+      rebindLocal: (clusterId: ClusterId, member: MemberId) =>
         stores.local.transaction(() => {
           for (const module of application.modules) module.forgetMembers?.(stores.local)
           connections.local.run('UPDATE sessions SET epoch = epoch + 1, home = ?', member)
           setClusterId(connections.local, clusterId)
         }),
-      rebindLog: (record, logStart) => {
-        stores.shop.flush()
-        rebindLog(connections.log, record, logStart)
-      },
-      superseded: () => readStaleReason(connections),
-      finish: () => storage.endRecovery(),
+      /** Rewrites `log.db` to an empty log with no peer incarnations. Call it last: its cluster id is authoritative. */
+      rebindLog: (record: RecoveryRecord, logStart: AppliedState) => rebindLog(stores, record, logStart),
     }
   })
 }
 
 function setClusterId(connection: Connection, clusterId: ClusterId): void {
-  connection.run(
-    "INSERT OR REPLACE INTO meta (key, value) VALUES ('cluster_id', ?)",
-    JSON.stringify(clusterId),
-  )
+  const sql = "INSERT OR REPLACE INTO meta (key, value) VALUES ('cluster_id', ?)"
+  connection.run(sql, JSON.stringify(clusterId))
 }
 
-function rebindLog(log: Connection, succession: RecoveryRecord, { index, term, config }: LogStart): void {
-  const { successions } = log.one<{ successions: string }>('SELECT successions FROM node') ?? {
-    successions: '[]',
-  }
-  const known = JSON.parse(successions) as RecoveryRecord[]
+function rebindLog(stores: Stores & StoreHandles, record: RecoveryRecord, logStart: AppliedState): void {
+  const { index, term, config } = logStart
+  const { log } = stores.connections
+  const known = stores.log.recoveryRecords()
+  stores.shop.flush()
   log.transaction(() => {
     log.run('DELETE FROM entries')
     log.run('DELETE FROM peer_lives')
     log.run(
       `UPDATE node SET cluster_id = ?, successions = ?, superseded = NULL, term = ?, vote = NULL,
        snapshot_index = ?, snapshot_term = ?, snapshot_config = ?`,
-      succession.to,
-      JSON.stringify(mergeRecoveryRecords(known, [succession]) ?? known),
+      record.to,
+      JSON.stringify(mergeRecoveryRecords(known, [record]) ?? known),
       term,
       index,
       term,
@@ -112,7 +93,7 @@ function rebindShop(
   { shop, connections: { shop: connection } }: Stores & StoreHandles,
   clusterId: ClusterId,
   member: MemberRecord,
-  logStart: LogStart,
+  logStart: AppliedState,
 ): void {
   shop.transaction((tables) => {
     for (const { id } of tables.members.all()) if (id !== member.id) tables.members.remove(id)

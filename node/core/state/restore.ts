@@ -32,7 +32,7 @@ export function openForRestore<Modules extends readonly Module[]>(
     files.release()
     throw new StorageError(files.title, 'the directory already holds a node; restore into an empty directory')
   }
-  files?.beginRestore()
+  files?.mark('restoring')
   const storage = files ?? new MemoryStorage(application.layout)
   const create = (name: StoreName): Connection =>
     name === 'shop' ? storage.createFromBytes(name, shopBytes) : storage.create(name)
@@ -44,7 +44,7 @@ export function openForRestore<Modules extends readonly Module[]>(
       begin: (clusterId, index) => begin(stores, clusterId, index),
       close: (isDone) => {
         for (const name of storeNames) connections[name].close()
-        if (isDone) files?.endRestore()
+        if (isDone) files?.unmark('restoring')
         files?.release()
       },
     }

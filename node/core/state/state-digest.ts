@@ -49,9 +49,7 @@ export const checkState = command('state.check', {
     const recent = tables.stateDigests()
     const own = recent.find((earlier) => earlier.index === claim?.index)
     tables.setStateDigests([...recent, { index, digest: computeStateDigest(tables) }].slice(-digestsRetained))
-    return succeeded(
-      null,
-      own === undefined || own.digest === claim?.digest ? undefined : digestMismatch(own),
-    )
+    const isMismatch = own !== undefined && own.digest !== claim?.digest
+    return succeeded(null, isMismatch ? digestMismatch(own) : undefined)
   },
 })

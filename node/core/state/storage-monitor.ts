@@ -4,6 +4,8 @@ import { storeNames, type StorageBackend, type StoreName, type Connections } fro
 /** Only `shop.db` is corrupt. It has been marked, and the next start rebuilds it. */
 export class CorruptShopError extends CorruptDatabaseError {}
 
+type FailureListener = (failure: StorageError) => void
+
 /**
  * Watches a node's three databases. After the first failure all of them reject writes, and corruption is recorded on disk
  * for the next start.
@@ -11,14 +13,10 @@ export class CorruptShopError extends CorruptDatabaseError {}
 export class StorageMonitor {
   readonly #storage: StorageBackend
   readonly #connections: Connections
-  readonly #onFailure: ((failure: StorageError) => void) | undefined
+  readonly #onFailure: FailureListener | undefined
   #hasFailed = false
 
-  constructor(
-    storage: StorageBackend,
-    connections: Connections,
-    onFailure?: (failure: StorageError) => void,
-  ) {
+  constructor(storage: StorageBackend, connections: Connections, onFailure?: FailureListener) {
     this.#storage = storage
     this.#connections = connections
     this.#onFailure = onFailure

@@ -31,6 +31,11 @@ export type Connections = { readonly [N in StoreName]: Connection }
 /** Serialized databases, for in-memory nodes. `undefined` stands for a missing file. */
 export type SerializedStores = { readonly [N in StoreName]: Buffer | undefined }
 
+/**
+ * A file that exists while the databases are being written: by a new node, `souk restore` or `souk recover`. After a crash, the
+ * first two start over, and a recovery resumes. No node starts in an unfinished restore or recovery.
+ */
+type Marker = 'creating' | 'restoring' | 'recovering'
 type Schemas = { readonly [N in StoreName]: Schema }
 
 /** Where a node's three databases are stored: a directory, or memory in tests. The optional methods concern files. */
@@ -54,9 +59,9 @@ export interface StorageBackend {
   findLockLoss?(): StorageError | null
   /** Creates a database from its serialized bytes. */
   createFromBytes(name: StoreName, bytes: Iterable<Uint8Array>): Connection
-  /** Starts creating the three databases. After a crash before `endCreation`, they are all created again. */
-  beginCreation?(): void
-  endCreation?(): void
+  /** Durably writes an empty marker file. */
+  mark?(marker: Marker): void
+  unmark?(marker: Marker): void
   release?(): void
 }
 
@@ -95,12 +100,6 @@ export class MemoryStorage implements StorageBackend {
 }
 
 const ownerOnlyDirectory = 0o700
-/** Marker file that exists while a new node's databases are being created. */
-const creationMarker = 'creating'
-/** Marker file that exists while `souk recover` rewrites the databases. */
-const recoveryMarker = 'recovering'
-/** Marker file that exists while `souk restore` writes the databases. */
-const restoreMarker = 'restoring'
 /** Suffix of the marker file that records why a database must not be opened. */
 const unusableSuffix = '.unusable'
 /** Suffix of the rescue copy of a database whose files were lost while the node was running. */
@@ -171,7 +170,7 @@ export class DirectoryStorage implements StorageBackend {
     } catch (error) {
       throw translateError(directory, error)
     }
-    const isRestoring = existsSync(join(directory, restoreMarker))
+    const isRestoring = existsSync(join(directory, 'restoring'))
     const unfinished =
       purpose !== 'recover' && this.recoveryMarker() !== null
         ? 'a recovery of this directory is unfinished; repeat `souk recover`'
@@ -185,10 +184,10 @@ export class DirectoryStorage implements StorageBackend {
     for (const name of readdirSync(directory))
       if (name.startsWith(snapshotFilePrefix) || name.startsWith(incomingFilePrefix))
         rmSync(join(directory, name))
-    if (isRestoring || existsSync(join(directory, creationMarker))) {
+    if (isRestoring || existsSync(join(directory, 'creating'))) {
       for (const name of storeNames)
         for (const sidecar of sidecars) rmSync(this.#path(name) + sidecar, { force: true })
-      this.endCreation()
+      this.unmark('creating')
     }
     this.rescued = storeNames.filter((name) => existsSync(this.#path(name) + rescuedSuffix))
     for (const name of this.rescued) {
@@ -223,7 +222,7 @@ export class DirectoryStorage implements StorageBackend {
     for (const sidecar of sidecars)
       if (existsSync(path + sidecar)) renameSync(path + sidecar, `${path}.${label}-${number}${sidecar}`)
     syncDirectory(this.directory)
-    this.#unmark(`${name}.db${unusableSuffix}`)
+    this.unmark(`${name}.db${unusableSuffix}`)
   }
 
   markUnusable(name: StoreName, { file, reason }: StorageError): void {
@@ -273,42 +272,25 @@ export class DirectoryStorage implements StorageBackend {
     return this.open(name)
   }
 
-  beginCreation(): void {
-    this.#mark(creationMarker)
-  }
-
-  endCreation(): void {
-    this.#unmark(creationMarker)
-  }
-
-  /** Prevents a node from starting in this directory until `endRestore`. */
-  beginRestore(): void {
-    this.#mark(restoreMarker)
-  }
-
-  endRestore(): void {
-    this.#unmark(restoreMarker)
-  }
-
-  #mark(name: string): void {
+  mark(name: Marker): void {
     closeSync(openSync(join(this.directory, name), 'w', ownerOnly))
     syncDirectory(this.directory)
   }
 
-  #unmark(name: string): void {
+  unmark(name: Marker | `${StoreName}.db${typeof unusableSuffix}`): void {
     rmSync(join(this.directory, name), { force: true })
     syncDirectory(this.directory)
   }
 
   /** Returns the argument of an unfinished `beginRecovery`, or null. */
   recoveryMarker(): unknown {
-    const path = join(this.directory, recoveryMarker)
+    const path = join(this.directory, 'recovering')
     return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : null
   }
 
   /** Writes the recovery marker atomically. */
   beginRecovery(marker: object): void {
-    const path = join(this.directory, recoveryMarker)
+    const path = join(this.directory, 'recovering')
     try {
       writeFileSync(`${path}-new`, JSON.stringify(marker), { mode: ownerOnly, flush: true })
       renameSync(`${path}-new`, path)
@@ -316,10 +298,6 @@ export class DirectoryStorage implements StorageBackend {
     } catch (error) {
       throw translateError(path, error)
     }
-  }
-
-  endRecovery(): void {
-    this.#unmark(recoveryMarker)
   }
 
   release(): void {

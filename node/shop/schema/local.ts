@@ -1,7 +1,7 @@
 import { zeroFreePages } from '../../core/sqlite/free-pages.ts'
 import type { Migration } from '../../core/sqlite/open.ts'
 
-/** The released migrations of `local.db`. Never edit them: a module declares new ones in `migrations`. */
+/** The released migrations of `local.db`. Never edit their SQL: a module declares new ones in `migrations`. */
 export const localMigrations: readonly Migration[] = [
   `
     CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
@@ -32,12 +32,12 @@ export const localMigrations: readonly Migration[] = [
     CREATE INDEX revoked_tokens_by_expiry ON revoked_tokens (expires_at_ms);
     `,
   `
-    -- Ids alone: a copy of an erased account's cart that somebody still has must not come back.
+    -- Tombstones, so that a stale replica cannot bring back an erased user's cart.
     CREATE TABLE erased_users (user TEXT PRIMARY KEY) WITHOUT ROWID;
     `,
   `
-    -- How many carts there are, and sessions with each home. Every question who should be somebody's home asks for it,
-    -- and counting 100,000 rows takes SQLite some 10 ms. Triggers keep it exact whatever a transaction does.
+    -- The number of carts, and of users per home server. Every choice of a home server needs them, and counting 100,000
+    -- rows takes about 10 ms.
     CREATE TABLE counts (name TEXT PRIMARY KEY, count INTEGER NOT NULL) WITHOUT ROWID;
     INSERT INTO counts SELECT 'carts', count(*) FROM carts;
     INSERT INTO counts SELECT 'home ' || home, count(*) FROM sessions GROUP BY home;
@@ -60,16 +60,16 @@ export const localMigrations: readonly Migration[] = [
     DROP INDEX sessions_by_home;
     `,
   `
-    -- The account's sessions that began before this log index are over. One row for each account that ended them.
+    -- An account's sessions that began before this log index are revoked.
     CREATE TABLE sessions_since (user TEXT PRIMARY KEY, "index" INTEGER NOT NULL) WITHOUT ROWID;
     `,
   `
-    -- Those that were logged off here are told to the log, which brings them to every node.
+    -- Sessions that were revoked at this node must still be proposed to the log, which replicates them to every node.
     ALTER TABLE revoked_tokens ADD COLUMN is_in_log INTEGER NOT NULL DEFAULT 1;
     CREATE INDEX revoked_tokens_to_tell ON revoked_tokens (id) WHERE is_in_log = 0;
     `,
   `
-    -- A change of a cart is added to its edits, so it does not write the whole document. The small columns come first,
+    -- A cart change is appended to the edits column, to avoid rewriting the whole document. The small columns come first,
     -- because SQLite reads a row from its beginning.
     ALTER TABLE carts RENAME TO earlier_carts;
     CREATE TABLE carts (
@@ -89,7 +89,7 @@ export const localMigrations: readonly Migration[] = [
     CREATE TRIGGER carts_deleted AFTER DELETE ON carts BEGIN
       UPDATE counts SET count = count - 1 WHERE name = 'carts';
     END;
-    -- The log remembers where older copies may be (cluster/members-table.ts).
+    -- The log now records the earlier placements (cluster/members-table.ts).
     ALTER TABLE sessions DROP COLUMN previous_members;
     DELETE FROM meta WHERE key = 'placements';
     `,

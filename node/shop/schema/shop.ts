@@ -5,7 +5,7 @@ import type { Migration } from '../../core/sqlite/open.ts'
 const eventsMax = 2_000_000
 const logTimeSql = `(SELECT CAST(ifnull(max(value), 0) AS INTEGER) FROM meta WHERE key = 'log_time_ms')`
 
-/** The released migrations of `shop.db`. Never edit them: a module declares new ones in `migrations`. */
+/** The released migrations of `shop.db`. Never edit their SQL: a module declares new ones in `migrations`. */
 export const shopMigrations: readonly Migration[] = [
   `
     CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
@@ -105,12 +105,12 @@ export const shopMigrations: readonly Migration[] = [
     CREATE TABLE removed_members (id TEXT PRIMARY KEY, position INTEGER NOT NULL) WITHOUT ROWID;
     `,
   `
-    -- Ids alone, which are random: so that every node lets go of what it holds of an erased account, however late it hears.
+    -- Tombstones with only the random id, so that a node that was offline still erases the account's data.
     CREATE TABLE erased_accounts (user TEXT PRIMARY KEY, erased_index INTEGER NOT NULL) WITHOUT ROWID;
     CREATE INDEX erased_accounts_by_index ON erased_accounts (erased_index);
     `,
   `
-    -- For the searches of administrators. The texts are in the order itself, so nothing has to be written twice.
+    -- Expression indexes for the admin's order search.
     CREATE INDEX orders_by_number ON orders (json_extract(json, '$.number'));
     CREATE INDEX orders_by_created ON orders (json_extract(json, '$.createdAt'), id);
     `,
@@ -120,24 +120,24 @@ export const shopMigrations: readonly Migration[] = [
     CREATE INDEX catalog_history_by_handle ON catalog_history (handle, id);
     `,
   `
-    -- Accounts whose sessions were ended, for every node that checks sessions. Others are not in it.
+    -- A partial index of the accounts that revoked all their sessions. Every node pulls these.
     CREATE INDEX accounts_by_sessions ON accounts (json_extract(json, '$.sessionsSince'))
       WHERE json_extract(json, '$.sessionsSince') IS NOT NULL;
     `,
   `
-    -- Sessions that were logged off one by one, up to a hundred in one entry of the log, until the last of them would have ended.
+    -- Individually revoked sessions, up to 100 per log entry. A row is retained until its last session would have expired.
     CREATE TABLE revoked_tokens ("index" INTEGER PRIMARY KEY, ends_at_ms REAL NOT NULL, tokens TEXT NOT NULL);
     CREATE INDEX revoked_tokens_by_end ON revoked_tokens (ends_at_ms);
     `,
   `
-    -- Results that clients may ask for again for a day, by their keys. Those in command_results are smaller from now on.
+    -- Results of commands with an Idempotency-Key, retained for 24 hours. The format of command_results changes, too.
     DELETE FROM command_results;
     CREATE TABLE day_results (
       number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, log_time_ms INTEGER NOT NULL, json TEXT NOT NULL
     );
     `,
   `
-    -- Lists, searches and facets are answered from memory. Each product wrote some twenty rows of indexes for them.
+    -- Lists, searches and facets are now served from memory. Their indexes cost about 20 rows per product.
     DROP TABLE product_tags;
     DROP TABLE facet_counts;
     DROP INDEX products_by_title;
@@ -152,12 +152,12 @@ export const shopMigrations: readonly Migration[] = [
     DROP INDEX products_by_id;
     ALTER TABLE products ADD COLUMN tags TEXT NOT NULL DEFAULT '[]';
     UPDATE products SET tags = json_extract(json, '$.tags');
-    -- The columns that are kept in memory, without the wide rows. Later products go to its end.
+    -- A covering index of the columns that are cached in memory. New products are appended to it.
     CREATE INDEX products_by_id
       ON products (id, status, category, vendor, price, created_version, title_key, handle, tags);
     `,
   `
-    -- Orders are in the order of the log, so that new ones fill the last page. Contacts and sold entries name them by their place.
+    -- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries refer to that index.
     CREATE TABLE placed_orders (
       decided_index INTEGER PRIMARY KEY,
       id TEXT NOT NULL UNIQUE,
@@ -179,7 +179,7 @@ export const shopMigrations: readonly Migration[] = [
     ALTER TABLE placed_orders RENAME TO orders;
     ALTER TABLE placed_contacts RENAME TO order_contacts;
     ALTER TABLE sold_tags RENAME TO sold;
-    -- Each index ends with the place in the log by itself.
+    -- Each index implicitly ends with decided_index, the rowid.
     CREATE INDEX orders_by_changed ON orders (changed_index);
     CREATE INDEX orders_by_user ON orders (user);
     CREATE INDEX orders_by_status ON orders (status);
@@ -197,7 +197,7 @@ export const shopMigrations: readonly Migration[] = [
       CREATE TABLE addresses (
         number INTEGER PRIMARY KEY, account TEXT NOT NULL, id TEXT NOT NULL, json TEXT NOT NULL, UNIQUE (account, id)
       );
-      -- Guests who have an account now. Their orders belong to it.
+      -- Guests that are linked to an account, which owns their orders.
       CREATE TABLE adopted_guests (guest TEXT PRIMARY KEY, account TEXT NOT NULL) WITHOUT ROWID;
       CREATE INDEX adopted_guests_by_account ON adopted_guests (account);
       `,
@@ -272,7 +272,7 @@ export const shopMigrations: readonly Migration[] = [
   },
   {
     additive: `
-      -- Only orders with payments are in it.
+      -- A partial index of the orders that have a payment.
       CREATE INDEX orders_by_payment ON orders (json_extract(json, '$.payment'))
         WHERE json_extract(json, '$.payment') IS NOT NULL;
       DROP TRIGGER orders_uncounted;
@@ -316,7 +316,7 @@ export const shopMigrations: readonly Migration[] = [
   {
     additive: `
       ALTER TABLE order_contacts ADD COLUMN is_erasure_pending INTEGER;
-      -- Ids alone: the guests and orders that a log entry erased.
+      -- The ids of the guests and orders that a log entry erased.
       CREATE TABLE erasures ("index" INTEGER PRIMARY KEY, guests TEXT NOT NULL, orders TEXT NOT NULL);
       -- Erased accounts with more orders than one entry erases.
       CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL, after_index INTEGER NOT NULL) WITHOUT ROWID;

@@ -57,7 +57,11 @@ export function voters(incarnations: readonly RunningHost[]): RunningHost[] {
 function findVoterDivergence(all: readonly RunningHost[]): string | null {
   const states = all.map(({ host, incarnation }) => {
     const { count, digest } = incarnation.stores.shop.orders.state()
-    return { name: host.name, index: incarnation.replica.appliedIndex(), orders: `${count} ${digest}` }
+    return {
+      name: host.name,
+      index: incarnation.replica.parts.raftDriver.appliedIndex,
+      orders: `${count} ${digest}`,
+    }
   })
   const first = states[0]
   if (first === undefined) return 'there are no voters'

@@ -2,9 +2,10 @@
 import { constants, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
+import { closing } from '../../../util/closing.ts'
 import { RunningDigest, emptyDigest } from '../../../util/digest.ts'
 import { assert } from '../../../util/errors.ts'
-import type { Layout, RunningDigestSpec } from '../layout.ts'
+import type { RunningDigestSpec } from '../layout.ts'
 import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 
 function matchesDigest(database: Database.Database, { stored, tables }: RunningDigestSpec): boolean {
@@ -23,7 +24,7 @@ function matchesDigest(database: Database.Database, { stored, tables }: RunningD
 
 async function check(
   database: Database.Database,
-  runningDigests: Layout['runningDigests'],
+  { runningDigests = {} }: IntegrityJob,
 ): Promise<string | null> {
   const sql = "SELECT name FROM sqlite_schema WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'"
   // Checking `sqlite_schema` also checks the freelist.
@@ -41,17 +42,15 @@ async function check(
   return null
 }
 
-async function findDamage({ file, runningDigests = {} }: IntegrityJob): Promise<string | null> {
-  const database = new Database(file, { readonly: true })
+async function findDamage(job: IntegrityJob): Promise<string | null> {
+  using database = closing(new Database(job.file, { readonly: true }))
   try {
-    return await check(database, runningDigests)
+    return await check(database, job)
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException
     // An index on `json_extract` throws on a row with corrupt JSON.
     if (/^SQLITE_(CORRUPT|NOTADB)/.test(code) || message === 'malformed JSON') return `damaged (${message})`
-    throw new Error(`${file}: ${message}`, { cause: error })
-  } finally {
-    database.close()
+    throw new Error(`${job.file}: ${message}`, { cause: error })
   }
 }
 

@@ -18,6 +18,7 @@ export type RowRange = { readonly digest: Digest; readonly next: RowKey | null }
 const rowsMax = 256
 const sizeBytesMax = 256 * 1024
 
+type Row = { [column: string]: string | number }
 type Column = { name: string; pk: number }
 type Table = { readonly columns: readonly string[]; readonly keys: readonly string[] }
 
@@ -69,11 +70,7 @@ export class RowRanges {
     let sizeBytes = 0
     const count =
       sizes.findIndex((rowSizeBytes) => (sizeBytes += rowSizeBytes) >= sizeBytesMax) + 1 || rowsMax
-    const rows = this.#connection.all<{ [column: string]: string | number }>(
-      `SELECT * ${from}`,
-      ...(after ?? []),
-      count,
-    )
+    const rows = this.#connection.all<Row>(`SELECT * ${from}`, ...(after ?? []), count)
     const last = rows[count - 1]
     return {
       digest: hash('sha256', JSON.stringify(rows), 'hex') as Digest,

@@ -1,9 +1,9 @@
-import type { Environment } from '../../../util/environment.ts'
 /**
  * Detects silent corruption in `shop.db` by comparing all replicated rows with the voters', one range at a time. A node
  * that disagrees with the majority stops serving its rows until a snapshot replaces them. Each node acts only on its own
  * result.
  */
+import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every, pause } from '../../../util/timing.ts'
@@ -88,7 +88,7 @@ export class Scrubber {
   async replaceDamagedFile(reason: string): Promise<boolean> {
     const { clock, raftDriver } = this.#options
     if (clock.monotonicMs() - this.#fileReplacedAtMs < repairCooldownMs) return false
-    if (!(await this.#yieldLease())) return false
+    if (!(await this.#yieldPrimaryRole())) return false
     this.#fileReplacedAtMs = clock.monotonicMs()
     if (this.#stopServing(reason)) raftDriver.haltDiverged(reason, { repair: true })
     return true
@@ -120,11 +120,10 @@ export class Scrubber {
    * Transfers the primary role if this node has it, and resolves to whether another member is primary. Only then may this
    * node halt; otherwise all voters could halt at once, leaving none to accept writes or send a snapshot.
    */
-  async #yieldLease(): Promise<boolean> {
+  async #yieldPrimaryRole(): Promise<boolean> {
     const { clock, raftDriver, draining, failureDetector, selfId, primaryTracker } = this.#options
-    const successor = primaryTracker
-      .voters()
-      .find((voter) => voter !== selfId && draining.acceptsUsers(voter))
+    const voters = primaryTracker.voters()
+    const successor = voters.find((voter) => voter !== selfId && draining.acceptsUsers(voter))
     if (raftDriver.isPrimary() && successor !== undefined) {
       await raftDriver.transfer(successor).catch((error: unknown) => {
         if (!isSoukError(error)) throw error
@@ -153,8 +152,7 @@ export class Scrubber {
 
   #canScrub(): boolean {
     const { raftDriver, catalogHooks } = this.#options
-    if (raftDriver.halted !== null || catalogHooks.hooks.problem() !== null) return false
-    return this.#hasPeers()
+    return raftDriver.halted === null && catalogHooks.hooks.problem() === null && this.#hasPeers()
   }
 
   #hasPeers(): boolean {
@@ -171,7 +169,8 @@ export class Scrubber {
       .tables()
       .filter((name) => scope === 'log' || shop.layout.tables[name]?.catalog !== undefined)
     for (const table of tables) {
-      for (let after: RowKey | null = null, isFirst = true; isFirst || after !== null; isFirst = false) {
+      let after: RowKey | null = null
+      do {
         await pause(clock, this.#wantedAfterMs > this.#verifiedAtMs ? 0 : rangeDelayMs)
         const format = shop.ranges.format()
         const result = await this.#compare({ format, scope, table, after })
@@ -188,7 +187,7 @@ export class Scrubber {
         )
         isDisputed = true
         break
-      }
+      } while (after !== null)
     }
     return isDisputed ? 'damaged' : 'clean'
   }
@@ -251,7 +250,7 @@ export class Scrubber {
 
   async #outvoted(reason: string): Promise<void> {
     const { fatal, logger } = this.#options
-    if (await this.#yieldLease()) return void this.#repair(reason).catch(fatal)
+    if (await this.#yieldPrimaryRole()) return void this.#repair(reason).catch(fatal)
     if (!this.#unrepaired.has('rows'))
       logger.error({ reason }, 'shop.db is damaged, but stays in service until another voter is the primary')
     this.#unrepaired.add('rows')

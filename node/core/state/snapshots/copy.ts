@@ -62,9 +62,8 @@ export function stripSnapshot(database: Database.Database, layout: Layout, kind:
   database.pragma('synchronous = OFF')
   database.pragma('secure_delete = ON')
   database.pragma('foreign_keys = OFF')
-  const { applied, catalog, membersVersion } = readShopState(
-    new CoreRows(new Connection('snapshot', database), layout),
-  )
+  const rows = new CoreRows(new Connection('snapshot', database), layout)
+  const { applied, catalog, membersVersion } = readShopState(rows)
   const stats: Record<string, number> = {}
   for (const [name, sql] of Object.entries(layout.snapshotStats))
     stats[name] = Number(database.prepare(sql).pluck().get() ?? 0)
@@ -124,7 +123,7 @@ export function validateSnapshot(
  * Copies the node's member list into a catalog snapshot if it is newer. Never use this on a full snapshot: log replay must
  * start from exactly the snapshot's rows, or the state machine diverges.
  */
-export function keepNewerMembers(database: Database.Database, own: CoreRows): void {
+export function copyNewerMembers(database: Database.Database, own: CoreRows): void {
   const connection = new Connection('snapshot', database)
   const copy = new CoreRows(connection, own.layout)
   if (own.members.version() <= copy.members.version()) return

@@ -14,6 +14,7 @@ import {
 } from 'node:fs'
 import { dirname } from 'node:path'
 import Database from 'better-sqlite3'
+import { closing } from '../../../util/closing.ts'
 import { SoukError, StorageError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
 import { prepareDatabase, ownerOnly } from '../../sqlite/open.ts'
@@ -111,25 +112,8 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
       throw new SoukError('disk-full', `a backup temporarily needs ${neededBytes} free bytes under --data`)
     // VACUUM INTO accepts an empty file and keeps its mode, so create it owner-only first.
     withFile(file, 'ax', () => undefined)
-    // Read-only, so that this connection never checkpoints, even if the node closes its own meanwhile.
-    const shop = new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true })
-    try {
-      // Skip fsync for the temporary file, because it would delay the log's fsyncs.
-      shop.pragma('synchronous = OFF')
-      // Inherited by the snapshot. Otherwise its free pages could retain rows that a later erasure misses.
-      shop.pragma('secure_delete = ON')
-      if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
-      else shop.prepare('VACUUM INTO ?').run(file)
-    } finally {
-      shop.close()
-    }
-    const copy = new Database(file)
-    let state: SnapshotMetadata
-    try {
-      state = stripSnapshot(copy, job.layout, job.snapshot)
-    } finally {
-      copy.close()
-    }
+    copyDatabase(job, file)
+    const state = stripFile(job, file)
     withFile(file, 'r', (from) =>
       withFile(job.path, 'ax', (to) => writeAll(to, compressBlocks(readBlocks(from)))),
     )
@@ -139,6 +123,22 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
     removeSnapshotFiles(job.path)
     throw translateError(job.path, error)
   }
+}
+
+function copyDatabase(job: MakeJob, file: string): void {
+  // Read-only, so that this connection never checkpoints, even if the node closes its own meanwhile.
+  using shop = closing(new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true }))
+  // Skip fsync for the temporary file, because it would delay the log's fsyncs.
+  shop.pragma('synchronous = OFF')
+  // Inherited by the snapshot. Otherwise its free pages could retain rows that a later erasure misses.
+  shop.pragma('secure_delete = ON')
+  if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
+  else shop.prepare('VACUUM INTO ?').run(file)
+}
+
+function stripFile(job: MakeJob, file: string): SnapshotMetadata {
+  using copy = closing(new Database(file))
+  return stripSnapshot(copy, job.layout, job.snapshot)
 }
 
 /** Decompresses, validates and fsyncs a received snapshot, so that installing it is only a rename. */
@@ -162,28 +162,19 @@ export function prepareSnapshotFile(job: PrepareJob): ShopState {
 function validateFile(file: string, job: PrepareJob): ShopState {
   // SQLite would accept an empty file as an empty database.
   if (statSync(file).size === 0) throw snapshotRejected('it is empty')
-  let copy: Database.Database
   try {
-    copy = prepareDatabase(new Database(file), file, job.layout.schemas.shop, 'whole')
+    // Closing the last connection checkpoints the WAL, so that a single rename moves all data.
+    using copy = closing(prepareDatabase(new Database(file), file, job.layout.schemas.shop, 'whole'))
+    return validateSnapshot(copy, job.layout, job.own, job.snapshot)
   } catch (error) {
     const translated = translateError(file, error)
     // A corrupt snapshot is not a failure of this node's storage.
     throw translated instanceof StorageError ? snapshotRejected(translated.message) : translated
   }
-  try {
-    return validateSnapshot(copy, job.layout, job.own, job.snapshot)
-  } finally {
-    // Closing the last connection checkpoints the WAL, so that a single rename moves all data.
-    copy.close()
-  }
 }
 
 /** Checkpoints most of the old file's WAL in this thread, so that the swap blocks the event loop only briefly. */
 function checkpoint(shopFile: string): void {
-  const shop = new Database(shopFile, { timeout: busyTimeoutMs, fileMustExist: true })
-  try {
-    shop.pragma('wal_checkpoint(PASSIVE)')
-  } finally {
-    shop.close()
-  }
+  using shop = closing(new Database(shopFile, { timeout: busyTimeoutMs, fileMustExist: true }))
+  shop.pragma('wal_checkpoint(PASSIVE)')
 }

@@ -41,14 +41,7 @@ function fill(copy: Database.Database, shop: Database.Database, layout: Layout):
       const shadows = shadowTables.filter((name) => name.slice(0, name.lastIndexOf('_')) === table)
       for (const name of shadows.length > 0 ? shadows : [table]) copyRows(copy, shop, name)
     }
-    copyRows(
-      copy,
-      shop,
-      'meta',
-      `key IN (${select(layout.meta, isPublic)
-        .map((key) => `'${key}'`)
-        .join(', ')})`,
-    )
+    copyRows(copy, shop, 'meta', `key IN ('${select(layout.meta, isPublic).join("', '")}')`)
     // Triggers come last, so that they don't fire.
     for (const { type, sql } of objects) if (type !== 'table') copy.exec(sql)
   })()

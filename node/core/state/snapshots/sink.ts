@@ -2,6 +2,7 @@ import { existsSync, linkSync, renameSync, rmSync, writeFileSync } from 'node:fs
 import { appendFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import Database from 'better-sqlite3'
+import { closing } from '../../../util/closing.ts'
 import { SoukError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
 import { overloaded } from '../../../util/timing.ts'
 import { translateError, type Connection } from '../../sqlite/connection.ts'
@@ -10,7 +11,7 @@ import { truncateWriteAheadLog } from '../../sqlite/wiper.ts'
 import type { CoreRows } from '../rows.ts'
 import {
   validateSnapshot,
-  keepNewerMembers,
+  copyNewerMembers,
   checkNotOlder,
   type ShopState,
   type SnapshotKind,
@@ -57,7 +58,7 @@ export function createMemorySink({ kind, connection, rows, own }: SinkOptions): 
       try {
         database = openMemory('snapshot', rows.layout.schemas.shop, bytes)
         validateSnapshot(database, rows.layout, own(), kind)
-        if (kind === 'catalog') keepNewerMembers(database, rows)
+        if (kind === 'catalog') copyNewerMembers(database, rows)
       } catch (error) {
         database?.close()
         throw toRejection(error)
@@ -131,12 +132,9 @@ export class FileSink implements SnapshotSink {
 
   #addNewerMembers(copy: ShopState): void {
     if (this.#options.kind === 'full' || this.#options.own().membersVersion <= copy.membersVersion) return
-    const database = reopenFile(toDatabasePath(this.#path), this.#options.rows.layout.schemas.shop)
-    try {
-      keepNewerMembers(database, this.#options.rows)
-    } finally {
-      database.close()
-    }
+    const { rows } = this.#options
+    using database = closing(reopenFile(toDatabasePath(this.#path), rows.layout.schemas.shop))
+    copyNewerMembers(database, rows)
   }
 
   /** Checkpoints and truncates the old file's WAL. @throws `overloaded` if another process is reading it. */

@@ -1,5 +1,6 @@
 import { open, rm } from 'node:fs/promises'
 import Database from 'better-sqlite3'
+import { closing } from '../../../util/closing.ts'
 import { translateError, type Connection } from '../../sqlite/connection.ts'
 import type { Layout } from '../layout.ts'
 import { stripSnapshot, type CopyKind, type SnapshotMetadata } from './copy.ts'
@@ -17,21 +18,18 @@ export type SnapshotSource = SnapshotMetadata & {
 
 /** Creates a snapshot of an in-memory database. */
 export function memorySnapshot(connection: Connection, layout: Layout, kind: CopyKind): SnapshotSource {
-  const copy =
+  using copy = closing(
     kind === 'catalog'
       ? copyPublicRows(connection.database, layout, ':memory:')
-      : new Database(connection.serialize())
-  try {
-    const metadata = stripSnapshot(copy, layout, kind)
-    const bytes = Buffer.concat([...compressBlocks(splitIntoBlocks(copy.serialize()))])
-    return {
-      ...metadata,
-      sizeBytes: bytes.byteLength,
-      read: async (offset, sizeBytesMax) => bytes.subarray(offset, offset + sizeBytesMax),
-      close: async () => undefined,
-    }
-  } finally {
-    copy.close()
+      : new Database(connection.serialize()),
+  )
+  const metadata = stripSnapshot(copy, layout, kind)
+  const bytes = Buffer.concat([...compressBlocks(splitIntoBlocks(copy.serialize()))])
+  return {
+    ...metadata,
+    sizeBytes: bytes.byteLength,
+    read: async (offset, sizeBytesMax) => bytes.subarray(offset, offset + sizeBytesMax),
+    close: async () => undefined,
   }
 }
 

@@ -37,9 +37,7 @@ type Reader = {
 }
 type OpenedSnapshot = { readonly id: string; readonly source: SnapshotSource; readonly makingMs: number }
 
-type SnapshotStoreOptions = Pick<Environment, 'clock' | 'logger' | 'random'> & {
-  shop: ShopDatabase
-}
+type SnapshotStoreOptions = Pick<Environment, 'clock' | 'logger' | 'random'> & { shop: ShopDatabase }
 
 /** Holds the snapshots that other members are downloading, and pins the log entries and catalog versions after them. */
 export class SnapshotStore {

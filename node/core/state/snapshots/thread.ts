@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import { SoukError, InvariantError, StorageError } from '../../../util/errors.ts'
+import { overloaded } from '../../../util/timing.ts'
 import { errorFromWire, type WireError } from '../../network/frames.ts'
 import type { ShopState } from './copy.ts'
 import type { CreatedSnapshot, MakeJob, PrepareJob } from './jobs.ts'
@@ -61,8 +62,7 @@ export class SnapshotThreads {
 
   async #run(job: Job): Promise<CreatedSnapshot | ShopState> {
     if (this.#closed) throw new SoukError('internal', 'this node is stopping')
-    if (this.#running.size >= threadsMax)
-      throw new SoukError('overloaded', 'too many snapshot jobs are running', {}, { retryAfterSeconds: 1 })
+    if (this.#running.size >= threadsMax) throw overloaded('too many snapshot jobs are running')
     const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: job })
     this.#running.add(worker)
     try {

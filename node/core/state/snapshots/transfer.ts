@@ -10,9 +10,10 @@ import type { RequestOf } from '../../network/messages.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
 import { snapshotInstallRpc, snapshotOpenRpc, snapshotReadRpc } from '../messages.ts'
 import type { ShopDatabase } from '../shop.ts'
+import type { SnapshotKind } from './copy.ts'
 import type { SnapshotStore } from './store.ts'
 
-const chunkTimeoutMs = 5_000
+const chunkOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 /** Initial chunk size. It doubles after a fast response and halves after a slow one, to avoid timeouts on slow links. */
 const chunkSizeBytesMin = 32 * 1024
 const quickChunkMs = 1_000
@@ -22,7 +23,7 @@ const openTimeoutMs = 30_000
 const stallTimeoutMs = 20_000
 const retryDelayMs = 250
 /** Timeout after which the primary resends `snapshot-take`. The resent request joins the running transfer. */
-const takeTimeoutMs = 10_000
+const installTimeoutMs = 10_000
 /** How long a request to a live member is retried in total. */
 const retryDeadlineMs = 15 * 60_000
 /**
@@ -33,11 +34,9 @@ const catalogPauseMs = 10_000
 /** Interval of the keep-alive reads during a catalog install, which make the sender retain later versions. */
 const keepAliveMs = 10_000
 
-type Receiving = {
-  readonly kind: 'full' | 'catalog'
-  readonly snapshot: string
-  readonly ended: Promise<void>
-}
+/** A snapshot that a peer has opened for this node. */
+type Offer = { readonly snapshot: string; readonly sizeBytes: number }
+type Receiving = { readonly kind: SnapshotKind; readonly snapshot: string; readonly ended: Promise<void> }
 
 type SnapshotTransferOptions = Environment & {
   rpc: RpcRouter
@@ -81,11 +80,7 @@ export class SnapshotTransfer {
     return this.#options.primaryTracker.primary()?.id === member
   }
 
-  stop(): void {
-    this.snapshotStore.stop()
-  }
-
-  /** Has a member install a full snapshot, and resolves with the log index that it covers. Called on the primary. */
+  /** Makes a member install a full snapshot, and resolves with the log index that it covers. Called on the primary. */
   async send(to: MemberId): Promise<number> {
     const { id, source, makingMs } = await this.snapshotStore.open('full', to)
     const { index, term, config } = source.applied
@@ -99,7 +94,7 @@ export class SnapshotTransfer {
       makingMs: Math.round(makingMs),
     }
     try {
-      await this.#retryOnTimeout(to, takeTimeoutMs, (options) => {
+      await this.#retryOnTimeout(to, installTimeoutMs, (options) => {
         // Keep the log pinned until the snapshot is installed.
         this.snapshotStore.keepAlive(id)
         return this.#options.rpc.request(to, snapshotInstallRpc, request, options)
@@ -169,7 +164,7 @@ export class SnapshotTransfer {
         'conflict',
         `the snapshot of catalog version ${offer.version} differs from the voters' catalog`,
       )
-    const received = this.#receive('catalog', from, offer.snapshot, offer.sizeBytes)
+    const received = this.#receive('catalog', from, offer)
     this.#keepOpen(from, offer.snapshot)
     await received
   }
@@ -181,30 +176,21 @@ export class SnapshotTransfer {
       if (this.#receiving?.snapshot !== snapshot) return
       const request = { snapshot, offset: 0, sizeBytesMax: 1 }
       // Best effort: the install does not depend on the sender.
-      rpc
-        .request(from, snapshotReadRpc, request, { timeoutMs: chunkTimeoutMs, lane: 'bulk' })
-        .catch(() => undefined)
+      rpc.request(from, snapshotReadRpc, request, chunkOptions).catch(() => undefined)
       this.#keepOpen(from, snapshot)
     })
   }
 
   /** Receives one snapshot at a time. A repeated request for the same snapshot joins the running transfer. */
-  #receive(kind: 'full' | 'catalog', from: MemberId, snapshot: string, sizeBytes: number): Promise<void> {
-    if (this.#receiving?.snapshot === snapshot) return this.#receiving.ended
+  #receive(kind: SnapshotKind, from: MemberId, offer: Offer): Promise<void> {
+    if (this.#receiving?.snapshot === offer.snapshot) return this.#receiving.ended
     if (this.#receiving !== null) return Promise.reject(busy())
-    const ended = this.#transfer(kind, from, snapshot, sizeBytes).finally(() => {
-      this.#receiving = null
-    })
-    this.#receiving = { kind, snapshot, ended }
+    const ended = this.#transfer(kind, from, offer).finally(() => (this.#receiving = null))
+    this.#receiving = { kind, snapshot: offer.snapshot, ended }
     return ended
   }
 
-  async #transfer(
-    kind: 'full' | 'catalog',
-    from: MemberId,
-    snapshot: string,
-    sizeBytes: number,
-  ): Promise<void> {
+  async #transfer(kind: SnapshotKind, from: MemberId, { snapshot, sizeBytes }: Offer): Promise<void> {
     const { shop, clock, metrics, logger } = this.#options
     const startedMs = clock.monotonicMs()
     const sink = shop.receive(kind)
@@ -219,7 +205,7 @@ export class SnapshotTransfer {
         shop.replaced.emit(kind)
       })
     } catch (error) {
-      if (!isSoukError(error) && !this.#options.clock.isStopped) this.#options.fatal(error)
+      if (!isSoukError(error) && !clock.isStopped) this.#options.fatal(error)
       await sink.abandon()
       throw error
     }
@@ -232,7 +218,11 @@ export class SnapshotTransfer {
     for (let offset = 0; offset < sizeBytes;) {
       chunkSizeBytes = Math.min(Math.max(chunkSizeBytes, chunkSizeBytesMin), limits.snapshotChunkSizeBytes)
       const sentAtMs = clock.monotonicMs()
-      const bytes = await this.#fetchChunk(from, snapshot, offset, Math.floor(chunkSizeBytes))
+      const bytes = await this.#fetchChunk(from, {
+        snapshot,
+        offset,
+        sizeBytesMax: Math.floor(chunkSizeBytes),
+      })
       chunkSizeBytes *= clock.monotonicMs() - sentAtMs < quickChunkMs ? 2 : 0.5
       if (bytes.length === 0) throw new SoukError('internal', 'the snapshot ended early')
       yield bytes
@@ -241,27 +231,18 @@ export class SnapshotTransfer {
   }
 
   /** Fetches one chunk, retrying with jitter for up to `stallTimeoutMs`. */
-  async #fetchChunk(
-    from: MemberId,
-    snapshot: string,
-    offset: number,
-    sizeBytesMax: number,
-  ): Promise<Uint8Array> {
+  async #fetchChunk(from: MemberId, request: RequestOf<typeof snapshotReadRpc>): Promise<Uint8Array> {
     const { clock, rpc, logger, random } = this.#options
-    const request = { snapshot, offset, sizeBytesMax }
     const untilMs = clock.monotonicMs() + stallTimeoutMs
     for (;;) {
-      if (this.#options.clock.isStopped) throw new SoukError('internal', 'this node is stopping')
+      if (clock.isStopped) throw new SoukError('internal', 'this node is stopping')
       try {
-        const { bytes } = await rpc.request(from, snapshotReadRpc, request, {
-          timeoutMs: chunkTimeoutMs,
-          lane: 'bulk',
-        })
+        const { bytes } = await rpc.request(from, snapshotReadRpc, request, chunkOptions)
         return Buffer.from(bytes, 'base64')
       } catch (error) {
         const isExpired = isSoukError(error) && error.code === 'not-found'
         if (isExpired || clock.monotonicMs() > untilMs) throw error
-        logger.debug({ from, offset, reason: String(error) }, 'retrying a snapshot chunk')
+        logger.debug({ from, offset: request.offset, reason: String(error) }, 'retrying a snapshot chunk')
       }
       await pause(clock, retryDelayMs * (0.5 + random.next()))
     }
@@ -288,7 +269,7 @@ export class SnapshotTransfer {
         'conflict',
         `the snapshot has catalog version ${request.catalogVersion}, older than ${own} here; waiting for a newer one`,
       )
-    await this.#receive('full', from, request.snapshot, request.sizeBytes)
+    await this.#receive('full', from, request)
     this.#catalogPause = null
   }
 }

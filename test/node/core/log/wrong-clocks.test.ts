@@ -106,9 +106,11 @@ test('an idle cluster persists cluster time periodically, also on a non-voter', 
     cluster.incarnations().map(({ incarnation }) => incarnation.stores.shop.logTimeMs())
   await cluster.runFor(30_000)
   const before = kept()
-  const checks = (cluster.hosts[0] as Host).running.replica.appliedIndex()
+  const checks = (cluster.hosts[0] as Host).running.replica.parts.raftDriver.appliedIndex
   await cluster.runFor(2 * clusterTimePersistIntervalMs)
   for (const [index, timeMs] of kept().entries())
     expect(timeMs - (before[index] ?? 0)).toBeGreaterThan(clusterTimePersistIntervalMs / 2)
-  expect((cluster.hosts[0] as Host).running.replica.appliedIndex() - checks).toBeLessThanOrEqual(4)
+  expect(
+    (cluster.hosts[0] as Host).running.replica.parts.raftDriver.appliedIndex - checks,
+  ).toBeLessThanOrEqual(4)
 })

@@ -47,9 +47,9 @@ describe('consistency checks', () => {
     await checksPass(cluster)
     expect(counter(primary, 'state_checks_total')).toBeGreaterThan(1)
     await cluster.runFor(3 * stateCheckIntervalMs)
-    const before = primary.running.replica.appliedIndex()
+    const before = primary.running.replica.parts.raftDriver.appliedIndex
     await cluster.runFor(5 * stateCheckIntervalMs)
-    expect(primary.running.replica.appliedIndex()).toBe(before)
+    expect(primary.running.replica.parts.raftDriver.appliedIndex).toBe(before)
     expect(primary.stores.shop.stateDigests()).not.toEqual([])
     expect(cluster.hosts.map((host) => host.stores.shop.stateDigests())).toEqual(
       Array.from({ length: 3 }, () => primary.stores.shop.stateDigests()),

@@ -124,7 +124,7 @@ export type RaftInput =
   | { kind: 'peer-disconnected'; member: MemberId }
 
 /** Whether a proposal was appended to the log. An accepted proposal is not committed yet. */
-export type ProposalResult =
+type ProposalResult =
   | { ref: number; accepted: true; index: LogIndex; term: Term }
   | { ref: number; accepted: false; reason: RejectionReason }
 /** Why a proposal was not appended. */

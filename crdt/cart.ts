@@ -7,7 +7,7 @@ import { SoukError, assert } from '../node/util/errors.ts'
 import type { OrderId, Tag, UserId } from '../node/util/ids.ts'
 import { createOutcomeOperations, createEditOperations, createSoldOperations } from './changes.ts'
 import { findMissingOperations, isCoveredBySummary, createCompactedOperations } from './compaction.ts'
-import { peekLineage, decodeFrame, encodeFrame, type Frame } from './encoding.ts'
+import { peekLineage, decodeFrame, encodeFrame, tooLarge, type Frame } from './encoding.ts'
 import { hashAfter, toLines } from './operation-set.ts'
 import { forwardedOperation, intentOperation, type CartEntry, type Operation } from './operations.ts'
 import {
@@ -16,9 +16,9 @@ import {
   encodeFull,
   openState,
   record,
-  tooLarge,
   winsOver,
   type DocumentState,
+  type Origin,
 } from './state.ts'
 import {
   cartDocumentSizeBytesMax,
@@ -45,17 +45,7 @@ import {
   type CheckedUpdate,
 } from './updates.ts'
 
-export type {
-  CartContents,
-  CartEdit,
-  CartLine,
-  Checkout,
-  IntentLine,
-  MergeResult,
-  OrderIntent,
-  OrderOutcome,
-  RequestKey,
-} from './types.ts'
+export type * from './types.ts'
 export { cartDocumentSizeBytesMax, cartEntriesMax } from './types.ts'
 export { titleLengthMax } from './intents.ts'
 export { newLineage, requestKey, writerId } from './hash.ts'
@@ -95,7 +85,7 @@ export class CartDocument {
   }
 
   /** Creates an empty cart of generation 0. */
-  static create(options: { clientId: number; lineage: string }): CartDocument {
+  static create(options: Origin): CartDocument {
     return new CartDocument(emptyState(options, 0))
   }
 
@@ -155,9 +145,7 @@ export class CartDocument {
     return encodeFrame({ kind: 'delta', generation, lineage, restSizeBytes: 0, update })
   }
 
-  /**
-   * Returns one delta with all changes since the last call, or null if there are none or a merge requires the full state.
-   */
+  /** Returns one delta with all changes since the last call; null if there are none or a merge requires the full state. */
   takeDelta(): Uint8Array | null {
     const deltas = this.deltas
     this.deltas = []
@@ -248,9 +236,7 @@ export class CartDocument {
     return this.mergeOtherLineage(openState(frame, sizeBytes, this.state.doc.clientID))
   }
 
-  /**
-   * Returns whether this replica already has the content `hash` and the lineage of `incoming`, so the merge can be skipped.
-   */
+  /** Returns whether this replica has the content `hash` and the lineage of `incoming`, so that a merge can be skipped. */
   isUpToDate(hash: string, incoming: Uint8Array): boolean {
     return this.contentHash() === hash && peekLineage(incoming) === this.state.lineage
   }
@@ -348,12 +334,7 @@ export class CartDocument {
    * Returns a compacted document of the next generation with the same contents. `hour` counts from 1970. `earlier` lists
    * previous content hashes: a replica that still has one of them adopts the result without merging.
    */
-  compact(options: {
-    clientId: number
-    lineage: string
-    hour: number
-    earlier?: readonly string[]
-  }): CartDocument {
+  compact(options: Origin & { hour: number; earlier?: readonly string[] }): CartDocument {
     assert(options.lineage !== this.state.lineage, 'a compaction starts a new lineage')
     const state = emptyState(options, this.state.generation + 1)
     const { operations, lineage: before } = this.state

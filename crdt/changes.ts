@@ -17,13 +17,9 @@ function checkEdit(edit: CartEdit): void {
   if (edit.kind === 'clear') return
   parseSku(edit.sku)
   if (edit.kind === 'remove') return
-  const smallest = edit.kind === 'add' ? 1 : 0
-  if (!Number.isInteger(edit.quantity) || edit.quantity < smallest || edit.quantity > quantityMax) {
-    throw new SoukError(
-      'invalid-request',
-      `quantity must be a whole number from ${smallest} to ${quantityMax}`,
-    )
-  }
+  const least = edit.kind === 'add' ? 1 : 0
+  if (!Number.isInteger(edit.quantity) || edit.quantity < least || edit.quantity > quantityMax)
+    throw new SoukError('invalid-request', `quantity must be a whole number from ${least} to ${quantityMax}`)
 }
 
 /** Returns the tag for an edit with an idempotency key, or null for a retry. @throws `key-reused` */
@@ -77,7 +73,7 @@ export function createOutcomeOperations(
   order: OrderId,
   outcome: OrderOutcome,
 ): Operation[] {
-  const decision = outcomeOperation(order, outcome)
+  const recorded = outcomeOperation(order, outcome)
   switch (outcome.status) {
     case 'placed': {
       const tags = new Set(outcome.tags)
@@ -88,17 +84,17 @@ export function createOutcomeOperations(
         ...intents.flatMap((intent) => intent.dots),
       ])
       return [
-        decision,
+        recorded,
         ...[...tags].map((tag) => soldOperation(tag, order)),
         ...[...dots].map(tombstoneOperation),
       ]
     }
     case 'refused': {
       const sold = Object.entries(outcome.soldTags ?? {}) as [Tag, OrderId][]
-      return [decision, ...sold.map(([tag, by]) => soldOperation(tag, by))]
+      return [recorded, ...sold.map(([tag, by]) => soldOperation(tag, by))]
     }
     case 'cancelled':
-      return [decision]
+      return [recorded]
   }
 }
 

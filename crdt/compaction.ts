@@ -17,7 +17,7 @@ import { compactedHashesMax, requestKeyHours, retainedKeysMax } from './types.ts
 /** Returns the dots that have an explicit tombstone or sale, whether or not their entry has arrived. */
 function explicitlyRemovedDots(set: OperationSet): Set<string> {
   const names = [...set.removed, ...set.sold.keys()].filter((name) => !isKeyedTag(name))
-  for (const base of set.summaries.values()) names.push(...base.removedDots)
+  for (const summary of set.summaries.values()) names.push(...summary.removedDots)
   return new Set(names)
 }
 
@@ -27,9 +27,9 @@ function explicitlyRemovedDots(set: OperationSet): Set<string> {
  */
 function contiguousCounter(set: OperationSet, writer: string): number {
   let n = 0
-  for (const base of set.summaries.values()) {
-    const known = base.seen.get(writer) ?? 0
-    if (known > n && hasLiveEntries(set, base, writer)) n = known
+  for (const summary of set.summaries.values()) {
+    const known = summary.seen.get(writer) ?? 0
+    if (known > n && hasLiveEntries(set, summary, writer)) n = known
   }
   const seen = (dot: string): boolean => set.entries.has(dot) || set.isDotRemoved(dot)
   while (seen(`${writer}.${n + 1}`)) n += 1
@@ -50,8 +50,8 @@ function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): bo
  */
 function retainedTagTombstones(set: OperationSet, hour: number): Map<string, number> {
   const hours = new Map<string, number>()
-  for (const base of set.summaries.values()) {
-    for (const [tag, compactedHour] of base.removedTags) {
+  for (const summary of set.summaries.values()) {
+    for (const [tag, compactedHour] of summary.removedTags) {
       // Clamp to the current hour, so that a fast clock can't extend the retention.
       hours.set(tag, Math.max(hours.get(tag) ?? 0, Math.min(compactedHour, hour)))
     }

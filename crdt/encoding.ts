@@ -34,6 +34,11 @@ export function invalidDocument(what: string): SoukError {
   return new SoukError('invalid-request', `not a valid cart document: ${what}`)
 }
 
+/** Creates the error for a document that exceeds its size limit. */
+export function tooLarge(): SoukError {
+  return new SoukError('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
+}
+
 function checksum(head: Uint8Array, update: Uint8Array): Buffer {
   return sha256(Buffer.concat([head, update])).subarray(0, checksumSizeBytes)
 }
@@ -60,9 +65,7 @@ export function peekLineage(bytes: Uint8Array): string | null {
 
 /** Decodes a frame and verifies its checksum. @throws `too-large`, `invalid-request` */
 export function decodeFrame(bytes: Uint8Array): Frame {
-  if (bytes.byteLength > cartDocumentSizeBytesMax) {
-    throw new SoukError('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
-  }
+  if (bytes.byteLength > cartDocumentSizeBytesMax) throw tooLarge()
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (buffer.length < fixedSizeBytes || buffer[0] !== magic) throw invalidDocument('no frame')
   if (buffer[1] !== versionYjs1) throw invalidDocument('unknown encoding')

@@ -1,19 +1,12 @@
-import { isCleanText, parseOrderId, parseSku, parseUserId, type OrderId, type Tag } from '../node/util/ids.ts'
 /** Canonical JSON of order intents and outcomes: equal values always serialize to equal text. */
+import { isCleanText, parseOrderId, parseSku, parseUserId, type OrderId, type Tag } from '../node/util/ids.ts'
 import { invalidDocument } from './encoding.ts'
 import { dotPattern, tagPattern } from './names.ts'
 import { contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
 import type { IntentLine, OrderIntent, OrderOutcome } from './types.ts'
 
 /** An order outcome as the cart stores it. The tags of a placed order are stored separately, as sales. */
-export type RecordedOutcome =
-  | { readonly status: 'placed' }
-  | {
-      readonly status: 'refused'
-      readonly reason: string
-      readonly soldTags?: Readonly<Record<Tag, OrderId>>
-    }
-  | { readonly status: 'cancelled' }
+export type RecordedOutcome = { readonly status: 'placed' } | Exclude<OrderOutcome, { status: 'placed' }>
 
 /** Longest list in an intent: a cart of `cartEntriesMax` entries with many concurrent duplicates. */
 const listLengthMax = 5_000
@@ -61,7 +54,7 @@ function parseLine(value: unknown): IntentLine {
   }
 }
 
-/** In canonical order. */
+/** The fields of a contact, in canonical order. */
 const contactFields = new Set(['name', 'email', ...contactSchema.keyof().options])
 
 /** Parses those of the fields that are present. All are texts, except for `contact`. */

@@ -7,10 +7,7 @@ import { isRemovedInSummary, type Summary } from './summaries.ts'
 import type { CartContents, CartLine, Checkout, OrderIntent } from './types.ts'
 
 /** Tie-break for conflicting outcomes, which only a bug could cause. `placed` wins, so sold entries stay sold. */
-const outcomeRank = { placed: 0, refused: 1, cancelled: 2 } as const satisfies Record<
-  RecordedOutcome['status'],
-  number
->
+const outcomeRank = { placed: 0, refused: 1, cancelled: 2 }
 
 function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => number {
   return (a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0)
@@ -59,37 +56,26 @@ export class OperationSet {
         this.observe(operation.name)
         return
       case 's':
-        this.sold.set(operation.tag, (this.sold.get(operation.tag) ?? new Set()).add(operation.order))
+        this.sold.getOrInsert(operation.tag, new Set()).add(operation.order)
         this.observe(operation.tag)
         return
-      case 'i':
-        this.intentsByOrder.set(
-          operation.intent.id,
-          [...(this.intentsByOrder.get(operation.intent.id) ?? []), operation.intent].sort(
-            ascendingBy(JSON.stringify),
-          ),
-        )
+      case 'i': {
+        const intents = [...this.getIntents(operation.intent.id), operation.intent]
+        this.intentsByOrder.set(operation.intent.id, intents.sort(ascendingBy(JSON.stringify)))
         return
+      }
       case 'd':
-        this.outcomes.set(operation.order, [...(this.outcomes.get(operation.order) ?? []), operation.outcome])
+        this.outcomes.getOrInsert(operation.order, []).push(operation.outcome)
         return
-      case 'b':
-        this.summaries.set(operation.lineage, operation.base)
-        for (const name of [
-          ...operation.base.live,
-          ...operation.base.removedDots,
-          ...operation.base.removedTags.keys(),
-        ])
-          this.observe(name)
-        for (const [writer, n] of operation.base.seen) this.observe(`${writer}.${n}`)
+      case 'b': {
+        const { seen, live, removedDots, removedTags } = operation.summary
+        this.summaries.set(operation.lineage, operation.summary)
+        for (const name of [...live, ...removedDots, ...removedTags.keys()]) this.observe(name)
+        for (const [writer, n] of seen) this.observe(`${writer}.${n}`)
         return
+      }
       case 'f':
         this.forwarded.add(operation.account)
-        return
-      default: {
-        const never: never = operation
-        throw new Error(`unknown operation ${String(never)}`)
-      }
     }
   }
 
@@ -97,7 +83,7 @@ export class OperationSet {
   private observe(name: string): void {
     if (isKeyedTag(name)) {
       const { keyHash, operationHash } = splitKeyedTag(name)
-      this.editsByKey.set(keyHash, (this.editsByKey.get(keyHash) ?? new Set()).add(operationHash))
+      this.editsByKey.getOrInsert(keyHash, new Set()).add(operationHash)
       return
     }
     const { writer, n } = splitDot(name)
@@ -140,13 +126,13 @@ export class OperationSet {
 
   isDotRemoved(dot: string): boolean {
     if (this.removed.has(dot) || this.sold.has(dot as Tag)) return true
-    for (const base of this.summaries.values()) if (isRemovedInSummary(base, dot)) return true
+    for (const summary of this.summaries.values()) if (isRemovedInSummary(summary, dot)) return true
     return false
   }
 
   isTagRemoved(tag: Tag): boolean {
     if (this.removed.has(tag) || this.sold.has(tag)) return true
-    for (const base of this.summaries.values()) if (base.removedTags.has(tag)) return true
+    for (const summary of this.summaries.values()) if (summary.removedTags.has(tag)) return true
     return false
   }
 
@@ -208,8 +194,7 @@ export class OperationSet {
   ordered(): Checkout[] {
     const taken = new Map<OrderId, CartEntry[]>()
     for (const entry of this.entries.values())
-      for (const order of this.sold.get(entry.tag) ?? [])
-        taken.set(order, [...(taken.get(order) ?? []), entry])
+      for (const order of this.sold.get(entry.tag) ?? []) taken.getOrInsert(order, []).push(entry)
     return [...taken.values()].map(toCheckout)
   }
 

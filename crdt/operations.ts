@@ -51,7 +51,7 @@ type Payload =
   | { readonly map: 's'; readonly tag: Tag; readonly order: OrderId }
   | { readonly map: 'i'; readonly intent: OrderIntent }
   | { readonly map: 'd'; readonly order: OrderId; readonly outcome: RecordedOutcome }
-  | { readonly map: 'b'; readonly lineage: string; readonly base: Summary }
+  | { readonly map: 'b'; readonly lineage: string; readonly summary: Summary }
   | { readonly map: 'f'; readonly account: UserId }
 /** An element of the cart's grow-only set: one immutable key and value of a root map, with its parsed payload. */
 export type Operation = Payload & { readonly key: string; readonly value: OperationValue }
@@ -123,8 +123,8 @@ function parsePayload(map: MapName, key: string, value: OperationValue): Payload
       return { map, order: parseOrderId(order), outcome: parseOutcome(value) }
     }
     case 'b':
-      if (!lineagePattern.test(key) || typeof value !== 'string') throw invalidDocument('base')
-      return { map, lineage: key, base: parseSummary(value) }
+      if (!lineagePattern.test(key) || typeof value !== 'string') throw invalidDocument('summary')
+      return { map, lineage: key, summary: parseSummary(value) }
     case 'f':
       return { map, account: parseUserId(key) }
   }

@@ -1,6 +1,6 @@
 import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
-import { encodeFrame, generationMax, type Frame } from './encoding.ts'
+import { encodeFrame, generationMax, tooLarge, type Frame } from './encoding.ts'
 import { lineagePattern } from './names.ts'
 import { OperationSet } from './operation-set.ts'
 import type { Operation } from './operations.ts'
@@ -26,13 +26,11 @@ export type DocumentState = {
   sizeBytes: number
 }
 
+/** The random ids with which a document starts: its Yjs client and its lineage. */
+export type Origin = { readonly clientId: number; readonly lineage: string }
+
 /** Upper estimate of what a Yjs struct takes besides its key and value. */
 const structOverheadSizeBytes = 24
-
-/** Creates the error for a document that exceeds its size limit. */
-export function tooLarge(): SoukError {
-  return new SoukError('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
-}
 
 /** Estimates from above how many bytes the operations add to the encoded document. */
 export function addedSizeBytes(operations: readonly Operation[]): number {
@@ -45,22 +43,14 @@ export function addedSizeBytes(operations: readonly Operation[]): number {
 /** Encodes the full state, and sets `state.sizeBytes` to its exact size. */
 export function encodeFull(state: DocumentState): Uint8Array {
   const { generation, lineage, restSizeBytes, doc } = state
-  const full = encodeFrame({
-    kind: 'full',
-    generation,
-    lineage,
-    restSizeBytes,
-    update: Y.encodeStateAsUpdate(doc),
-  })
+  const update = Y.encodeStateAsUpdate(doc)
+  const full = encodeFrame({ kind: 'full', generation, lineage, restSizeBytes, update })
   state.sizeBytes = full.byteLength
   return full
 }
 
 /** Creates the state of an empty document. */
-export function emptyState(
-  options: { clientId: number; lineage: string },
-  generation: number,
-): DocumentState {
+export function emptyState(options: Origin, generation: number): DocumentState {
   assert(lineagePattern.test(options.lineage), 'a lineage is made by newLineage')
   assert(generation <= generationMax, 'a generation fits its frame')
   const doc = newDocument()

@@ -63,14 +63,6 @@ function parseRemovedTags(raw: unknown): Map<string, number> {
   return tags
 }
 
-function parseCompactedHashes(raw: unknown): string[] {
-  if (typeof raw !== 'string') throw invalidDocument('summary')
-  const names = raw === '' ? [] : raw.split(' ')
-  if (names.length > compactedHashesMax || !names.every((name) => shortHashPattern.test(name)))
-    throw invalidDocument('summary')
-  return names
-}
-
 /** Parses a summary. @throws `invalid-request` unless the text is exactly what `formatSummary` writes. */
 export function parseSummary(text: string): Summary {
   const raw: unknown = JSON.parse(text)
@@ -81,8 +73,9 @@ export function parseSummary(text: string): Summary {
     live: new Set(parseNames(live, dotPattern)),
     removedDots: new Set(parseNames(removedDots, dotPattern)),
     removedTags: parseRemovedTags(removedTags),
-    compactedHashes: parseCompactedHashes(compactedHashes),
+    compactedHashes: parseNames(compactedHashes, shortHashPattern),
   }
+  if (summary.compactedHashes.length > compactedHashesMax) throw invalidDocument('summary')
   if (formatSummary(summary) !== text) throw invalidDocument('summary')
   return summary
 }

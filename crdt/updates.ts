@@ -44,12 +44,7 @@ export function chooseClientId(successor: Y.Doc, before: Y.Doc): number {
 }
 
 function invalidUpdate(what: string, cause?: unknown): SoukError {
-  return new SoukError(
-    'invalid-request',
-    `not a valid cart update: ${what}`,
-    {},
-    cause === undefined ? {} : { cause },
-  )
+  return new SoukError('invalid-request', `not a valid cart update: ${what}`, {}, { cause })
 }
 
 function isMapName(name: unknown): name is MapName {
@@ -72,7 +67,7 @@ function toOperation(struct: Decoded['structs'][number]): Operation {
   const { origin, rightOrigin, parent, parentSub, content } = struct
   const map: unknown = parent
   if (origin !== null || rightOrigin !== null || !isMapName(map) || parentSub === null)
-    throw invalidUpdate('place')
+    throw invalidUpdate('struct position')
   if (content.arr.length !== 1) throw invalidUpdate('content')
   try {
     return parseOperation(map, parentSub, content.arr[0])

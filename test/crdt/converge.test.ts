@@ -2,7 +2,8 @@
 import fc from 'fast-check'
 import { test } from 'vitest'
 import { cases } from '../harness/settings.ts'
-import { CartSimulation, stepKinds, type Step } from './replicas.ts'
+import { CartSimulation } from './replicas.ts'
+import { stepKinds, type Step } from './steps.ts'
 
 const step: fc.Arbitrary<Step> = fc.record({
   kind: fc.constantFrom(...stepKinds) as fc.Arbitrary<Step['kind']>,
@@ -19,10 +20,10 @@ function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: nu
     fc.integer({ min: replicasMin, max: replicasMax }),
     fc.nat(0xffff_ffff),
     fc.array(step, { minLength: 1, maxLength: stepsMax, size: 'max' }),
-    (replicas, worldSeed, steps) => {
-      const world = new CartSimulation(worldSeed, replicas)
-      for (const each of steps) world.run(each)
-      world.settle()
+    (replicas, seed, steps) => {
+      const simulation = new CartSimulation(seed, replicas)
+      for (const each of steps) simulation.run(each)
+      simulation.settle()
     },
   )
   fc.assert(property, { numRuns: cases(250) })

@@ -14,24 +14,7 @@ import {
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
 import { CartModel, type ModelOperation } from './model.ts'
-
-/** One random action of the simulation. */
-export type Step = {
-  kind: (typeof stepKinds)[number]
-  replica: number
-  other: number
-  sku: number
-  quantity: number
-  pick: number
-}
-/** The kinds of step. Repetition raises a kind's probability. */
-// prettier-ignore
-export const stepKinds = [
-  'add', 'add', 'add', 'keyed-add', 'keyed-add', 'set', 'keyed-set', 'remove', 'keyed-remove', 'clear',
-  'retry', 'retry', 'retry', 'misuse', 'deliver', 'deliver', 'deliver', 'deliver', 'sync', 'sync', 'push',
-  'checkout', 'checkout', 'submit', 'submit', 'learn', 'notice', 'restart', 'reopen', 'reopen', 'backup',
-  'restore', 'rebase', 'rebase', 'absorb',
-] as const
+import { toEdit, toSku, type Step } from './steps.ts'
 
 type Replica = {
   user: UserId
@@ -42,7 +25,7 @@ type Replica = {
   /** Recent content hashes, as `StoredCart` tracks them for compaction. */
   earlier: string[]
 }
-type Message = { user: UserId; bytes: Uint8Array; facts: readonly ModelOperation[] }
+type Message = { user: UserId; bytes: Uint8Array; operations: readonly ModelOperation[] }
 type Request = { user: UserId; key: string; edit: CartEdit }
 
 const account = `a${'0'.repeat(32)}` as UserId
@@ -131,8 +114,8 @@ export class CartSimulation {
         return this.submit(replica)
       case 'learn':
         return
-      case 'notice':
-        return this.notice(replica, step.pick)
+      case 'mark-sold':
+        return this.markAnySold(replica, step.pick)
       case 'restart':
         return this.open(replica, this.full(replica))
       case 'reopen': // evicted and reloaded: the same writer id with a new Yjs client
@@ -143,7 +126,7 @@ export class CartSimulation {
         return void this.backups.push(this.full(replica))
       case 'restore':
         return this.open(replica, this.backups[step.pick % Math.max(1, this.backups.length)])
-      case 'rebase':
+      case 'compact':
         replica.doc = replica.doc.compact({
           clientId: this.draw(),
           lineage: this.drawLineage(),
@@ -151,8 +134,8 @@ export class CartSimulation {
           earlier: replica.earlier,
         })
         return
-      case 'absorb':
-        return this.absorb(replica, this.at(step.other))
+      case 'merge-guest':
+        return this.mergeGuest(replica, this.at(step.other))
       case 'add':
       case 'keyed-add':
       case 'set':
@@ -167,23 +150,14 @@ export class CartSimulation {
   }
 
   private shop(step: Step, replica: Replica): void {
-    const sku = `sku-${step.sku}` as Sku
-    const name = step.kind.replace('keyed-', '')
     const isKeyed = step.kind.startsWith('keyed-')
-    if (name === 'retry' || name === 'misuse') {
+    if (step.kind === 'retry' || step.kind === 'misuse') {
       const request = this.requests[step.pick % Math.max(1, this.requests.length)]
       if (request === undefined || request.user !== replica.user) return
-      if (name === 'retry') return this.edit(replica, request.edit, request.key)
-      return this.edit(replica, { kind: 'add', sku, quantity: 500 }, request.key)
+      if (step.kind === 'retry') return this.edit(replica, request.edit, request.key)
+      return this.edit(replica, { kind: 'add', sku: toSku(step), quantity: 500 }, request.key)
     }
-    const edit: CartEdit =
-      name === 'add'
-        ? { kind: 'add', sku, quantity: 1 + (step.quantity % 9) }
-        : name === 'set'
-          ? { kind: 'set', sku, quantity: step.quantity % 10 }
-          : name === 'remove'
-            ? { kind: 'remove', sku }
-            : { kind: 'clear' }
+    const edit = toEdit(step)
     const key = isKeyed ? `key ${this.requests.length}` : undefined
     if (key !== undefined) this.requests.push({ user: replica.user, key, edit })
     this.edit(replica, edit, key)
@@ -206,42 +180,42 @@ export class CartSimulation {
     }
     const { update } = replica.doc.edit(edit, replica.writer, made)
     const plain = { sku: '' as Sku, quantity: 0, ...edit }
-    const facts = replica.model.edit(plain, replica.writer, tag)
+    const operations = replica.model.edit(plain, replica.writer, tag)
     assert.equal(
       update === null,
-      facts.length === 0,
+      operations.length === 0,
       'the document takes an edit for a retry, or the other way round',
     )
-    this.publish(replica, update, facts)
+    this.publish(replica, update, operations)
   }
 
-  private publish(replica: Replica, update: Uint8Array | null, facts: readonly ModelOperation[]): void {
-    if (update !== null) this.messages.push({ user: replica.user, bytes: update, facts })
+  private publish(replica: Replica, update: Uint8Array | null, operations: readonly ModelOperation[]): void {
+    if (update !== null) this.messages.push({ user: replica.user, bytes: update, operations })
   }
 
   private full(replica: Replica): Message {
-    return { user: replica.user, bytes: replica.doc.encode(), facts: replica.model.all() }
+    return { user: replica.user, bytes: replica.doc.encode(), operations: replica.model.all() }
   }
 
   private deliver(replica: Replica, message: Message | undefined): void {
     if (message === undefined || message.user !== replica.user) return
     const result = replica.doc.merge(message.bytes)
-    if (result.kind === 'merged') replica.model.learn(message.facts)
+    if (result.kind === 'merged') replica.model.learn(message.operations)
   }
 
   private open(replica: Replica, message: Message | undefined): void {
     if (message === undefined || message.user !== replica.user) return
     replica.doc = CartDocument.load(message.bytes, { clientId: this.draw() })
-    replica.model = new CartModel(message.facts)
+    replica.model = new CartModel(message.operations)
     replica.writer = this.newWriter(replica.user)
     replica.earlier = []
   }
 
-  private absorb(into: Replica, from: Replica): void {
+  private mergeGuest(into: Replica, from: Replica): void {
     if (into.user !== account || from.user !== guest) return
-    const facts = from.model.all()
-    into.model.learn(facts)
-    this.publish(into, into.doc.mergeGuest(from.doc), facts)
+    const operations = from.model.all()
+    into.model.learn(operations)
+    this.publish(into, into.doc.mergeGuest(from.doc), operations)
     const forwarded = from.doc.setForwardedTo(account)
     this.publish(from, forwarded, [])
     assert.equal(from.doc.forwardedTo, account)
@@ -271,10 +245,10 @@ export class CartSimulation {
       verdict,
       createdAtMs: step.pick,
     }
-    const fact: ModelOperation = { is: 'intent', order, holds: verdict === 'agreed', tags, lines }
+    const operation: ModelOperation = { is: 'intent', order, holds: verdict === 'agreed', tags, lines }
     const update = replica.doc.addIntent(intent)
-    replica.model.learn([fact])
-    this.publish(replica, update, [fact])
+    replica.model.learn([operation])
+    this.publish(replica, update, [operation])
   }
 
   /** The log: the first intent applied for an order id is final, and no tag is sold twice (guarantee P4). */
@@ -308,40 +282,40 @@ export class CartSimulation {
           : outcome.status === 'refused'
             ? Object.entries(outcome.soldTags ?? {})
             : []
-      const facts: ModelOperation[] = [
+      const operations: ModelOperation[] = [
         { is: 'decided', order: id },
         ...sold.map(([tag, order]): ModelOperation => ({ is: 'sold', tag, order })),
       ]
-      replica.model.learn(facts)
-      this.publish(replica, update, facts)
+      replica.model.learn(operations)
+      this.publish(replica, update, operations)
     }
   }
 
   /** Checks that equal replicas stay equal when each records the outcome, which is why outcomes are not replicated. */
   private recordOutcome(
     { doc }: Replica,
-    decision: (doc: CartDocument) => Uint8Array | null,
+    record: (doc: CartDocument) => Uint8Array | null,
   ): Uint8Array | null {
     const twins = this.replicas.filter((one) => one.doc.contentHash() === doc.contentHash())
     const copies = twins.map((twin) => CartDocument.load(twin.doc.encode(), { clientId: this.draw() }))
-    const update = decision(doc)
-    for (const copy of copies) decision(copy)
+    const update = record(doc)
+    for (const copy of copies) record(copy)
     assert.ok(copies.every((copy) => copy.contentHash() === doc.contentHash()))
     return update
   }
 
-  private notice(replica: Replica, pick: number): void {
+  private markAnySold(replica: Replica, pick: number): void {
     const orders = [...new Set(this.soldTo.values())]
     const order = orders[pick % Math.max(1, orders.length)]
-    if (order !== undefined) this.noticeOf(replica, order)
+    if (order !== undefined) this.markSold(replica, order)
   }
 
-  private noticeOf(replica: Replica, order: OrderId): void {
+  private markSold(replica: Replica, order: OrderId): void {
     const tags = [...this.soldTo].filter(([, by]) => by === order).map(([tag]) => tag)
-    const facts = tags.map((tag): ModelOperation => ({ is: 'sold', tag, order }))
+    const operations = tags.map((tag): ModelOperation => ({ is: 'sold', tag, order }))
     const update = this.recordOutcome(replica, (doc) => doc.markSold(order, tags))
-    replica.model.learn(facts)
-    this.publish(replica, update, facts)
+    replica.model.learn(operations)
+    this.publish(replica, update, operations)
   }
 
   private compare(replica: Replica): void {
@@ -381,7 +355,7 @@ export class CartSimulation {
     for (const replica of this.replicas) {
       this.deliverOutcomes(replica)
       if (replica.user === account)
-        for (const order of new Set(this.soldTo.values())) this.noticeOf(replica, order)
+        for (const order of new Set(this.soldTo.values())) this.markSold(replica, order)
     }
     this.exchangeAll()
     this.exchangeAll()

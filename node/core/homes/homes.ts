@@ -23,6 +23,7 @@ import {
   type HomeRequest,
 } from './messages.ts'
 import { serverSet, type Load } from './placement.ts'
+import { noHome } from './retry-policy.ts'
 import { selectHome, isHigher } from './selection.ts'
 import { noUserData, type UserData } from './user-data.ts'
 
@@ -45,10 +46,6 @@ type FindOptions = {
 }
 
 const toSetKey = (set: readonly MemberId[]): string => set.toSorted().join()
-
-function noHome(why: string): SoukError {
-  return new SoukError('no-home', why, {}, { retryAfterSeconds: 1 })
-}
 
 /** Finds each user's home server, and appoints a new one from the server set when it is dead or draining. */
 export class Homes {

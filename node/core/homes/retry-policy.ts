@@ -19,6 +19,11 @@ export function notHome(record: HomeAssignment | null): SoukError {
   )
 }
 
+/** Returns a `no-home` error without an assignment, which the client may retry in a second. */
+export function noHome(why: string): SoukError {
+  return new SoukError('no-home', why, {}, { retryAfterSeconds: 1 })
+}
+
 /** Classifies an error from a home server for the retry logic. */
 export function classifyFailure({ code, data }: SoukError): FailureKind {
   switch (code) {

@@ -37,7 +37,7 @@ export const envelopeSchema = z.object({
 })
 
 /** The timestamp and log index of a command. */
-type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
+export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
 
 type Definition<Rows, Body, Value, Stored> = {
   /**

@@ -35,6 +35,8 @@ export const revokedTokenSchema = z.object({ id: text().min(1).max(64), expiresA
 export type RevokedToken = z.infer<typeof revokedTokenSchema>
 /** Most revoked tokens in one command or message (about 7 kB). */
 export const revokedTokensMax = 100
+/** How long a revocation outlives its token, because other nodes' cluster time may lag. */
+export const revokedGraceMs = 7 * 86_400_000
 
 /** Schema of an address book entry. The client chooses the id, which makes saving idempotent. */
 export const savedAddressSchema = addressSchema.extend({ id: text().regex(/^[\w-]{1,64}$/) })

@@ -64,10 +64,6 @@ export class AccountTable {
       .map(({ json }) => JSON.parse(json) as AccountRecord)
   }
 
-  count(): number {
-    return this.#connection.one<{ count: number }>('SELECT count(*) AS count FROM accounts')?.count ?? 0
-  }
-
   put(account: AccountRecord): void {
     this.#connection.run(
       `INSERT INTO accounts (id, email_key, json) VALUES (?, ?, ?)
@@ -110,7 +106,9 @@ export class AccountTable {
 
   /** Returns the log index of the latest erasure or session revocation. */
   newestIndex(): LogIndex {
-    return Math.max(this.erasedIndex(), this.#loggedOutIndex(), this.#revokedIndex())
+    const loggedOut = `SELECT max(${sessionsSince}) AS newest FROM accounts WHERE ${sessionsSince} IS NOT NULL`
+    const revoked = 'SELECT max("index") AS newest FROM revoked_tokens'
+    return Math.max(this.erasedIndex(), this.#queryNewest(loggedOut), this.#queryNewest(revoked))
   }
 
   /** Returns the log index of the latest erasure of personal data. */
@@ -118,18 +116,13 @@ export class AccountTable {
     const sql = `SELECT max(
       ifnull((SELECT max(erased_index) FROM erased_accounts), 0), ifnull((SELECT max("index") FROM erasures), 0)
     ) AS newest`
-    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
+    return this.#queryNewest(sql)
   }
 
   loggedOutSince(afterIndex: LogIndex, limit: number): AccountChange[] {
     const sql = `SELECT ${sessionsSince} AS "index", id AS user FROM accounts WHERE ${sessionsSince} > ?
       ORDER BY ${sessionsSince} LIMIT ?`
     return this.#connection.all<AccountChange>(sql, afterIndex, limit)
-  }
-
-  #loggedOutIndex(): LogIndex {
-    const sql = `SELECT max(${sessionsSince}) AS newest FROM accounts WHERE ${sessionsSince} IS NOT NULL`
-    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
   }
 
   appendRevoked({ index, tokens }: RevokedTokens): void {
@@ -152,8 +145,7 @@ export class AccountTable {
       .map(({ index, tokens }) => ({ index, tokens: JSON.parse(tokens) as RevokedToken[] }))
   }
 
-  #revokedIndex(): LogIndex {
-    const sql = 'SELECT max("index") AS newest FROM revoked_tokens'
+  #queryNewest(sql: string): LogIndex {
     return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
   }
 

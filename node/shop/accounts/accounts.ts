@@ -5,6 +5,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import { query } from '../../core/module.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { CancelTimer } from '../../util/clock.ts'
+import { Emitter } from '../../util/emitter.ts'
 import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import {
@@ -13,6 +14,7 @@ import {
   isGuest,
   type CommandId,
   type LogIndex,
+  type OrderId,
   type UserId,
 } from '../../util/ids.ts'
 import { backoffMs } from '../../util/timing.ts'
@@ -29,7 +31,7 @@ import {
 } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { createAccount, recordPasswordReset, linkGuest, revokeSessions, setPassword } from './commands.ts'
-import { RevocationPuller } from './revocation-puller.ts'
+import { followRevocations } from './revocation-puller.ts'
 import { Revocations } from './revocations.ts'
 
 /** With one live member in a hundred and server sets of three, all attempts fail about 2% of the time. */
@@ -62,33 +64,29 @@ const accountsAfter = query('accounts', {
 
 type Credentials = { readonly email: string; readonly password: string; readonly guest?: UserId }
 /** `since` is the account's `sessionsSince` at the time the reset was requested. */
-type PasswordReset = {
-  readonly user: UserId
-  readonly since: LogIndex
-  readonly password: string
-  readonly guest?: UserId
-}
+type PasswordReset = Omit<Credentials, 'email'> & { readonly user: UserId; readonly since: LogIndex }
+type PasswordChange = { readonly user: UserId; readonly current: string; readonly password: string }
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
-type UserCarts = Pick<CartService, 'mergeGuest' | 'erase'>
-
-function normalizeEmail(email: string): string {
+/** Returns an e-mail address as accounts store it. Lookups fold it further, with `normalizeEmail`. */
+function cleanEmail(email: string): string {
   return email.trim().normalize('NFC').toLowerCase()
 }
 
 /** Manages guests, accounts and sessions. */
 export class UserService {
   readonly #context: AccountContext
-  readonly #carts: UserCarts
+  readonly #carts: CartService
   readonly #revocations: Revocations
   readonly #mergeTimers = new Map<string, CancelTimer>()
-  readonly erased: RevocationPuller['erased']
+  /** Emitted after this node has deleted an erased user's data, or has learned that an order was erased. */
+  readonly erased = new Emitter<[id: UserId | OrderId]>()
 
-  constructor(context: AccountContext, carts: UserCarts) {
+  constructor(context: AccountContext, carts: CartService) {
     this.#context = context
     this.#carts = carts
     this.#revocations = new Revocations(context)
-    this.erased = new RevocationPuller(context, (user) => carts.erase(user)).erased
+    followRevocations(context, { erase: (user) => carts.erase(user), erased: this.erased })
     const { accounts } = context.stores.shop
     context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))
     context.log.handleQuery(accountById, ({ user }) => accounts.get(user))
@@ -108,20 +106,12 @@ export class UserService {
 
   /** Creates a guest, choosing a random id whose server set has a live member. @throws `no-home` */
   async createGuest(): Promise<AuthenticatedUser> {
-    const { clusterTime, random } = this.#context
-    let id = createGuestId(clusterTime.nowMs(), random.bytes(12))
-    for (let draw = 1; draw < guestIdAttemptsMax && !this.#hasLiveHome(id); draw += 1) {
-      id = createGuestId(clusterTime.nowMs(), random.bytes(12))
-    }
-    return {
-      user: { id, kind: 'guest' },
-      assignment: await this.#context.homes.assign(id, true),
-      sessionsSince: 0,
-    }
-  }
-
-  #hasLiveHome(user: UserId): boolean {
-    return this.#context.homes.serverSet(user).some((member) => this.#context.draining.acceptsUsers(member))
+    const { clusterTime, draining, homes, random } = this.#context
+    const drawId = (): UserId => createGuestId(clusterTime.nowMs(), random.bytes(12))
+    const hasLiveHome = (id: UserId): boolean => homes.serverSet(id).some((one) => draining.acceptsUsers(one))
+    let id = drawId()
+    for (let attempt = 1; attempt < guestIdAttemptsMax && !hasLiveHome(id); attempt += 1) id = drawId()
+    return { user: { id, kind: 'guest' }, assignment: await homes.assign(id, true), sessionsSince: 0 }
   }
 
   /** Returns whether the user is a guest older than `--guest-cart-days`. */
@@ -158,7 +148,7 @@ export class UserService {
 
   async #newAccount(input: Registration): Promise<AccountRecord> {
     const { clock, random, hasher } = this.#context
-    const email = normalizeEmail(input.email)
+    const email = cleanEmail(input.email)
     const name = input.name?.trim()
     const account: AccountRecord = {
       id: createAccountId(random.bytes(16)),
@@ -185,7 +175,7 @@ export class UserService {
    */
   async logIn(input: Credentials): Promise<AuthenticatedUser> {
     const { hasher } = this.#context
-    const account = await this.#accountByEmail(normalizeEmail(input.email))
+    const account = await this.#accountByEmail(cleanEmail(input.email))
     // Hash even for an unknown e-mail, so that timing does not reveal accounts (OWASP).
     const isRight = await hasher.verify(input.password, account?.passwordHash ?? null)
     if (account === null || !isRight) throw new SoukError('unauthorized', 'wrong e-mail address or password')
@@ -209,10 +199,8 @@ export class UserService {
    * @throws `unauthorized` if the account was deleted
    */
   async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
-    const [info, assignment] = await Promise.all([
-      this.#describeUser(user),
-      this.#context.homes.assign(user, false),
-    ])
+    const { homes } = this.#context
+    const [info, assignment] = await Promise.all([this.#describeUser(user), homes.assign(user, false)])
     return { user: info, assignment }
   }
 
@@ -243,15 +231,7 @@ export class UserService {
    * Changes the password and revokes all sessions. Returns the `sessionsSince` for the next session token.
    * @throws `forbidden` for a wrong current password, `unauthorized` if the account was deleted, `conflict`
    */
-  async changePassword({
-    user,
-    current,
-    password,
-  }: {
-    user: UserId
-    current: string
-    password: string
-  }): Promise<LogIndex> {
+  async changePassword({ user, current, password }: PasswordChange): Promise<LogIndex> {
     const previousHash = await this.verifyPassword(user, current)
     const passwordHash = await this.#context.hasher.hash(password, 'owner')
     return await this.endSessions(setPassword, { user, previousHash, passwordHash })
@@ -259,11 +239,11 @@ export class UserService {
 
   /**
    * Records a password reset request as an event, so that an integration can mail the link. Idempotent per `id`.
-   * @throws `no-primary`, `outcome-unknown`, or `conflict` during an upgrade
+   * @throws `no-primary`, `outcome-unknown`
    */
   async requestPasswordReset({ email, id }: { email: string; id?: CommandId }): Promise<void> {
     const { log, random } = this.#context
-    const account = await this.#accountByEmail(normalizeEmail(email))
+    const account = await this.#accountByEmail(cleanEmail(email))
     // An unknown e-mail also commits a log entry, so that timing does not reveal accounts.
     const user = account?.id ?? createAccountId(random.bytes(16))
     await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user })
@@ -324,11 +304,12 @@ export class UserService {
   /** Merges a guest's cart and links its orders. Failures are retried in the background, so that the login succeeds. */
   async #merge(guest: UserId, account: UserId, attempt: number): Promise<void> {
     assert(!isGuest(account), 'a guest cart merges only into an account')
+    const { log, logger } = this.#context
     try {
-      await Promise.all([this.#carts.mergeGuest(guest, account), this.#linkGuest(guest, account)])
+      const merged = this.#carts.mergeGuest(guest, account)
+      await Promise.all([merged, log.propose(linkGuest, log.freshCommandId(), { guest, account })])
     } catch (error) {
       if (!isSoukError(error)) throw error
-      const { logger } = this.#context
       if (attempt >= mergeAttemptsMax || this.#mergeTimers.size >= pendingMergesMax) {
         logger.warn({ code: error.code, reason: error.message }, 'gave up merging a guest cart')
         return
@@ -336,12 +317,6 @@ export class UserService {
       logger.info({ code: error.code, attempt }, 'postponed merging a guest cart')
       this.#mergeLater(guest, account, attempt)
     }
-  }
-
-  /** Links the guest to the account, which then owns the guest's orders. */
-  async #linkGuest(guest: UserId, account: UserId): Promise<void> {
-    const { log } = this.#context
-    await log.propose(linkGuest, log.freshCommandId(), { guest, account })
   }
 
   #mergeLater(guest: UserId, account: UserId, attempt: number): void {
@@ -373,10 +348,8 @@ export class UserService {
    */
   isRevoked(session: { id: string; user: UserId; since: LogIndex; cluster?: string | null }): boolean {
     const { cluster = null } = session
-    return (
-      (cluster !== null && !this.#acceptsTokensFrom(cluster)) ||
-      this.#context.stores.local.revocations.has(session)
-    )
+    if (cluster !== null && !this.#acceptsTokensFrom(cluster)) return true
+    return this.#context.stores.local.revocations.has(session)
   }
 
   /** Accepts tokens from before a cluster recovery, but not from before a restore, which loses later revocations. */

@@ -7,6 +7,7 @@ import { isGuest, type LogIndex, type UserId } from '../../util/ids.ts'
 import {
   addressesMax,
   accountRecordSchema,
+  revokedGraceMs,
   revokedTokenSchema,
   revokedTokensMax,
   savedAddressSchema,
@@ -15,26 +16,20 @@ import {
 } from './account.ts'
 import type { AccountRows } from './accounts-table.ts'
 import { accountText, addressText, guestLinkText } from './digest.ts'
-import { resetRequestsMax, resetRequestWindowMs, revokedGraceMs } from './session-expiry.ts'
+
+/** Most password reset requests per account and sliding window, which prevents mail flooding. */
+const resetRequestsMax = 3
+const resetRequestWindowMs = 3_600_000
 
 /** Validates the result of a command that revokes all sessions of an account. */
 export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
 
-/** Updates the accounts digest: removes the rows `before` and adds the rows `after`. */
-function updateDigest(tables: AccountRows, before: readonly string[], after: readonly string[]): void {
+/** Replaces one row in the accounts digest. Null stands for no row. */
+function updateDigest(tables: AccountRows, before: string | null, after: string | null): void {
   const digest = new RunningDigest(tables.accounts.digest())
-  for (const text of before) digest.remove(text)
-  for (const text of after) digest.add(text)
+  if (before !== null) digest.remove(before)
+  if (after !== null) digest.add(after)
   tables.accounts.setDigest(digest.toDigest())
-}
-
-function updateAccountDigest(
-  tables: AccountRows,
-  before: AccountRecord | null,
-  after: AccountRecord | null,
-): void {
-  const texts = (account: AccountRecord | null): string[] => (account === null ? [] : [accountText(account)])
-  updateDigest(tables, texts(before), texts(after))
 }
 
 /** Creates an account unless its e-mail or id is taken. */
@@ -51,7 +46,7 @@ export const createAccount = command('account.create', {
     // Nodes permanently drop all data of an erased id, so it can't be reused.
     if (tables.accounts.isErased(account.id)) return failed('conflict', 'the account with this id was erased')
     tables.accounts.put(account)
-    updateAccountDigest(tables, null, account)
+    updateDigest(tables, null, accountText(account))
     return succeeded({ user: account.id })
   },
 })
@@ -75,7 +70,7 @@ export function checkAccount(
 function endSessions(tables: AccountRows, before: AccountRecord, after: AccountRecord, index: LogIndex) {
   const changed = { ...after, sessionsSince: index }
   tables.accounts.put(changed)
-  updateAccountDigest(tables, before, changed)
+  updateDigest(tables, accountText(before), accountText(changed))
   return succeeded({ user: after.id, sessionsSince: index })
 }
 
@@ -122,14 +117,14 @@ export const recordPasswordReset = command('account.password-forgotten', {
 
 function removeAddress(tables: AccountRows, user: UserId, address: SavedAddress): void {
   tables.addresses.deleteAddress(user, address.id)
-  updateDigest(tables, [addressText(user, address)], [])
+  updateDigest(tables, addressText(user, address), null)
 }
 
 /** Deletes the account and its addresses, but leaves its orders untouched. */
 export function deleteAccount(tables: AccountRows, account: AccountRecord, index: LogIndex): void {
   for (const address of tables.addresses.addresses(account.id)) removeAddress(tables, account.id, address)
   tables.accounts.delete(account.id, index)
-  updateAccountDigest(tables, account, null)
+  updateDigest(tables, accountText(account), null)
 }
 
 /** Stores revoked tokens for all members to pull, and purges expired ones. */
@@ -150,15 +145,11 @@ export const saveAddress = command('address.save', {
   apply(tables: AccountRows, { user, address }) {
     if (tables.accounts.get(user) === null) return failed('not-found', 'no such account')
     const saved = tables.addresses.addresses(user)
-    const before = saved.filter(({ id }) => id === address.id)
-    if (before.length === 0 && saved.length >= addressesMax)
+    const before = saved.find(({ id }) => id === address.id)
+    if (before === undefined && saved.length >= addressesMax)
       return failed('conflict', `an account has at most ${addressesMax} addresses`)
     tables.addresses.putAddress(user, address)
-    updateDigest(
-      tables,
-      before.map((one) => addressText(user, one)),
-      [addressText(user, address)],
-    )
+    updateDigest(tables, before === undefined ? null : addressText(user, before), addressText(user, address))
     return succeeded(null)
   },
 })
@@ -183,7 +174,7 @@ export const linkGuest = command('guest.adopt', {
       return failed('not-found', 'no such account')
     if (tables.addresses.findOwner(guest) !== guest) return succeeded(null)
     tables.addresses.linkGuest(guest, account)
-    updateDigest(tables, [], [guestLinkText(guest, account)])
+    updateDigest(tables, null, guestLinkText(guest, account))
     return succeeded(null)
   },
 })

@@ -1,5 +1,5 @@
-import type { RunningDigestSpec } from '../../core/state/layout.ts'
 /** The inputs of the accounts digest. Voters of different releases compare it, so these formats must never change. */
+import type { RunningDigestSpec } from '../../core/state/layout.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { Address } from '../../util/postal-address.ts'
 import type { AccountRecord, SavedAddress } from './account.ts'

@@ -2,12 +2,9 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 
 /** The guests and orders that one log entry erased. Their ids are random and contain no personal data. */
-export type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }
+type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }
 
-/**
- * The progress of erasing an account's orders: those of `user` (the account or a linked guest) are done through
- * `afterIndex`.
- */
+/** An account's erasure in progress. The orders of `user` (the account or a linked guest) are done through `afterIndex`. */
 export type ErasureJob = { readonly account: UserId; readonly user: UserId; readonly afterIndex: LogIndex }
 
 /** Tables `erasures` and `erasure_jobs`. */

@@ -1,6 +1,6 @@
 import { pageEnd } from '../../core/log/change-puller.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
-import { Emitter } from '../../util/emitter.ts'
+import type { Emitter } from '../../util/emitter.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { accountsMemberList, revocationChanges } from './messages.ts'
@@ -17,78 +17,71 @@ const erasuresPerPageMax = 20
 const catchUpTimeoutMs = 10_000
 
 type Page = ResponseOf<typeof revocationChanges.rpc>
+type Stores = AccountContext['stores']
+type Eraser = {
+  /** Permanently deletes all local data of a user. */
+  erase(user: UserId): Promise<void>
+  readonly erased: Emitter<[id: UserId | OrderId]>
+}
 
 /** Pulls session revocations and erasures to every member, including non-voters, which store no accounts. */
-export class RevocationPuller {
-  readonly #context: AccountContext
-  readonly #erase: (user: UserId) => Promise<void>
-  /** Emitted after this node has deleted an erased user's data, or has learned that an order was erased. */
-  readonly erased = new Emitter<[id: UserId | OrderId]>()
+export function followRevocations(context: AccountContext, eraser: Eraser): void {
+  const { changes, clock, fields, members, readiness, stores } = context
+  const puller = changes.follow(revocationChanges, {
+    newestIndex: () => stores.shop.accounts.newestIndex(),
+    watermark: () => stores.local.revocations.watermark(),
+    request: (afterIndex) => ({ afterIndex }),
+    since: ({ afterIndex }) => readPage(stores, afterIndex),
+    store: (page) => applyPage(stores, page, eraser),
+  })
+  fields.provide(accountsMemberList, () => ({ accountsIndex: stores.local.revocations.watermark() }))
+  members.received.on((list) => puller.pullThrough(accountsMemberList.read(list).accountsIndex))
+  const createdAtMs = clock.monotonicMs()
+  readiness.add(() => {
+    const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs
+    return isWaiting && puller.isBehind() ? 'is catching up on revoked sessions' : null
+  })
+}
 
-  /** `erase` must permanently delete all local data of a user. */
-  constructor(context: AccountContext, erase: (user: UserId) => Promise<void>) {
-    this.#context = context
-    this.#erase = erase
-    const { changes, clock, fields, members, readiness, stores } = context
-    const puller = changes.follow(revocationChanges, {
-      newestIndex: () => stores.shop.accounts.newestIndex(),
-      watermark: () => stores.local.revocations.watermark(),
-      request: (afterIndex) => ({ afterIndex }),
-      since: ({ afterIndex }) => this.#readPage(afterIndex),
-      store: (page) => this.#applyPage(page),
+async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise<void> {
+  const { loggedOff, revoked, erased, erasures = [], throughIndex } = page
+  // Revoke first: erasing may wait for a cart's lock, and a stolen session must end at once.
+  if (loggedOff.length > 0 || revoked.length > 0)
+    local.transaction(() => {
+      for (const { user, index } of loggedOff) local.revocations.revokeBefore(user, index)
+      for (const { tokens } of revoked) local.revocations.revoke(tokens, { isInLog: true })
     })
-    fields.provide(accountsMemberList, () => ({ accountsIndex: stores.local.revocations.watermark() }))
-    members.received.on((list) => puller.pullThrough(accountsMemberList.read(list).accountsIndex))
-    const createdAtMs = clock.monotonicMs()
-    readiness.add(() => {
-      const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs
-      return isWaiting && puller.isBehind() ? 'is catching up on revoked sessions' : null
+  const users = [...new Set(erased.map(({ user }) => user))]
+  await Promise.all(users.map((user) => eraser.erase(user)))
+  for (const id of [...users, ...erasures.flatMap(({ orders }) => orders)]) eraser.erased.emit(id)
+  const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
+  if (erasedIndex > local.revocations.erasedIndex()) local.revocations.setErasedIndex(erasedIndex)
+  local.revocations.setWatermark(throughIndex)
+}
+
+function readPage({ shop }: Stores, afterIndex: LogIndex): Page {
+  const newest = shop.accounts.newestIndex()
+  const loggedOff = shop.accounts.loggedOutSince(afterIndex, accountsPerPageMax)
+  const erased = shop.accounts.erasedSince(afterIndex, accountsPerPageMax)
+  const revoked = shop.accounts.revokedSince(afterIndex, revokedPerPageMax)
+  const erasures = shop.erasures.since(afterIndex, erasuresPerPageMax)
+  const throughIndex = pageEnd(newest, [
+    { rows: erasures, limit: erasuresPerPageMax },
+    { rows: loggedOff, limit: accountsPerPageMax },
+    { rows: erased, limit: accountsPerPageMax },
+    { rows: revoked, limit: revokedPerPageMax },
+  ])
+  const withGuests = (accounts: Page['erased']): Page['erased'] =>
+    accounts.flatMap(({ index, user: account }) => {
+      const users = [account, ...shop.addresses.listGuests(account, guestsPerAccountMax)]
+      return users.map((user) => ({ index, user }))
     })
-  }
-
-  async #applyPage({ loggedOff, revoked, erased, erasures = [], throughIndex }: Page): Promise<void> {
-    const { local } = this.#context.stores
-    // Revoke first: erasing may wait for a cart's lock, and a stolen session must end at once.
-    if (loggedOff.length > 0 || revoked.length > 0)
-      local.transaction(() => {
-        for (const { user, index } of loggedOff) local.revocations.revokeBefore(user, index)
-        for (const { tokens } of revoked) local.revocations.revoke(tokens, { isInLog: true })
-      })
-    const users = [...new Set(erased.map(({ user }) => user))]
-    await Promise.all(users.map((user) => this.#erase(user)))
-    for (const id of [...users, ...erasures.flatMap(({ orders }) => orders)]) this.erased.emit(id)
-    const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
-    if (erasedIndex > local.revocations.erasedIndex()) local.revocations.setErasedIndex(erasedIndex)
-    local.revocations.setWatermark(throughIndex)
-  }
-
-  #readPage(afterIndex: LogIndex): Page {
-    const { shop } = this.#context.stores
-    const newest = shop.accounts.newestIndex()
-    const loggedOff = shop.accounts.loggedOutSince(afterIndex, accountsPerPageMax)
-    const erased = shop.accounts.erasedSince(afterIndex, accountsPerPageMax)
-    const revoked = shop.accounts.revokedSince(afterIndex, revokedPerPageMax)
-    const erasures = shop.erasures.since(afterIndex, erasuresPerPageMax)
-    const throughIndex = pageEnd(newest, [
-      { rows: erasures, limit: erasuresPerPageMax },
-      { rows: loggedOff, limit: accountsPerPageMax },
-      { rows: erased, limit: accountsPerPageMax },
-      { rows: revoked, limit: revokedPerPageMax },
-    ])
-    const withGuests = (accounts: Page['erased']): Page['erased'] =>
-      accounts.flatMap(({ index, user: account }) =>
-        [account, ...shop.addresses.listGuests(account, guestsPerAccountMax)].map((user) => ({
-          index,
-          user,
-        })),
-      )
-    const named = erasures.flatMap(({ index, guests: users }) => users.map((user) => ({ index, user })))
-    return {
-      loggedOff: withGuests(loggedOff),
-      erased: [...withGuests(erased), ...named],
-      erasures: erasures.map(({ index, orders }) => ({ index, orders })),
-      revoked: revoked as Page['revoked'],
-      throughIndex,
-    }
+  const erasedGuests = erasures.flatMap(({ index, guests }) => guests.map((user) => ({ index, user })))
+  return {
+    loggedOff: withGuests(loggedOff),
+    erased: [...withGuests(erased), ...erasedGuests],
+    erasures: erasures.map(({ index, orders }) => ({ index, orders })),
+    revoked: revoked as Page['revoked'],
+    throughIndex,
   }
 }

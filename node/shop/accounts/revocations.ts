@@ -1,11 +1,10 @@
 import type { GossipVerdict, MessageOf } from '../../core/network/messages.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
 import { isSoukError } from '../../util/errors.ts'
-import { revokedTokensMax, type RevokedToken } from './account.ts'
+import { revokedGraceMs, revokedTokensMax, type RevokedToken } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { revokeTokens } from './commands.ts'
 import { revocationsTopic } from './messages.ts'
-import { revokedGraceMs } from './session-expiry.ts'
 
 const retryDelayMs = 1_000
 /** Delay before a node proposes revocations that it received by gossip, in case their origin crashed first. */
@@ -114,12 +113,10 @@ export class Revocations {
 
   #purgeExpired(): void {
     const { stores, clock, clusterTime, logger } = this.#context
+    const beforeMs = clusterTime.persistedMs() - revokedGraceMs
     let dropped = 0
     ignoreDiskFull(logger, 'expired revocations are not purged', () => {
-      dropped = stores.local.revocations.dropRevokedBefore(
-        clusterTime.persistedMs() - revokedGraceMs,
-        purgeBatchSize,
-      )
+      dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize)
     })
     const delayMs = dropped === purgeBatchSize ? purgeBatchDelayMs : purgeIntervalMs
     clock.timer(delayMs, () => this.#purgeExpired())

@@ -1,3 +1,4 @@
+import { Emitter } from '../../util/emitter.ts'
 import type { UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartContext } from './carts-table.ts'
@@ -12,25 +13,21 @@ const attemptsMax = 3
 export class CartActivation {
   readonly #context: CartContext
   readonly #fetch: (user: UserId) => Promise<boolean>
-  readonly #onActivated: (user: UserId) => void
   readonly #active = new LruMap<UserId, { complete: boolean; epoch: number | null }>(activeCartsMax)
   readonly #activating = new Map<UserId, Promise<void>>()
   readonly #incomplete = new Set<UserId>()
+  /** Emitted after each quorum read on the home server, whether or not it reached the quorum. */
+  readonly activated = new Emitter<[user: UserId]>()
 
   /** `fetch` performs the quorum read and returns whether it reached the quorum. */
-  constructor(
-    context: CartContext,
-    fetch: (user: UserId) => Promise<boolean>,
-    onActivated: (user: UserId) => void,
-  ) {
+  constructor(context: CartContext, fetch: (user: UserId) => Promise<boolean>) {
     this.#context = context
     this.#fetch = fetch
-    this.#onActivated = onActivated
   }
 
   isComplete(user: UserId): boolean {
-    const opened = this.#active.peek(user)
-    return opened === undefined || (opened.complete && opened.epoch === this.#epoch(user))
+    const active = this.#active.peek(user)
+    return active === undefined || (active.complete && active.epoch === this.#epoch(user))
   }
 
   #epoch(user: UserId): number | null {
@@ -43,16 +40,15 @@ export class CartActivation {
 
   /** Activates a new user's cart without a quorum read, since no replica exists yet. */
   activateNew(user: UserId): void {
-    const record = this.#context.homes.record(user)
-    if (record?.epoch === 1 && this.#context.homes.isHome(user))
+    if (this.#epoch(user) === 1 && this.#context.homes.isHome(user))
       this.#active.set(user, { complete: true, epoch: 1 })
   }
 
   /** Marks a cart as incomplete after local corruption, until a quorum read has repaired it. */
   markCorrupt(user: UserId): void {
-    const opened = this.#active.peek(user)
-    if (opened === undefined) return
-    this.#active.set(user, { ...opened, complete: false })
+    const active = this.#active.peek(user)
+    if (active === undefined) return
+    this.#active.set(user, { ...active, complete: false })
     this.#incomplete.add(user)
   }
 
@@ -69,19 +65,12 @@ export class CartActivation {
   /** Activates the cart unless it is already active at the current epoch. Concurrent calls share one quorum read. */
   async activate(user: UserId): Promise<void> {
     for (let round = 0; round < attemptsMax; round += 1) {
-      const opened = this.#active.get(user)
-      if (opened !== undefined && opened.epoch === this.#epoch(user)) return
-      await this.#activateOnce(user)
+      const active = this.#active.get(user)
+      if (active !== undefined && active.epoch === this.#epoch(user)) return
+      const pull = (): Promise<void> => this.#pull(user).finally(() => this.#activating.delete(user))
+      await this.#activating.getOrInsertComputed(user, pull)
       if (!this.#context.homes.isHome(user)) return
     }
-  }
-
-  async #activateOnce(user: UserId): Promise<void> {
-    const running = this.#activating.get(user)
-    if (running !== undefined) return await running
-    const opening = this.#pull(user).finally(() => this.#activating.delete(user))
-    this.#activating.set(user, opening)
-    return await opening
   }
 
   async #pull(user: UserId): Promise<void> {
@@ -95,7 +84,7 @@ export class CartActivation {
       if (!this.#incomplete.has(user)) this.#context.metrics.add('takeovers_incomplete_total')
       this.#incomplete.add(user)
     }
-    this.#onActivated(user)
+    this.activated.emit(user)
   }
 
   /** Retries the quorum read for a batch of incomplete carts. */

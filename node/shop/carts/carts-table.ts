@@ -34,15 +34,9 @@ export type CartRow = Omit<CartHead, 'editsSizeBytes'> & {
   readonly edits?: readonly Uint8Array[]
 }
 
-type HeadRow = {
-  user: string
-  hash: string
-  edits_size_bytes: number
-  delivered: string
-  is_unfinished: number
-}
+type HeadRow = Pick<CartHead, 'hash' | 'editsSizeBytes'> & { delivered: string; isUnfinished: number }
 
-/** `g`, five digits, a dash and 24 more characters. */
+/** The length of a guest id: `g`, five digits, a dash and 24 more characters. */
 const guestIdLength = 31
 /** Size of the length prefix of each stored edit. */
 const lengthSizeBytes = 4
@@ -99,17 +93,11 @@ export class CartTable {
   }
 
   head(user: UserId): CartHead | null {
-    const sql = `SELECT user, hash, length(edits) AS edits_size_bytes, delivered, is_unfinished FROM carts
+    const sql = `SELECT hash, length(edits) AS editsSizeBytes, delivered, is_unfinished AS isUnfinished FROM carts
       WHERE user = ?`
     const row = this.#connection.one<HeadRow>(sql, user)
     if (row === undefined) return null
-    return {
-      user,
-      hash: row.hash,
-      editsSizeBytes: row.edits_size_bytes,
-      delivered: parseDelivered(row.delivered),
-      isUnfinished: row.is_unfinished === 1,
-    }
+    return { ...row, user, delivered: parseDelivered(row.delivered), isUnfinished: row.isUnfinished === 1 }
   }
 
   content(user: UserId): CartContent | null {

@@ -26,10 +26,10 @@ import { Takeover, pullWaitMs } from './replication/takeover.ts'
 import { findSales } from './sold-entries.ts'
 import { CartStore, type CartTransaction, type Change } from './store.ts'
 import type { BacklogCounts } from './sync-backlog.ts'
-import { CartViewBuilder } from './view.ts'
+import { buildCartView } from './view.ts'
 
 /** Interval between retries of takeovers that missed their read quorum. */
-const completeIntervalMs = 1_000
+const retryIntervalMs = 1_000
 
 function getQuantity(document: CartDocument, sku: Sku): number {
   return document.contents().lines.find((line) => line.sku === sku)?.quantity ?? 0
@@ -42,11 +42,11 @@ function hasEffect(document: CartDocument, change: CartChange): boolean {
   return getQuantity(document, change.sku) === (change.kind === 'set' ? change.quantity : 0)
 }
 
-/** Shopping carts. Forwards requests to the home server, serves the carts that are at home here, and stores replicas. */
+/** Shopping carts. Forwards requests to the home server, serves carts as a home server, and stores replicas. */
 export class CartService {
   readonly #context: CartContext
   readonly #store: CartStore
-  readonly #views: CartViewBuilder
+  readonly #takeover: Takeover
   readonly #replicator: CartReplicator
   readonly #activation: CartActivation
   readonly #antiEntropy: CartAntiEntropy
@@ -67,9 +67,8 @@ export class CartService {
   constructor(context: CartContext) {
     const { homes } = context
     this.#context = context
-    this.#store = new CartStore(context, homes.commit, (user) => homes.isHome(user))
+    this.#store = new CartStore(context)
     this.#merged = new MergedNotices(context.clock)
-    this.#views = new CartViewBuilder(context)
     this.#replicator = new CartReplicator(context, this.#store)
     this.#redactor = new CartRedactor(context, this.#store)
     this.#antiEntropy = new CartAntiEntropy(context, this.#store, this.#replicator, {
@@ -79,12 +78,8 @@ export class CartService {
       },
       reportPendingIntents: (user) => this.#reportPendingIntents(user),
     })
-    const takeover = new Takeover(context, (...pull) => this.#replicator.pullFrom(...pull))
-    this.#activation = new CartActivation(
-      context,
-      (user) => this.#fetch(user, takeover),
-      (user) => this.#onActivated(user),
-    )
+    this.#takeover = new Takeover(context, this.#replicator)
+    this.#activation = new CartActivation(context, (user) => this.#fetch(user))
     this.#guests = new GuestMerger(context, this.#store, {
       mutate: (user, work) => this.mutate(user, work),
       activate: (user) => this.#activation.activate(user),
@@ -105,6 +100,7 @@ export class CartService {
   /** Connects the parts to each other and to the core. */
   #connect(): void {
     const context = this.#context
+    this.#activation.activated.on((user) => this.#onActivated(user))
     this.#replicator.acknowledged.on((user) => this.#antiEntropy.check(user, 'ack'))
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => {
@@ -120,13 +116,11 @@ export class CartService {
     context.replication.register(data, {
       backlog: () => {
         const counts = this.counts()
-        return {
-          pending: Math.max(counts.undelivered, counts.underReplicated),
-          isBehind: this.#antiEntropy.isBehind(counts),
-        }
+        const pending = Math.max(counts.undelivered, counts.underReplicated)
+        return { pending, isBehind: this.#antiEntropy.isBehind(counts) }
       },
     })
-    this.#context.homes.attach({
+    context.homes.attach({
       activate: (user) => this.#activation.activate(user),
       activateNew: (user) => this.#activation.activateNew(user),
       deactivate: (user) => this.#onDeactivated(user),
@@ -140,13 +134,8 @@ export class CartService {
     this.#antiEntropy.start()
     this.#guests.start()
     this.#redactor.start()
-    const complete = (): Promise<void> => this.#activation.retryIncomplete()
-    repeatingTask(
-      this.#context,
-      completeIntervalMs,
-      complete,
-      'failed to retry the quorum read of incomplete carts',
-    )
+    const errorMessage = 'failed to retry the quorum read of incomplete carts'
+    repeatingTask(this.#context, retryIntervalMs, () => this.#activation.retryIncomplete(), errorMessage)
   }
 
   /** Returns the number of stored carts (`held`) and this node's replication backlog. */
@@ -185,14 +174,14 @@ export class CartService {
 
   #buildHomeView(user: UserId, isShown: boolean): CartView {
     const merged = this.#merged.read(user, isShown)
-    return this.#views.build(user, this.peek(user), { complete: this.isComplete(user), merged })
+    return buildCartView(this.#context, user, this.peek(user), { complete: this.isComplete(user), merged })
   }
 
   /** Returns a view of the local replica, even if this node is not the home server, or null if there is none. */
   localView(user: UserId): CartView | null {
     const document = this.peek(user)
     if (document === null) return null
-    return this.#views.build(user, document, { complete: this.isComplete(user), merged: [] })
+    return buildCartView(this.#context, user, document, { complete: this.isComplete(user) })
   }
 
   /** Returns whether the read quorum was reached and no guest merge into this cart is pending. */
@@ -214,11 +203,8 @@ export class CartService {
     const { document, writer } = transaction.cart
     const raises =
       change.kind === 'add' || (change.kind === 'set' && change.quantity > getQuantity(document, change.sku))
-    const { update } = document.edit(
-      change,
-      writer,
-      key === undefined ? undefined : requestKey(user, key, change),
-    )
+    const request = key === undefined ? undefined : requestKey(user, key, change)
+    const { update } = document.edit(change, writer, request)
     // Checked after the edit, so that a retry never fails. Throwing rolls the edit back.
     if (raises && update !== null) checkForSale(change.sku, stores.shop.products.sku(change.sku))
     // A retried change may first have run on a home server that lacked some entries, so verify its effect.
@@ -236,7 +222,7 @@ export class CartService {
     // If another node has taken over, perhaps before this change, it may have changes that this replica lacks.
     const cart = this.#context.homes.isHome(user)
       ? this.#buildHomeView(user, true)
-      : this.#views.build(user, this.peek(user) ?? document, { complete: false, merged: [] })
+      : buildCartView(this.#context, user, this.peek(user) ?? document, { complete: false })
     return { cart: { ...cart, complete: cart.complete && wasComplete }, acks, wanted }
   }
 
@@ -350,10 +336,10 @@ export class CartService {
   }
 
   /** Merges the other replicas and removes sold entries. Returns whether the read quorum was reached. */
-  async #fetch(user: UserId, takeover: Takeover): Promise<boolean> {
+  async #fetch(user: UserId): Promise<boolean> {
     const { clock } = this.#context
     const untilMs = clock.monotonicMs() + pullWaitMs
-    const isComplete = await takeover.pull(user)
+    const isComplete = await this.#takeover.pull(user)
     const visible = this.peek(user)?.checkout().tags ?? []
     // Not written behind: the order may be another user's, whose outcome the other replicas won't pull.
     for (const { order, tags } of await findSales(this.#context, visible, untilMs - clock.monotonicMs()))

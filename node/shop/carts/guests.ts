@@ -1,7 +1,8 @@
 import type { CartDocument } from '../../../crdt/cart.ts'
+import { noHome } from '../../core/homes/retry-policy.ts'
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
-import { isGuest, type UserId } from '../../util/ids.ts'
+import { isGuest, type MemberId, type UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
@@ -25,6 +26,8 @@ const fetchRoundsMax = 3
 const sweepBatchSize = 500
 const sweepIntervalMs = 10_000
 
+type MergeRequest = RequestOf<typeof guestMergeRpc>
+
 type GuestCarts = {
   mutate<T>(user: UserId, work: (document: CartDocument) => T): Promise<T>
   activate(user: UserId): Promise<void>
@@ -39,7 +42,7 @@ export class GuestMerger {
   readonly #late = new Set<UserId>()
   /** Guest → the content hash that was last merged into the account. */
   readonly #mergedHashes = new LruMap<UserId, string>(lateGuestsMax)
-  /** Account served here → guest whose cart is still to be fetched → deadline. */
+  /** Account whose home server is this node → guest whose cart is still to be fetched → deadline. */
   readonly #awaited = new Map<UserId, Map<UserId, number>>()
 
   constructor(context: CartContext, store: CartStore, carts: GuestCarts) {
@@ -84,9 +87,9 @@ export class GuestMerger {
   }
 
   async #mergeAtHome(guest: UserId, account: UserId): Promise<void> {
-    const home = await this.#context.homes.find(account, { mustConfirm: true })
-    if (home.home !== this.#context.selfId) {
-      await this.#requestMerge(home.home, guest, account)
+    const { home } = await this.#context.homes.find(account, { mustConfirm: true })
+    if (home !== this.#context.selfId) {
+      await this.#requestMerge(home, { guest, account })
       return
     }
     this.#startWaiting(guest, account)
@@ -105,18 +108,14 @@ export class GuestMerger {
   async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<void> {
     const { home } = await this.#context.homes.find(account, { mustConfirm: true })
     if (home === this.#context.selfId) return await this.#mergeState(account, copy)
-    const request = { guest, account, copy: copy.toBase64() }
-    const { bytes } = await this.#context.rpc.request(home, guestMergeRpc, request, {
-      timeoutMs: mergeTimeoutMs,
-    })
-    if (bytes !== null) throw new SoukError('no-home', 'the account’s home server is changing')
+    const bytes = await this.#requestMerge(home, { guest, account, copy: copy.toBase64() })
+    if (bytes !== null) throw noHome('the account’s home server is changing')
   }
 
   #startWaiting(guest: UserId, account: UserId): void {
     if (!this.#awaited.has(account) && this.#awaited.size >= awaitingAccountsMax) return
-    const guests = this.#awaited.get(account) ?? new Map<UserId, number>()
-    if (!guests.has(guest)) guests.set(guest, this.#context.clock.monotonicMs() + awaitTimeoutMs)
-    this.#awaited.set(account, guests)
+    const guests = this.#awaited.getOrInsert(account, new Map())
+    guests.getOrInsert(guest, this.#context.clock.monotonicMs() + awaitTimeoutMs)
   }
 
   #stopWaiting(guest: UserId, account: UserId): void {
@@ -150,38 +149,28 @@ export class GuestMerger {
     }
   }
 
-  async #requestMerge(
-    member: Parameters<CartContext['rpc']['request']>[0],
-    guest: UserId,
-    account: UserId,
-  ): Promise<Uint8Array | null> {
-    const request = { guest, account }
-    const { bytes } = await this.#context.rpc.request(member, guestMergeRpc, request, {
-      timeoutMs: mergeTimeoutMs,
-    })
+  async #requestMerge(member: MemberId, request: MergeRequest): Promise<Uint8Array | null> {
+    const { rpc } = this.#context
+    const { bytes } = await rpc.request(member, guestMergeRpc, request, { timeoutMs: mergeTimeoutMs })
     return bytes === null ? null : Buffer.from(bytes, 'base64')
   }
 
   async #fetch(guest: UserId, account: UserId): Promise<Uint8Array | null> {
     for (let round = 0; round < fetchRoundsMax; round += 1) {
-      const home = await this.#context.homes.find(guest, { mustConfirm: true })
-      if (home.home !== this.#context.selfId) return await this.#requestMerge(home.home, guest, account)
+      const { home } = await this.#context.homes.find(guest, { mustConfirm: true })
+      if (home !== this.#context.selfId) return await this.#requestMerge(home, { guest, account })
       await this.#carts.activate(guest)
       // Activation may have discovered a newer home server.
       if (this.#context.homes.isHome(guest)) return await this.#forwardCart(guest, account)
     }
-    throw new SoukError('no-home', 'the guest’s home server is changing', {}, { retryAfterSeconds: 1 })
+    throw noHome('the guest’s home server is changing')
   }
 
   /**
    * Handles `guest-merge`. The account's home server performs the merge. The guest's home server marks the cart as
    * forwarded and returns it.
    */
-  async #handleMerge({
-    guest,
-    account,
-    copy,
-  }: RequestOf<typeof guestMergeRpc>): Promise<ResponseOf<typeof guestMergeRpc>> {
+  async #handleMerge({ guest, account, copy }: MergeRequest): Promise<ResponseOf<typeof guestMergeRpc>> {
     if (!isGuest(guest) || isGuest(account))
       throw new SoukError('invalid-request', 'only a guest’s cart merges into an account’s')
     if (this.#context.homes.isHome(account)) {
@@ -189,15 +178,9 @@ export class GuestMerger {
       else await this.#mergeState(account, Buffer.from(copy, 'base64'))
       return { bytes: null }
     }
-    if (copy !== undefined || !this.#context.homes.isHome(guest)) {
-      throw new SoukError(
-        'no-home',
-        'this node is the home server of neither the guest nor the account',
-        {},
-        { retryAfterSeconds: 1 },
-      )
-    }
-    return { bytes: Buffer.from(await this.#forwardCart(guest, account)).toString('base64') }
+    if (copy !== undefined || !this.#context.homes.isHome(guest))
+      throw noHome('this node is the home server of neither the guest nor the account')
+    return { bytes: (await this.#forwardCart(guest, account)).toBase64() }
   }
 
   /** Marks even an empty cart, because another replica may have entries that have not arrived yet. */
@@ -209,14 +192,13 @@ export class GuestMerger {
   }
 
   /** Queues a guest's cart for another merge if it changed after it was merged into an account. */
-  check({ user, document, hash }: Pick<StoredCart, 'user' | 'document' | 'hash'>): void {
+  check({ user, document, hash }: StoredCart): void {
     if (!isGuest(user) || document.forwardedTo === null || this.#mergedHashes.peek(user) === hash) return
     if (this.#late.size < lateGuestsMax) this.#late.add(user)
   }
 
   async #mergeLateChanges(): Promise<void> {
-    const guests = Array.from(this.#late)
-    for (const guest of guests) {
+    for (const guest of Array.from(this.#late)) {
       if (this.#context.clock.isStopped) return
       const cart = this.#store.get(guest)
       const account = cart?.document.forwardedTo ?? null

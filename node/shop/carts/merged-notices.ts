@@ -11,10 +11,10 @@ type Notice = { readonly lines: Map<Sku, number>; firstShownAtMs: number | null 
 
 /** Remembers the items that a merge added to a cart until the shopper has seen them. In memory only. */
 export class MergedNotices {
-  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #clock: Clock
   readonly #notices = new LruMap<UserId, Notice>(cartsMax)
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(clock: Clock) {
     this.#clock = clock
   }
 

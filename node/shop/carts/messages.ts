@@ -27,7 +27,7 @@ export const keySchema = text().min(1).max(200)
  * - `follow`: like `look`, and subscribes to `cart-news` for a limited time.
  */
 const viewPurposeSchema = z.enum(['visit', 'look', 'follow'])
-/** Why a cart is read: by its shopper (`visit`), by someone else (`look`), or to subscribe (`follow`). */
+/** Why a cart is read. */
 export type ViewPurpose = z.infer<typeof viewPurposeSchema>
 
 const cartItemSchema = z.object({
@@ -116,7 +116,7 @@ export const guestMergeRpc = rpc('guest-merge', {
   request: z.object({
     guest: userIdSchema,
     account: userIdSchema,
-    /** A replica that may be ahead of the guest's home server. Older releases ignore it and fetch from there. */
+    /** A replica that may be ahead of the guest's home server. Without it, the receiver fetches the cart. */
     copy: base64.optional(),
   }),
   response: z.object({ bytes: base64.nullable() }),

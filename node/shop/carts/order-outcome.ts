@@ -37,10 +37,5 @@ function applyToDocument(document: CartDocument, order: OrderId, outcome: OrderO
     }
     case 'cancelled':
       if (hasIntent && document.getOutcome(order) === null) document.recordOutcome(order, outcome)
-      return
-    default: {
-      const never: never = outcome
-      throw new Error(`unknown outcome ${String(never)}`)
-    }
   }
 }

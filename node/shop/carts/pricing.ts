@@ -63,10 +63,7 @@ export function atShownPrices<Line extends HashedLine>(
   prices: readonly number[] | null,
 ): Line[] | null {
   if (prices?.length !== lines.length) return null
-  return sortBySku(lines).map((line, position) => ({
-    ...line,
-    unitPrice: prices[position] ?? line.unitPrice,
-  }))
+  return sortBySku(lines).map((line, index) => ({ ...line, unitPrice: prices[index] ?? line.unitPrice }))
 }
 
 /** Returns the total in minor units, capped at `Number.MAX_SAFE_INTEGER`. A cart at the cap can't be ordered. */

@@ -48,7 +48,6 @@ export type CartTransaction = Disposable & {
 export class CartStore {
   readonly #context: CartContext
   readonly #commit: GroupCommit
-  readonly #isHome: (user: UserId) => boolean
   readonly #locks = new KeyedMutex<UserId>()
   readonly #carts = new LruMap<UserId, StoredCart>(cartsInMemoryMax, (user) => this.#locks.isLocked(user))
   readonly #sources: CartSources = {
@@ -71,10 +70,9 @@ export class CartStore {
    */
   #discardCount = 0
 
-  constructor(context: CartContext, commit: GroupCommit, isHome: (user: UserId) => boolean) {
+  constructor(context: CartContext) {
     this.#context = context
-    this.#commit = commit
-    this.#isHome = isHome
+    this.#commit = context.homes.commit
   }
 
   /** Returns the stored cart, or null if there is none. */
@@ -110,17 +108,17 @@ export class CartStore {
   }
 
   #create(user: UserId): StoredCart {
-    const document = this.read(user)
+    // A request that waited for the lock during an erasure must not recreate the cart.
+    this.checkNotErased(user)
     const cart = this.#cache({ user, hash: '', editsSizeBytes: 0, delivered: {}, isUnfinished: false })
-    cart.document = document
+    cart.document = this.#emptyDocument()
     return cart
   }
 
-  /** Returns the user's document, or an empty one. */
+  /** Returns the user's document, or an empty one. Throws like `checkNotErased`. */
   read(user: UserId): CartDocument {
     const cart = this.get(user)
     if (cart !== null) return cart.document
-    // A request that waited for the lock during an erasure must not recreate the cart.
     this.checkNotErased(user)
     return this.#emptyDocument()
   }
@@ -241,7 +239,7 @@ export class CartStore {
     if (isChanged) await this.#persist(cart, change, options)
     else if (options.alsoWrite !== undefined) await this.#commit.write(options.alsoWrite)
     if (cart.hash === '') this.#evict(user)
-    else if (!cart.isUnfinished && !this.#isHome(user)) cart.unload()
+    else if (!cart.isUnfinished && !this.#context.homes.isHome(user)) cart.unload()
     if (!isChanged) return null
     this.changed.emit(user, options.merged)
     return change
@@ -344,14 +342,14 @@ export class CartStore {
     this.#dirtyAcks.set(user, { ...cart.delivered })
   }
 
-  /** Drops the acks of members outside `keep`, since a member deletes its replica after leaving the server set. */
-  pruneAcks(user: UserId, keep: readonly string[]): void {
+  /** Drops the acks of members outside `serverSet`, since a member deletes its replica after leaving the server set. */
+  pruneAcks(user: UserId, serverSet: readonly string[]): void {
     const cart = this.get(user)
     if (cart === null) return
     const all = Object.entries(cart.delivered)
-    const kept = all.filter(([member]) => keep.includes(member))
-    if (kept.length === all.length) return
-    cart.delivered = Object.fromEntries(kept)
+    const retained = all.filter(([member]) => serverSet.includes(member))
+    if (retained.length === all.length) return
+    cart.delivered = Object.fromEntries(retained)
     this.#dirtyAcks.set(user, { ...cart.delivered })
   }
 

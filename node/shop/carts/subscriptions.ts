@@ -71,19 +71,18 @@ export class CartSubscriptions {
   }
 
   #poll(): void {
-    const { clock, failureDetector } = this.#context
+    const { clock, failureDetector, homes } = this.#context
     const nowMs = clock.monotonicMs()
     const due = [...this.#subscriptions].filter(([user, { home, isRenewing, renewAtMs }]) => {
       // A request to a failed home server can outlast the poll interval.
       if (isRenewing) return false
-      const isSame =
-        home === this.#context.homes.record(user)?.home && home !== null && failureDetector.alive(home)
+      const isSame = home === homes.record(user)?.home && home !== null && failureDetector.alive(home)
       return !isSame || renewAtMs <= nowMs
     })
     for (const [user, subscription] of due.slice(0, renewalsPerPollMax)) this.#subscribe(user, subscription)
     for (const [user, subscribers] of this.#subscribers) {
       for (const [member, untilMs] of subscribers) {
-        const isHome = this.#context.homes.isHome(user)
+        const isHome = homes.isHome(user)
         if (!isHome) this.#send(member, user, null)
         if (!isHome || untilMs <= nowMs) subscribers.delete(member)
       }
@@ -103,10 +102,10 @@ export class CartSubscriptions {
         if (subscription.lastFingerprint !== fingerprint(cart)) this.#publish(cart)
       },
       (error: unknown) => {
-        const reason = isSoukError(error) ? error.code : String(error)
         const { logger } = this.#context
-        if (isSoukError(error)) logger.debug({ reason }, 'cart subscription unavailable; retrying')
-        else logger.error({ reason }, 'failed to subscribe to a cart; retrying')
+        if (isSoukError(error))
+          logger.debug({ reason: error.code }, 'cart subscription unavailable; retrying')
+        else logger.error({ reason: String(error) }, 'failed to subscribe to a cart; retrying')
         subscription.home = null
         subscription.isRenewing = false
       },
@@ -124,10 +123,8 @@ export class CartSubscriptions {
     if (subscriber === this.#context.selfId) return
     const subscribers = this.#subscribers.get(user) ?? new Map<MemberId, number>()
     if (subscribers.size === 0 && this.#subscribers.size >= subscribedCartsMax) return
-    this.#subscribers.set(
-      user,
-      subscribers.set(subscriber, this.#context.clock.monotonicMs() + subscriptionTtlMs),
-    )
+    subscribers.set(subscriber, this.#context.clock.monotonicMs() + subscriptionTtlMs)
+    this.#subscribers.set(user, subscribers)
   }
 
   #onCartChanged(user: UserId, view: () => CartView): void {

@@ -1,5 +1,4 @@
 import type { CartContents, CartDocument, CartLine } from '../../../crdt/cart.ts'
-import type { NodeAddress } from '../../core/cluster/member.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 import type { Sku, UserId } from '../../util/ids.ts'
 import { fullTitle } from '../catalog/product.ts'
@@ -8,7 +7,6 @@ import type { CartContext } from './carts-table.ts'
 import { cartTotal, encodeCartToken } from './pricing.ts'
 
 const noContents: CartContents = { lines: [], ordering: [] }
-
 const noPrices: ReadonlyMap<Sku, number> = new Map()
 
 /**
@@ -33,60 +31,45 @@ function withPreviousPrice(item: CartItemView, agreed: number | undefined): Cart
   return agreed === undefined || agreed === item.unitPrice ? item : { ...item, previousPrice: agreed }
 }
 
-/** Builds priced cart views from this node's catalog. */
-export class CartViewBuilder {
-  readonly #context: CartContext
-
-  constructor(context: CartContext) {
-    this.#context = context
+function priceLine({ stores }: CartContext, { sku, quantity }: CartLine): CartItemView {
+  const info = stores.shop.products.sku(sku)
+  const unitPrice = info?.price ?? 0
+  return {
+    sku,
+    handle: info?.handle ?? '',
+    title: info === null ? sku : fullTitle(info),
+    image: info?.image ?? null,
+    quantity,
+    unitPrice,
+    lineTotal: unitPrice * quantity,
+    forSale: info?.status === 'active',
   }
+}
 
-  build(
-    user: UserId,
-    document: CartDocument | null,
-    state: { complete: boolean; merged: { sku: Sku; quantity: number }[] },
-  ): CartView {
-    const { shop } = this.#context.stores
-    const contents = document?.contents() ?? noContents
-    const agreed = document === null ? noPrices : findRefusedPrices(document)
-    const items = contents.lines.map((line) => withPreviousPrice(this.#item(line), agreed.get(line.sku)))
-    const currency = shop.currency.code() ?? initialCurrency(this.#context.nodeConfig.currency).code
-    return {
-      user,
-      items,
-      total: cartTotal(items),
-      currency,
-      hash: encodeCartToken(items, currency),
-      complete: state.complete,
-      ordering: contents.ordering.map(({ order, lines }) => ({
-        order,
-        items: lines.map((line) => ({ ...line })),
-      })),
-      merged: state.merged,
-      home: this.#home(user),
-      epoch: this.#context.homes.record(user)?.epoch ?? 0,
-      catalogVersion: shop.versions.current().version,
-    }
-  }
-
-  #item({ sku, quantity }: CartLine): CartItemView {
-    const info = this.#context.stores.shop.products.sku(sku)
-    const unitPrice = info?.price ?? 0
-    return {
-      sku,
-      handle: info?.handle ?? '',
-      title: info === null ? sku : fullTitle(info),
-      image: info?.image ?? null,
-      quantity,
-      unitPrice,
-      lineTotal: unitPrice * quantity,
-      forSale: info?.status === 'active',
-    }
-  }
-
-  #home(user: UserId): NodeAddress {
-    const { members, selfId, nodeConfig } = this.#context
-    const own = { node: nodeConfig.node, url: nodeConfig.nodeUrl }
-    return members.address(this.#context.homes.record(user)?.home ?? selfId) ?? own
+/** Prices a cart from this node's catalog. A null document is an empty cart. */
+export function buildCartView(
+  context: CartContext,
+  user: UserId,
+  document: CartDocument | null,
+  { complete, merged = [] }: { complete: boolean; merged?: CartView['merged'] },
+): CartView {
+  const { homes, members, nodeConfig, selfId, stores } = context
+  const { lines, ordering } = document?.contents() ?? noContents
+  const agreed = document === null ? noPrices : findRefusedPrices(document)
+  const items = lines.map((line) => withPreviousPrice(priceLine(context, line), agreed.get(line.sku)))
+  const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
+  const assignment = homes.record(user)
+  return {
+    user,
+    items,
+    total: cartTotal(items),
+    currency,
+    hash: encodeCartToken(items, currency),
+    complete,
+    ordering: ordering.map(({ order, lines: reserved }) => ({ order, items: [...reserved] })),
+    merged,
+    home: members.address(assignment?.home ?? selfId) ?? { node: nodeConfig.node, url: nodeConfig.nodeUrl },
+    epoch: assignment?.epoch ?? 0,
+    catalogVersion: stores.shop.versions.current().version,
   }
 }

@@ -1,11 +1,11 @@
 /** The erasure commands. They identify people only by random ids, and each does a bounded amount of work. */
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
-import { succeeded, type ApplyOutcome } from '../../core/log/outcome.ts'
+import { succeeded } from '../../core/log/outcome.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
 import { checkAccount, deleteAccount, revocationResultSchema } from '../accounts/commands.ts'
-import type { Erasure, ErasureJob } from '../accounts/erasures-table.ts'
+import type { ErasureJob } from '../accounts/erasures-table.ts'
 import { isClosed } from '../orders/order.ts'
 import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
 import { ordersPerCommandMax } from './erasure.ts'
@@ -41,11 +41,6 @@ function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
   return guests
 }
 
-function recordErasure(tables: OrderRows, erasure: Erasure): ApplyOutcome<null> {
-  tables.erasures.append(erasure)
-  return succeeded(null)
-}
-
 /** Erases an account and the first batch of its orders. */
 export const eraseAccount = command('account.erase', {
   level: 9,
@@ -69,9 +64,8 @@ export const continueErasure = command('erasure.continue', {
   body: z.object({}),
   apply(tables: OrderRows, _body, { index }) {
     const job = tables.erasures.nextJob()
-    return job === null
-      ? succeeded(null)
-      : recordErasure(tables, { index, guests: advanceJob(tables, job), orders: [] })
+    if (job !== null) tables.erasures.append({ index, guests: advanceJob(tables, job), orders: [] })
+    return succeeded(null)
   },
 })
 
@@ -84,7 +78,8 @@ export const eraseOrders = command('orders.erase', {
     for (const order of orders) eraseOrder(tables, order)
     const users = new Set(orders.map(({ user }) => user))
     const guests = [...users].filter((user) => isGuest(tables.addresses.findOwner(user)))
-    return recordErasure(tables, { index, guests, orders: orders.map(({ id }) => id) })
+    tables.erasures.append({ index, guests, orders: orders.map(({ id }) => id) })
+    return succeeded(null)
   },
 })
 
@@ -106,9 +101,7 @@ export function eraseRestored(
   if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
 }
 
-/**
- * Applies log entries of release 0.5: erases the account and the contact data of all its orders, even open ones.
- */
+/** Applies log entries of release 0.5: erases the account and the contact data of all its orders, even open ones. */
 export const legacyDeleteAccount = command('account.delete', {
   level: 1,
   body: z.object({ user: userIdSchema, previousHash: text().max(300) }),

@@ -22,9 +22,7 @@ const ordersOfPerson = query('orders-of-person', {
 type Query = z.infer<typeof ordersOfPerson.request>
 type Page = z.infer<typeof ordersOfPerson.response>
 
-/**
- * Erases a person's data by e-mail address (GDPR Article 17), and completes unfinished account erasures in the background.
- */
+/** Erases a person's data (GDPR Article 17), and completes unfinished account erasures in the background. */
 export class ErasureService {
   readonly #context: OrderContext
   readonly #users: UserService
@@ -51,7 +49,7 @@ export class ErasureService {
   /**
    * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked guests, and every
    * order with this contact e-mail. Case and surrounding whitespace are ignored.
-   * @throws SoukError `no-primary`.
+   * @throws `no-primary`.
    */
   async preview(email: string): Promise<ErasureReport> {
     return await this.#visit(email, async () => undefined)
@@ -59,7 +57,7 @@ export class ErasureService {
 
   /**
    * Erases what `preview` reports. It is not atomic, but a retry after a failure erases the rest.
-   * @throws SoukError `outcome-unknown`, and the errors of `preview`.
+   * @throws `outcome-unknown`, and the errors of `preview`.
    */
   async erase(email: string): Promise<ErasureReport> {
     const { log } = this.#context

@@ -1,9 +1,7 @@
-import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
-import type { AccountRows } from '../accounts/accounts-table.ts'
-import type { RevocationTable } from '../accounts/revocations-table.ts'
+import type { AccountContext } from '../accounts/accounts-table.ts'
 
 const pollIntervalMs = 2_000
 /** Delay before a purge. Lets the outbox and carts drop their copies, and batches erasures. */
@@ -13,43 +11,41 @@ const stepPauseMs = 100
 /** An unfinished purge logs a warning at this interval. */
 const overdueMs = 600_000
 
-type PurgerOptions = Core<Pick<AccountRows, 'accounts'>, { readonly revocations: RevocationTable }>
-
 /** Removes the bytes of erased personal data from all of this node's files. An interrupted purge restarts. */
 export class Purger {
-  readonly #options: PurgerOptions
+  readonly #context: AccountContext
   /** Counts the snapshots that replaced `shop.db`. */
   #replacements = 0
   #warnAtMs = 0
 
-  constructor(options: PurgerOptions) {
-    this.#options = options
-    options.stores.shop.replaced.on(() => {
+  constructor(context: AccountContext) {
+    this.#context = context
+    context.stores.shop.replaced.on(() => {
       this.#replacements += 1
     })
   }
 
   start(): void {
-    repeatingTask(this.#options, pollIntervalMs, () => this.#poll(), 'erased data could not be purged yet')
+    repeatingTask(this.#context, pollIntervalMs, () => this.#poll(), 'failed to purge erased data; retrying')
   }
 
   async #poll(): Promise<void> {
-    const { stores, clock, logger } = this.#options
+    const { stores, clock, logger } = this.#context
     const { revocations } = stores.local
     const index = Math.max(revocations.erasedIndex(), stores.shop.accounts.erasedIndex())
-    if (index <= stores.local.revocations.purgedIndex()) return
+    if (index <= revocations.purgedIndex()) return
     this.#warnAtMs = clock.monotonicMs() + overdueMs
     await pause(clock, delayMs)
     try {
       await this.#purge(index)
     } catch (error) {
       if (!isSoukError(error)) throw error
-      logger.warn({ reason: error.message }, 'erased data could not be purged yet')
+      logger.warn({ reason: error.message }, 'failed to purge erased data; retrying')
     }
   }
 
   async #purge(index: LogIndex): Promise<void> {
-    const { stores, logger } = this.#options
+    const { stores, logger } = this.#context
     while (!(await this.#areRowsGone(index))) await this.#wait(pollIntervalMs)
     const replacements = this.#replacements
     await stores.shop.removeSetAsideFiles()
@@ -63,7 +59,7 @@ export class Purger {
 
   /** Returns whether no table still has data erased through `index`. `RaftDriver` compacts a voter's log. */
   async #areRowsGone(index: LogIndex): Promise<boolean> {
-    const { stores, primaryTracker, snapshots, selfId } = this.#options
+    const { stores, primaryTracker, snapshots, selfId } = this.#context
     if (stores.local.revocations.watermark() < index || snapshots.holdsCatalog()) return false
     if (primaryTracker.followsLog())
       return Math.min(stores.log.snapshotIndex(), stores.shop.applied().index) >= index
@@ -84,7 +80,7 @@ export class Purger {
    * @returns Whether the log has no entry at or before `erasedIndex`.
    */
   #compactFormerLog(erasedIndex: LogIndex): boolean {
-    const { stores, raftDriver, announcer } = this.#options
+    const { stores, raftDriver, announcer } = this.#context
     const { log } = stores
     if (log.snapshotIndex() >= Math.min(erasedIndex, log.lastIndex())) return true
     const hint = announcer.hint()
@@ -98,10 +94,10 @@ export class Purger {
   }
 
   async #wait(waitMs: number): Promise<void> {
-    const { clock, logger } = this.#options
+    const { clock, logger } = this.#context
     await pause(clock, waitMs)
     if (clock.monotonicMs() < this.#warnAtMs) return
     this.#warnAtMs += overdueMs
-    logger.warn({}, 'erased data is still on this disk; does another program read the databases?')
+    logger.warn({}, 'erased data is still on this disk; is another process reading the databases?')
   }
 }

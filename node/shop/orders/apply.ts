@@ -1,19 +1,21 @@
+/** The state machine of orders. It is deterministic, and each order id gets one final result: placed or refused. */
 import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import { fullTitle } from '../catalog/product.ts'
-import type { ChangeBody, ShipBody, StatusBody } from './command-bodies.ts'
 import { orderText } from './digest.ts'
-/** The state machine of orders. It is deterministic, and each order id gets one final result: placed or refused. */
 import {
   isClosed,
   pickPersonalData,
   omitPersonalData,
+  type ChangeBody,
   type OrderRecord,
-  type RefusalReason,
+  type ShipBody,
+  type StatusBody,
 } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { checkTransition, computeStatus } from './state-machine.ts'
@@ -23,11 +25,13 @@ export const orderChanged = effect<OrderRecord>()
 
 /** An order without personal data, with the tags of the cart entries that it bought. */
 type PlaceResult = OrderRecord & { readonly tags: readonly Tag[] }
+type Created = ApplyOutcome<PlaceResult>
+type Changed = ApplyOutcome<OrderRecord>
 type PriceChange = NonNullable<OrderRecord['changes']>[number]
-type Refusal = { readonly reason: RefusalReason } & Pick<OrderRecord, 'changes' | 'soldTo' | 'soldTags'>
+type Refusal = Required<Pick<OrderRecord, 'reason'>> & Pick<OrderRecord, 'changes' | 'soldTo' | 'soldTags'>
 
 /** Returns the order, without personal data, as a command's result. */
-function toOutcome(order: OrderRecord, changed: OrderRecord | null): ApplyOutcome<OrderRecord> {
+function toOutcome(order: OrderRecord, changed: OrderRecord | null): Changed {
   return succeeded(omitPersonalData(order), changed === null ? undefined : orderChanged(changed))
 }
 
@@ -81,18 +85,13 @@ function updateDigest(tables: OrderRows, before: OrderRecord | null, after: Orde
 }
 
 /** Stores a new order. The result is the order, without personal data, and the tags that it bought. */
-function insert(
-  tables: OrderRows,
-  order: OrderRecord,
-  index: LogIndex,
-  tags: readonly Tag[],
-): ApplyOutcome<PlaceResult> {
+function insert(tables: OrderRows, order: OrderRecord, index: LogIndex, tags: readonly Tag[]): Created {
   tables.orders.insert(order, index, tags)
   updateDigest(tables, null, order)
   return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
 }
 
-/** Adds the intent's personal data to a new order. For an erased account, it is kept only while the order is open. */
+/** Adds the intent's personal data to a new order. For an erased account, it is retained only while the order is open. */
 function withPersonal(
   tables: OrderRows,
   order: OrderRecord,
@@ -101,20 +100,15 @@ function withPersonal(
 ): OrderRecord {
   const personal = pickPersonalData(intent)
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
-  const isKept = tables.erasures.keepsOpenOrders(tables.addresses.findOwner(intent.user))
-  if (!isKept || Object.keys(personal).length === 0) return order
+  const isDeferred = tables.erasures.keepsOpenOrders(tables.addresses.findOwner(intent.user))
+  if (!isDeferred || Object.keys(personal).length === 0) return order
   // This log entry contains the personal data, so record an erasure that compacts the log past it.
   tables.erasures.append({ index, guests: [], orders: [] })
   return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
 }
 
 /** Stores a changed order, and completes a pending erasure if the change closes it. */
-function update(
-  tables: OrderRows,
-  before: OrderRecord,
-  after: OrderRecord,
-  index: LogIndex,
-): ApplyOutcome<OrderRecord> {
+function update(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): Changed {
   tables.orders.update(after, index)
   updateDigest(tables, before, after)
   if (after.erasure === undefined || !isClosed(after)) return toOutcome(after, after)
@@ -133,10 +127,8 @@ function isErased(tables: OrderRows, user: UserId): boolean {
   return tables.accounts.isErased(tables.addresses.findOwner(user))
 }
 
-function baseRecord(
-  tables: OrderRows,
-  intent: OrderIntent,
-): Omit<OrderRecord, 'status' | 'number' | 'history' | 'total'> {
+/** Returns the fields that a placed and a refused order take from their intent. */
+function baseRecord(tables: OrderRows, intent: OrderIntent) {
   return {
     id: intent.id,
     user: intent.user,
@@ -191,8 +183,7 @@ function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal
 export function applyOrderRefuse(
   tables: OrderRows,
   evidence: OrderIntent,
-  atMs: number,
-  index: LogIndex,
+  { atMs, index }: EntryPosition,
 ): ApplyOutcome<PlaceResult | null> {
   const refusal = checkAlreadySold(tables, evidence) ?? checkPrices(tables, evidence)
   if (refusal === null) return succeeded(null)
@@ -200,12 +191,8 @@ export function applyOrderRefuse(
 }
 
 /** Places or refuses a new order. Placing assigns the order number and marks its tags as sold. */
-export function applyOrderPlace(
-  tables: OrderRows,
-  intent: OrderIntent,
-  atMs: number,
-  index: LogIndex,
-): ApplyOutcome<PlaceResult> {
+export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position: EntryPosition): Created {
+  const { atMs, index } = position
   const refusal = findRefusal(tables, intent)
   if (refusal !== null) {
     const order = toRefusedOrder(tables, intent, refusal, atMs)
@@ -230,11 +217,11 @@ export function applyOrderPlace(
 /** Records a cancellation that arrived before its order, so that a later `order.place` of that id is a duplicate. */
 function cancelBeforePlacement(
   tables: OrderRows,
-  { order: id, user }: { readonly order: OrderId; readonly user: UserId },
-  atMs: number,
-  index: LogIndex,
-): ApplyOutcome<OrderRecord> {
-  const at = formatInstant(atMs)
+  id: OrderId,
+  user: UserId,
+  position: EntryPosition,
+): Changed {
+  const at = formatInstant(position.atMs)
   const order: OrderRecord = {
     id,
     number: null,
@@ -248,7 +235,7 @@ function cancelBeforePlacement(
     createdAt: at,
     history: [{ status: 'cancelled', at, by: 'user' }],
   }
-  insert(tables, order, index, [])
+  insert(tables, order, position.index, [])
   return toOutcome(order, order)
 }
 
@@ -257,18 +244,13 @@ function isOwner(tables: OrderRows, { user }: OrderRecord, requester: UserId | u
 }
 
 /** Legacy command of release 0.3: ships (staff only) or cancels a placed order. Other transitions are a `conflict`. */
-export function applyOrderStatus(
-  tables: OrderRows,
-  change: StatusBody,
-  atMs: number,
-  index: LogIndex,
-): ApplyOutcome<OrderRecord> {
+export function applyOrderStatus(tables: OrderRows, change: StatusBody, position: EntryPosition): Changed {
   const before = tables.orders.get(change.order)
   const { user } = change
   if (before === null) {
-    const isUnseen = change.by === 'user' && user !== undefined && change.status === 'cancelled'
-    if (!isUnseen) return failed('not-found', 'no such order')
-    return cancelBeforePlacement(tables, { order: change.order, user }, atMs, index)
+    const isEarlyCancel = change.by === 'user' && user !== undefined && change.status === 'cancelled'
+    if (!isEarlyCancel) return failed('not-found', 'no such order')
+    return cancelBeforePlacement(tables, change.order, user, position)
   }
   if (change.by === 'user') {
     if (!isOwner(tables, before, user)) return failed('not-found', 'no such order')
@@ -279,45 +261,35 @@ export function applyOrderStatus(
     return failed('conflict', `an order that is ${before.status} can't become ${change.status}`, {
       status: before.status,
     })
-  const entry = { status: change.status, at: formatInstant(atMs), by: change.by }
+  const entry = { status: change.status, at: formatInstant(position.atMs), by: change.by }
   const after: OrderRecord = { ...before, status: change.status, history: [...before.history, entry] }
-  return update(tables, before, after, index)
+  return update(tables, before, after, position.index)
 }
 
 /**
  * Legacy command of release 0.3: ships a placed order, or replaces the shipment of a shipped one. The status must equal
  * `seen`, so that no shipment is overwritten by accident.
  */
-export function applyOrderShip(
-  tables: OrderRows,
-  { order: id, seen, shipment }: ShipBody,
-  atMs: number,
-  index: LogIndex,
-): ApplyOutcome<OrderRecord> {
-  const before = tables.orders.get(id)
+export function applyOrderShip(tables: OrderRows, change: ShipBody, position: EntryPosition): Changed {
+  const { seen, shipment } = change
+  const before = tables.orders.get(change.order)
   if (before === null) return failed('not-found', 'no such order')
   if (before.status !== seen)
     return failed('conflict', `the order is ${before.status}, not ${seen}`, { status: before.status })
-  const entry = { status: 'shipped', at: formatInstant(atMs), by: 'admin' } as const
+  const entry = { status: 'shipped', at: formatInstant(position.atMs), by: 'admin' } as const
   const history = seen === 'shipped' ? before.history : [...before.history, entry]
   const sent = withShipment(tables, before, { to: 'shipped', shipment })
   const after: OrderRecord = { ...sent, status: 'shipped', history }
   tables.orders.setShipment(after)
-  return update(tables, before, after, index)
+  return update(tables, before, after, position.index)
 }
 
 /** Applies a transition (paid, shipped, cancelled, refunded) to an order. Idempotent per target status and `reference`. */
-export function applyOrderChange(
-  tables: OrderRows,
-  change: ChangeBody,
-  atMs: number,
-  index: LogIndex,
-): ApplyOutcome<OrderRecord> {
+export function applyOrderChange(tables: OrderRows, change: ChangeBody, position: EntryPosition): Changed {
   const { order: id, to, user, reference, revision } = change
   const before = tables.orders.get(id)
   if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
-  if (before === null && user !== undefined)
-    return cancelBeforePlacement(tables, { order: id, user }, atMs, index)
+  if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
   if (before === null || (user !== undefined && !isOwner(tables, before, user)))
     return failed('not-found', 'no such order')
   const { history, status } = before
@@ -332,14 +304,14 @@ export function applyOrderChange(
   if (problem !== null) return failed('conflict', problem, { status })
   const entry = {
     status: to,
-    at: formatInstant(atMs),
+    at: formatInstant(position.atMs),
     by: user === undefined ? 'admin' : 'user',
     ...omitUndefined({ name: change.by, reference }),
   } as const
   const newHistory = [...history, entry]
   const after = { ...withShipment(tables, before, change), ...computeStatus(newHistory), history: newHistory }
   if (to === 'shipped') tables.orders.setShipment(after)
-  return update(tables, before, after, index)
+  return update(tables, before, after, position.index)
 }
 
 /** Replaces the shipment if the transition is `shipped`. Orders of erased accounts get none. */

@@ -81,13 +81,8 @@ type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesS
 function priceLines(lines: readonly CartLine[], catalog: CheckoutInput['catalog']): IntentLine[] {
   return lines.map(({ sku, quantity }) => {
     const info = catalog.products.sku(sku)
-    const title = info === null ? sku : fullTitle(info)
-    return {
-      sku,
-      quantity,
-      unitPrice: info?.price ?? 0,
-      title: title.slice(0, titleLengthMax).toWellFormed(),
-    }
+    const title = (info === null ? sku : fullTitle(info)).slice(0, titleLengthMax).toWellFormed()
+    return { sku, quantity, unitPrice: info?.price ?? 0, title }
   })
 }
 
@@ -192,13 +187,10 @@ export function withContact(order: OrderRecord, known: PersonalData): OrderRecor
 
 /** Converts a committed order to the outcome that carts record. `tags` must be the order's, not a local intent's. */
 export function toOrderOutcome(
-  {
-    status,
-    reason,
-    soldTags,
-  }: Pick<OrderRecord, 'status' | 'soldTags'> & { reason?: string | null | undefined },
+  order: Pick<OrderRecord, 'status' | 'soldTags'> & { reason?: string | null | undefined },
   tags: readonly Tag[],
 ): OrderOutcome {
+  const { status, reason, soldTags } = order
   assert(status !== 'pending', 'a committed order is never pending')
   if (status === 'refused') return { status, reason: reason ?? 'cart-changed', soldTags: soldTags ?? {} }
   // An order with tags was placed; its entries stay sold even if it was cancelled later.

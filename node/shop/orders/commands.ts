@@ -11,8 +11,14 @@ import {
   getOrderAtRevision,
   findPlaceResult,
 } from './apply.ts'
-import { changeBody, shipBody, statusBody } from './command-bodies.ts'
-import { orderIntentSchema, orderRecordSchema, type OrderRecord } from './order.ts'
+import {
+  changeBody,
+  orderIntentSchema,
+  orderRecordSchema,
+  shipBody,
+  statusBody,
+  type OrderRecord,
+} from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
 const placeBody = z.object({ intent: orderIntentSchema })
@@ -23,7 +29,7 @@ export const placeOrder = command('order.place', {
   level: 1,
   body: placeBody,
   result: placeResult,
-  apply: (rows: OrderRows, { intent }, { atMs, index }) => applyOrderPlace(rows, intent, atMs, index),
+  apply: (rows: OrderRows, { intent }, position) => applyOrderPlace(rows, intent, position),
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
@@ -32,7 +38,7 @@ export const refuseOrder = command('order.refuse', {
   level: 9,
   body: placeBody,
   result: placeResult.nullable(),
-  apply: (rows: OrderRows, { intent }, { atMs, index }) => applyOrderRefuse(rows, intent, atMs, index),
+  apply: (rows: OrderRows, { intent }, position) => applyOrderRefuse(rows, intent, position),
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
@@ -50,7 +56,7 @@ const resultByReference = {
 export const changeOrder = command('order.change', {
   level: 8,
   body: changeBody,
-  apply: (rows: OrderRows, body, { atMs, index }) => applyOrderChange(rows, body, atMs, index),
+  apply: applyOrderChange,
   ...resultByReference,
 })
 
@@ -59,16 +65,6 @@ export const orderCommands = [
   placeOrder,
   refuseOrder,
   changeOrder,
-  command('order.status', {
-    level: 1,
-    body: statusBody,
-    apply: (rows: OrderRows, body, { atMs, index }) => applyOrderStatus(rows, body, atMs, index),
-    ...resultByReference,
-  }),
-  command('order.ship', {
-    level: 7,
-    body: shipBody,
-    apply: (rows: OrderRows, body, { atMs, index }) => applyOrderShip(rows, body, atMs, index),
-    ...resultByReference,
-  }),
+  command('order.status', { level: 1, body: statusBody, apply: applyOrderStatus, ...resultByReference }),
+  command('order.ship', { level: 7, body: shipBody, apply: applyOrderShip, ...resultByReference }),
 ]

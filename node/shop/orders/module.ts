@@ -34,12 +34,9 @@ export const ordersModule = defineModule({
     orders_pending_total: 'Orders accepted with status 202.',
   },
   create: (core, { carts }) => {
+    const { outbox } = core.stores.local
     core.metrics.collect(({ gauge }) =>
-      gauge(
-        'outbox_orders',
-        'Pending orders in this node’s outbox.',
-        core.stores.local.outbox.summary().count,
-      ),
+      gauge('outbox_orders', 'Pending orders in this node’s outbox.', outbox.summary().count),
     )
     return { orders: new OrderService(core, carts) }
   },

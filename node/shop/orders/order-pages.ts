@@ -7,7 +7,7 @@ import type { Timeline } from '../../core/cluster/timelines/timeline-rules.ts'
 import type { Connection, Value } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { LogIndex } from '../../util/ids.ts'
-import type { OrderPageQuery, OrderRecord } from './order.ts'
+import type { CommittedPage, OrderPageQuery, OrderRecord } from './order.ts'
 
 /** The most orders that one call examines: some 10 ms, or 30 ms with a text search. */
 export const ordersExaminedMax = 2_500
@@ -42,6 +42,7 @@ type Filter = {
   readonly values: readonly Value[]
 }
 type Query = OrderPageQuery & { readonly timeline: Timeline | null }
+type Scan = { readonly limit: number; readonly after?: Value | undefined; readonly oldest?: boolean }
 type FilterQuery = Pick<OrderPageQuery, 'number' | 'user' | 'open' | 'payment' | 'status'>
 
 /** Parses a stored order and adds its personal data. */
@@ -61,10 +62,8 @@ function toFilters(connection: Connection, { number, user, open, payment, status
     void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
   if (number !== undefined) add('orders_by_number', `json_extract(json, '$.number')`, number)
   if (user !== undefined) {
-    const guests = connection.all<{ guest: string }>(
-      'SELECT guest FROM adopted_guests WHERE account = ?',
-      user,
-    )
+    const sql = 'SELECT guest FROM adopted_guests WHERE account = ?'
+    const guests = connection.all<{ guest: string }>(sql, user)
     add('orders_by_user', 'user', user, {
       keys: [user, ...guests.map(({ guest }) => guest)],
       check: '(user = ? OR (SELECT account FROM adopted_guests WHERE guest = user) = ?)',
@@ -81,15 +80,8 @@ function toFilters(connection: Connection, { number, user, open, payment, status
 }
 
 /** Returns the log indexes of up to `limit` orders of a filter, or of all orders, that follow `after` in log order. */
-function scanByLogIndex(
-  connection: Connection,
-  filter: Filter | undefined,
-  {
-    limit,
-    after,
-    oldest = false,
-  }: { limit: number; after?: Value | undefined; oldest?: boolean | undefined },
-): LogIndex[] {
+function scanByLogIndex(connection: Connection, filter: Filter | undefined, scan: Scan): LogIndex[] {
+  const { limit, after, oldest = false } = scan
   const range = `decided_index ${oldest ? '>' : '<'} ? ORDER BY decided_index ${oldest ? 'ASC' : 'DESC'} LIMIT ?`
   const start = after ?? (oldest ? 0 : Number.MAX_SAFE_INTEGER)
   if (filter === undefined)
@@ -120,7 +112,7 @@ function scanByTime(connection: Connection, filters: readonly Filter[], query: Q
       ...values,
       limit,
     )
-  const way = oldest ? 'ASC' : 'DESC'
+  const direction = oldest ? 'ASC' : 'DESC'
   let { from = '', to = '~' } = query
   let ties: LogIndex[] = []
   if (cursor !== undefined) {
@@ -128,15 +120,12 @@ function scanByTime(connection: Connection, filters: readonly Filter[], query: Q
     const { key, id } = decodeCursor(listName(query), 'string', cursor)
     const at = String(key)
     if (from <= at && at < to)
-      ties = scan(`${createdAt} = ? AND id ${oldest ? '>' : '<'} ? ORDER BY id ${way}`, at, id)
+      ties = scan(`${createdAt} = ? AND id ${oldest ? '>' : '<'} ? ORDER BY id ${direction}`, at, id)
     if (oldest && at >= from) from = `${at} `
     if (!oldest && at < to) to = at
   }
-  const later = scan(
-    `${createdAt} >= ? AND ${createdAt} < ? ORDER BY ${createdAt} ${way}, id ${way}`,
-    from,
-    to,
-  )
+  const period = `${createdAt} >= ? AND ${createdAt} < ?`
+  const later = scan(`${period} ORDER BY ${createdAt} ${direction}, id ${direction}`, from, to)
   return [...ties, ...later].slice(0, limit)
 }
 
@@ -175,12 +164,8 @@ function encodeCursorAfter(connection: Connection, query: Query, index: LogIndex
 }
 
 function matchesText({ number, contact, note, lines }: OrderRecord, words: string): boolean {
-  const texts = [
-    number,
-    ...Object.values(contact ?? {}),
-    note,
-    ...lines.flatMap(({ title, sku }) => [title, sku]),
-  ]
+  const details = [number, ...Object.values(contact ?? {}), note]
+  const texts = [...details, ...lines.flatMap(({ title, sku }) => [title, sku])]
   return texts.some((text) => text?.toLowerCase().includes(words) ?? false)
 }
 
@@ -190,10 +175,7 @@ function matchesText({ number, contact, note, lines }: OrderRecord, words: strin
  *
  * @throws `invalid-request` for a cursor of another list.
  */
-export function readPage(
-  connection: Connection,
-  query: Query,
-): { items: OrderRecord[]; next: string | null } {
+export function readPage(connection: Connection, query: Query): CommittedPage {
   const filters = toFilters(connection, query)
   const conditions = ['true', ...filters.map(({ check }) => check)].join(' AND ')
   const values = filters.flatMap((filter) => filter.values)

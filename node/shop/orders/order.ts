@@ -116,7 +116,7 @@ export const orderRecordSchema = z.object({
     }),
   ),
   ...orderDetailsSchema.shape,
-  // The released format has no limit here.
+  // Overrides the field above, because earlier releases accept a stored note of any length.
   note: text().optional(),
   shipment: shipmentSchema.optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
@@ -125,36 +125,54 @@ export const orderRecordSchema = z.object({
 /** An order with its lines, status history and personal data. */
 export type OrderRecord = z.infer<typeof orderRecordSchema>
 
-/** A transition that an administrator or an integration requests. */
-export type OrderChange = {
-  to: OrderStep
+/** Schema of the body of `order.change`. */
+export const changeBody = z.object({
+  order: orderIdSchema,
+  to: orderStepSchema,
+  /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
+  user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
-  by?: string
+  by: text().max(staffNameLengthMax).optional(),
   /** The payment or refund reference, required for those transitions. It also makes them idempotent. */
-  reference?: string
+  reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
-  revision?: number
+  revision: z.int().min(0).optional(),
   /** Only with `shipped`. Correcting the shipment of a shipped order requires `revision`. */
-  shipment?: Shipment
-}
+  shipment: shipmentSchema.optional(),
+})
+/** The body of `order.change`. */
+export type ChangeBody = z.infer<typeof changeBody>
+/** A transition that an administrator or an integration requests. */
+export type OrderChange = Omit<ChangeBody, 'order' | 'user'>
+
+/** Schema of the body of `order.status`. */
+export const statusBody = z.object({
+  order: orderIdSchema,
+  status: z.enum(['shipped', 'cancelled']),
+  by: z.enum(['user', 'admin']),
+  user: userIdSchema.optional(),
+})
+/** The body of `order.status`, which only old log entries hold. */
+export type StatusBody = z.infer<typeof statusBody>
+
+/** Schema of the body of `order.ship`. */
+export const shipBody = z.object({
+  order: orderIdSchema,
+  seen: z.enum(['placed', 'shipped']),
+  shipment: shipmentSchema,
+})
+/** The body of `order.ship`, which only old log entries hold. */
+export type ShipBody = z.infer<typeof shipBody>
 
 /** Returns whether payment is outstanding, which includes orders that were shipped first but not free ones. */
-export function isUnpaid({
-  status,
-  payment,
-  total,
-}: Pick<OrderRecord, 'status' | 'payment' | 'total'>): boolean {
+export function isUnpaid(order: Pick<OrderRecord, 'status' | 'payment' | 'total'>): boolean {
+  const { status, payment, total } = order
   return payment === undefined && total > 0 && (status === 'placed' || status === 'shipped')
 }
 
 /** Returns whether the shop owes neither goods nor money for the order, so its contact data may be erased. */
-export function isClosed({
-  status,
-  payment,
-}: {
-  status: OrderStatus
-  payment?: OrderPayment | null | undefined
-}): boolean {
+export function isClosed(order: { status: OrderStatus; payment?: OrderPayment | null | undefined }): boolean {
+  const { status, payment } = order
   return status !== 'placed' && status !== 'paid' && payment !== 'refund-due'
 }
 
@@ -173,8 +191,10 @@ export type PlaceOrderResult = { order: OrderRecord; cart?: CartView | undefined
 
 /** The result of reading an order. `stale` means that no quorum confirmed it. */
 export type OrderReadResult = { order: OrderRecord; stale: boolean }
-/** A page of orders. `next` is the cursor of the next page, and `stale` means that no quorum confirmed the read. */
-export type OrderPage = { items: OrderRecord[]; next: string | null; stale: boolean }
+/** A page of orders as one voter stores them. `next` is the cursor of the next page. */
+export type CommittedPage = { items: OrderRecord[]; next: string | null }
+/** A page of orders. `stale` means that no quorum confirmed the read. */
+export type OrderPage = CommittedPage & { stale: boolean }
 
 /**
  * Schema of a query for orders. Filters are combined with AND. Orders are sorted newest first by log index, or by

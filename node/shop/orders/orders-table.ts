@@ -11,6 +11,7 @@ import {
   countedMax,
   pickPersonalData,
   omitPersonalData,
+  type CommittedPage,
   type OrderPageQuery,
   type OrderPayment,
   type OrderRecord,
@@ -52,9 +53,10 @@ export function formatOrderNumber(count: number): string {
   return `S-${String(count).padStart(numberDigits, '0')}`
 }
 
-/** About two months. */
+/** Most hours in a summary: about two months. */
 const hoursMax = 1_500
-const bestSellerSampleSize = 300
+/** The number of latest orders from which best sellers are computed. */
+const sampleSize = 300
 const bestSellersMax = 8
 
 function findBestSellers(orders: readonly OrderRecord[]): OrderSummary['best'] {
@@ -206,7 +208,7 @@ export class OrderTable {
   }
 
   /** Reads one page with bounded work; see `readPage`. */
-  page(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
+  page(query: OrderPageQuery): CommittedPage {
     return readPage(this.#connection, { ...query, timeline: this.#timelines.current() })
   }
 
@@ -224,10 +226,7 @@ export class OrderTable {
       hoursMax,
     )
     const newest = this.#connection
-      .all<{ json: string }>(
-        'SELECT json FROM orders ORDER BY decided_index DESC LIMIT ?',
-        bestSellerSampleSize,
-      )
+      .all<{ json: string }>('SELECT json FROM orders ORDER BY decided_index DESC LIMIT ?', sampleSize)
       .map(({ json }) => JSON.parse(json) as OrderRecord)
       .filter(({ status, createdAt: at }) => ['placed', 'paid', 'shipped'].includes(status) && at >= from)
     return {
@@ -258,9 +257,7 @@ export class OrderTable {
 
   /** Returns the log index of the latest change to any order. */
   newestIndex(): LogIndex {
-    return (
-      this.#connection.one<{ newest: number | null }>('SELECT max(changed_index) AS newest FROM orders')
-        ?.newest ?? 0
-    )
+    const sql = 'SELECT max(changed_index) AS newest FROM orders'
+    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
   }
 }

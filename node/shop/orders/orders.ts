@@ -1,4 +1,5 @@
 import type { OrderIntent } from '../../../crdt/cart.ts'
+import { noHome } from '../../core/homes/retry-policy.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { collectEffects } from '../../core/module.ts'
 import { isDiskFull } from '../../core/sqlite/disk-full.ts'
@@ -23,6 +24,7 @@ import { changeOrder } from './commands.ts'
 import { orderPlaceRpc } from './messages.ts'
 import {
   orderEvent,
+  type CommittedPage,
   type OrderRecord,
   type PlaceOrderResult,
   type OrderChange,
@@ -64,16 +66,13 @@ export class OrderService {
   readonly #notifiedRevisions = new LruMap<OrderId, number>(notifiedOrdersMax)
 
   constructor(context: OrderContext, carts: CartService) {
-    const { homes } = context
     this.#context = context
     this.#carts = carts
     this.#outbox = new Outbox(context, carts, (order) => this.#notify(order))
     this.#reads = new OrderReads(context, (user) => this.#pendingIntents(user))
     this.#subscriptions = new OrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
-    followOrderOutcomes(context, carts, homes.commit, (updates) =>
-      this.#subscriptions.handleOutcomes(updates),
-    )
-    this.#callPlace = homes.route(orderPlaceRpc, {
+    followOrderOutcomes(context, carts, (updates) => this.#subscriptions.handleOutcomes(updates))
+    this.#callPlace = context.homes.route(orderPlaceRpc, {
       handle: ({ user, request }) => this.#placeAtHome(user, request),
     })
     context.raftDriver.applied.on((batch) => this.#onApplied(batch))
@@ -89,8 +88,7 @@ export class OrderService {
   }
 
   #onApplied(batch: readonly AppliedEntry[]): void {
-    const changed = collectEffects(batch, orderChanged)
-    for (const order of changed) {
+    for (const order of collectEffects(batch, orderChanged)) {
       this.#count(order)
       this.#outbox.applied(order)
       this.#notify(order)
@@ -117,11 +115,8 @@ export class OrderService {
 
   #onPendingIntent(intent: OrderIntent): void {
     const checked = validateIntent(intent)
-    if (checked === null) {
-      this.#context.logger.warn({ order: intent.id }, 'skipping an invalid order intent in a cart')
-      return
-    }
-    this.#outbox.trackIfRoom(checked)
+    if (checked !== null) this.#outbox.trackIfRoom(checked)
+    else this.#context.logger.warn({ order: intent.id }, 'skipping an invalid order intent in a cart')
   }
 
   /** Returns the user's pending intents from the outbox and the cart, one per order. */
@@ -130,9 +125,8 @@ export class OrderService {
     const inCart = (this.#carts.peek(user)?.pendingIntents() ?? [])
       .flatMap((intent) => validateIntent(intent) ?? [])
       .map((intent) => ({ ...intent, user }))
-    return [
-      ...new Map([...inCart, ...this.#outbox.pendingIntents(user)].map((one) => [one.id, one])).values(),
-    ]
+    const intents = [...inCart, ...this.#outbox.pendingIntents(user)]
+    return [...new Map(intents.map((intent) => [intent.id, intent])).values()]
   }
 
   /**
@@ -179,17 +173,14 @@ export class OrderService {
     const complete = this.#carts.isComplete(user)
     const input = { user, id, request, complete, catalog: stores.shop, currency, nowMs: clock.wallMs() }
     const proposal = createIntent(document, input)
-    if (
-      proposal === null ||
-      proposal.isRefusal ||
-      document.getOutcome(id) !== null ||
-      document.hasSoldTo(id)
-    ) {
+    const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
+    if (proposal === null || proposal.isRefusal || isRetry) {
       lock.release()
       // Read first: this may be the retry of an order that was placed before the cart changed.
       const committed = await this.#reads.getCommitted(id)
       if (committed !== null) return committed
-      if (proposal === null) throw incompleteCart()
+      if (proposal === null)
+        throw noHome('not all of the cart is known at this node yet; nothing was ordered')
       return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order
     }
 
@@ -279,14 +270,9 @@ export class OrderService {
 
   /** Returns an order. With `user`, it also finds a pending order in that user's server set. @throws `not-found` */
   async get(id: OrderId, user?: UserId): Promise<OrderReadResult> {
-    const order = await this.#reads.find(id, user ?? this.#findOutboxUser(id))
+    const order = await this.#reads.find(id, user ?? this.#outbox.getIntents(id)?.[0]?.user)
     if (order === null) throw new SoukError('not-found', 'there is no such order')
     return order
-  }
-
-  /** Returns the user of an order in this node's outbox. */
-  #findOutboxUser(id: OrderId): UserId | undefined {
-    return this.#outbox.getIntents(id)?.[0]?.user
   }
 
   /** Returns a page of orders. If it filters only by user and perhaps status, the user's pending orders come first. */
@@ -295,7 +281,7 @@ export class OrderService {
   }
 
   /** Returns a page from this node's own tables, which are empty on a non-voter. */
-  listLocal(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
+  listLocal(query: OrderPageQuery): CommittedPage {
     return this.#reads.listLocal(query)
   }
 
@@ -329,9 +315,4 @@ export class OrderService {
       return after
     }
   }
-}
-
-function incompleteCart(): SoukError {
-  const why = 'not all of the cart is known at this node yet; nothing was ordered'
-  return new SoukError('no-home', why, {}, { retryAfterSeconds: 1 })
 }

@@ -12,11 +12,11 @@ export type OutboxEntry = {
    * - `committed`: committed; the cart is still to be updated and the row deleted
    * - `completing`: the cart is being updated
    */
-  readonly stage: 'open' | 'proposing' | 'committed' | 'completing'
+  stage: 'open' | 'proposing' | 'committed' | 'completing'
   /** Monotonic time of the next attempt. */
-  readonly dueAtMs: number
+  dueAtMs: number
   /** True while a shopper's request waits for the result. */
-  readonly urgent: boolean
+  urgent: boolean
 }
 
 type OutboxPlan = {
@@ -33,23 +33,11 @@ export function planOutbox(entries: Iterable<OutboxEntry>, nowMs: number): Outbo
   let inFlight = 0
   let wakeAtMs: number | null = null
   for (const entry of entries) {
-    switch (entry.stage) {
-      case 'completing':
-        break
-      case 'proposing':
-        inFlight += 1
-        break
-      case 'open':
-      case 'committed':
-        if (entry.dueAtMs > nowMs) wakeAtMs = Math.min(wakeAtMs ?? entry.dueAtMs, entry.dueAtMs)
-        else if (entry.stage === 'open') ready.push(entry)
-        else complete.push(entry.order)
-        break
-      default: {
-        const never: never = entry.stage
-        throw new Error(`unknown stage ${String(never)}`)
-      }
-    }
+    if (entry.stage === 'completing') continue
+    if (entry.stage === 'proposing') inFlight += 1
+    else if (entry.dueAtMs > nowMs) wakeAtMs = Math.min(wakeAtMs ?? entry.dueAtMs, entry.dueAtMs)
+    else if (entry.stage === 'open') ready.push(entry)
+    else complete.push(entry.order)
   }
   const first = [...ready.filter(({ urgent }) => urgent), ...ready.filter(({ urgent }) => !urgent)]
   const freeSlots = Math.max(0, sendsInFlightMax - inFlight)

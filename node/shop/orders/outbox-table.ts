@@ -3,12 +3,7 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 
 /** A durable order intent that is not known to be committed. */
-export type OutboxRow = {
-  order: OrderId
-  user: UserId
-  intent: OrderIntent
-  createdAtMs: number
-}
+export type OutboxRow = { order: OrderId; user: UserId; intent: OrderIntent; createdAtMs: number }
 
 type Row = Omit<OutboxRow, 'intent'> & { intent: string }
 

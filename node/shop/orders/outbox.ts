@@ -17,9 +17,7 @@ const trackedOrdersMax = 10_000
 /** Longer than an election takes. An older pending order marks the outbox as behind in the status. */
 const overdueAfterMs = 5_000
 
-type Task = {
-  -readonly [Name in keyof OutboxEntry]: OutboxEntry[Name]
-} & {
+type Task = OutboxEntry & {
   readonly user: UserId
   /** All known intents for this order id, by request hash. The first one that the log applies wins. */
   readonly intents: Map<string, OrderIntent>
@@ -47,10 +45,8 @@ export class Outbox {
     context.replication.register(data, {
       backlog: () => {
         const { count, oldestAtMs } = context.stores.local.outbox.summary()
-        return {
-          pending: count,
-          isBehind: oldestAtMs !== null && context.clock.wallMs() - oldestAtMs > overdueAfterMs,
-        }
+        const isBehind = oldestAtMs !== null && context.clock.wallMs() - oldestAtMs > overdueAfterMs
+        return { pending: count, isBehind }
       },
     })
   }
@@ -97,8 +93,7 @@ export class Outbox {
 
   /** Tracks an intent that is recorded in a cart, until its order is committed. */
   track(intent: OrderIntent): void {
-    const task = this.#tasks.get(intent.id) ?? newTask(intent.id, intent.user)
-    this.#tasks.set(intent.id, task)
+    const task = this.#tasks.getOrInsertComputed(intent.id, () => newTask(intent.id, intent.user))
     task.intents.set(intent.bodyHash, intent)
     this.#schedule()
   }
@@ -158,28 +153,25 @@ export class Outbox {
     const { clock } = this.#context
     const nowMs = clock.monotonicMs()
     const plan = planOutbox(this.#tasks.values(), nowMs)
-    for (const order of plan.send) this.#inBackground(order, 'proposing', (task) => this.#send(task))
-    for (const order of plan.complete) this.#inBackground(order, 'completing', (task) => this.#complete(task))
+    for (const order of plan.send) this.#startStage(order, 'proposing')
+    for (const order of plan.complete) this.#startStage(order, 'completing')
     this.#cancelWake()
     if (plan.wakeAtMs !== null)
       this.#cancelWake = clock.timer(Math.max(1, plan.wakeAtMs - nowMs), () => this.#runPlan())
   }
 
-  #inBackground(
-    order: OrderId,
-    stage: 'proposing' | 'completing',
-    work: (task: Task) => Promise<void>,
-  ): void {
+  #startStage(order: OrderId, stage: 'proposing' | 'completing'): void {
     const task = this.#tasks.get(order)
     assert(task !== undefined, 'the plan names only tracked orders')
     task.stage = stage
-    work(task).then(
+    const work = stage === 'proposing' ? this.#propose(task) : this.#complete(task)
+    work.then(
       () => this.#schedule(),
       (error: unknown) => this.#onFailure(task, stage, error),
     )
   }
 
-  async #send(task: Task): Promise<void> {
+  async #propose(task: Task): Promise<void> {
     const intent = task.intents.values().next().value
     assert(intent !== undefined, 'an open order has an intent')
     const result = await proposeOrder(this.#context, intent, attemptTimeoutMs)

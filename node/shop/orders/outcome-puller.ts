@@ -1,7 +1,6 @@
 import { pageEnd } from '../../core/log/change-puller.ts'
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
-import type { GroupCommit } from '../../core/sqlite/group-commit.ts'
 import { batches } from '../../util/batches.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex, Tag } from '../../util/ids.ts'
@@ -25,23 +24,20 @@ type Page = ResponseOf<typeof orderOutcomeChanges.rpc>
  * `onApplied` for each page after its outcomes are in the carts.
  */
 export function followOrderOutcomes(
-  { changes, clock, log, logger, stores }: OrderContext,
+  { changes, clock, homes, log, logger, stores }: OrderContext,
   carts: CartService,
-  commit: Pick<GroupCommit, 'writeLater'>,
   onApplied: (updates: readonly OrderUpdate[]) => void,
 ): void {
   const { orders } = stores.shop
   /** Logs and skips a corrupt or full cart, so that it can't block later outcomes. */
-  const applyOutcome = async (item: Page['items'][number]): Promise<void> => {
+  const applyOutcome = async (item: OrderUpdate): Promise<void> => {
     const { user, order, tags } = item
     try {
       await carts.applyOrderOutcome(user, order, toOrderOutcome(item, tags))
     } catch (error) {
       if (!isSoukError(error)) throw error
-      logger.error(
-        { order, code: error.code, reason: error.message },
-        'failed to apply an order outcome to a cart',
-      )
+      const { code, message: reason } = error
+      logger.error({ order, code, reason }, 'failed to apply an order outcome to a cart')
     }
   }
   log.handleQuery(salesQuery, ({ tags }) => findSales(orders, tags))
@@ -53,16 +49,16 @@ export function followOrderOutcomes(
     store: async ({ items, throughIndex }) => {
       await Promise.all(items.map(applyOutcome))
       if (clock.isStopped) return
-      onApplied(items as OrderUpdate[])
+      onApplied(items)
       // The watermark commits with or after the cart writes of this page, never before them.
-      await commit.writeLater(() => stores.local.carts.setSoldWatermark(throughIndex))
+      await homes.commit.writeLater(() => stores.local.carts.setSoldWatermark(throughIndex))
     },
   })
 }
 
 function findSales(orders: OrderTable, tags: readonly Tag[]): Sale[] {
-  const sellers = new Set(tags.flatMap((tag) => orders.soldTo(tag) ?? []))
-  return [...sellers].slice(0, salesMax).map((order) => ({ order, tags: orders.getSoldTags(order) }))
+  const buyers = new Set(tags.flatMap((tag) => orders.soldTo(tag) ?? []))
+  return [...buyers].slice(0, salesMax).map((order) => ({ order, tags: orders.getSoldTags(order) }))
 }
 
 function readPage(orders: OrderTable, afterIndex: LogIndex, limit: number): Page {

@@ -13,7 +13,7 @@ export type OrderResult = { readonly order: OrderRecord; readonly tags: readonly
  * order.
  */
 export async function proposeOrder(
-  { log, clock, stores: { shop } }: Pick<OrderContext, 'log' | 'clock' | 'stores'>,
+  { log, clock, stores: { shop } }: OrderContext,
   intent: OrderIntent,
   timeoutMs: number,
   evidence: OrderIntent | null = null,
@@ -22,14 +22,8 @@ export async function proposeOrder(
   const own = shop.replicationMode() === 'log' ? shop.orders.get(intent.id) : null
   if (own !== null) return { order: own, tags: shop.orders.getSoldTags(own.id) }
   const deadlineMs = clock.monotonicMs() + timeoutMs
-  const refusal =
-    evidence &&
-    (await log.propose(
-      refuseOrder,
-      `order-refuse:${intent.id}` as CommandId,
-      { intent: evidence },
-      { timeoutMs },
-    ))
+  const refusalId = `order-refuse:${intent.id}` as CommandId
+  const refusal = evidence && (await log.propose(refuseOrder, refusalId, { intent: evidence }, { timeoutMs }))
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
   const { tags, ...order } =
     refusal ?? (await log.propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options))

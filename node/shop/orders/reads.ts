@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { QueryDefinition } from '../../core/log/reads.ts'
 import { query } from '../../core/module.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { isSoukError, type SoukError } from '../../util/errors.ts'
 import { orderIdSchema, userIdSchema, text } from '../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
@@ -13,6 +13,7 @@ import {
   orderPageQuerySchema,
   orderRecordSchema,
   orderSummarySchema,
+  type CommittedPage,
   type OrderRecord,
   type OrderReadResult,
   type OrderPage,
@@ -31,8 +32,6 @@ const pendingOrdersMax = 100
 const searchedOrdersMax = 5_000
 const filteredOrdersMax = 1_000_000
 
-type CommittedPage = Omit<OrderPage, 'stale'>
-
 const orderQuery = query('order', {
   request: z.object({ order: orderIdSchema, user: userIdSchema.optional() }),
   response: orderRecordSchema.nullable(),
@@ -46,6 +45,12 @@ const summaryQuery = query('order-summary', {
   response: orderSummarySchema,
 })
 
+/** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
+function toFailedRead(error: unknown): { value: null; stale: true; error: SoukError } {
+  if (!isSoukError(error) || error.code !== 'no-primary') throw error
+  return { value: null, stale: true, error }
+}
+
 /** Reads committed orders from a voter, and pending ones from the user's server set. */
 export class OrderReads {
   readonly #context: OrderContext
@@ -58,7 +63,7 @@ export class OrderReads {
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
     context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
     context.log.handleQuery(summaryQuery, ({ from }) => context.stores.shop.orders.summary(from))
-    context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.localPending(user) }))
+    context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.#localPending(user) }))
   }
 
   /** Returns the committed order by a linearizable read, or null. @throws `no-primary`, `overloaded` */
@@ -68,40 +73,41 @@ export class OrderReads {
 
   /** Returns the order, or null. Falls back to a stale read. With `user`, it also finds pending orders. */
   async find(id: OrderId, user?: UserId): Promise<OrderReadResult | null> {
-    const committed = await this.#catchNoPrimary(
-      this.#read(orderQuery, { order: id, user }, () => this.#getLocal(id, user)),
-    )
-    if ('value' in committed && committed.value !== null)
-      return { order: committed.value, stale: committed.stale }
-    const pending = user === undefined ? [] : await this.pending(user)
+    const committed = await this.#readOrder(id, user).catch(toFailedRead)
+    if (committed.value !== null) return { order: committed.value, stale: committed.stale }
+    const pending = user === undefined ? [] : await this.#pending(user)
     const found = pending.find((order) => order.id === id)
     // Without a quorum, the order may have been committed meanwhile.
-    if (found !== undefined) return { order: found, stale: 'fault' in committed }
-    if ('fault' in committed) throw committed.fault
+    if (found !== undefined) return { order: found, stale: committed.stale }
+    if ('error' in committed) throw committed.error
     return null
   }
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
-    const { user, status, payment, open: which, limit, cursor, number, q, from, to } = query
-    const isPlain = [payment, which, cursor, number, q, from, to].every((given) => given === undefined)
+    const { user, status, payment, open, limit, cursor, number, q, from, to } = query
+    const isPlain = [payment, open, cursor, number, q, from, to].every((given) => given === undefined)
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
-    const pending = wantsPending ? await this.pending(user) : []
+    const pending = wantsPending ? await this.#pending(user) : []
     // Pending orders are not in the log.
     if (status === 'pending') {
       const { orders, stale } = await this.#stillPending(pending)
       return { items: orders.slice(0, limit), next: null, stale }
     }
-    const committed = await this.#catchNoPrimary(this.#readPage(query))
-    if ('fault' in committed) {
-      if (pending.length === 0) throw committed.fault
+    const committed = await this.#readPage(query).catch(toFailedRead)
+    if ('error' in committed) {
+      if (pending.length === 0) throw committed.error
       return { items: pending.slice(0, limit), next: null, stale: true }
     }
     const page = committed.value
     const isOnPage = new Set(page.items.map(({ id }) => id))
     const others = pending.filter(({ id }) => !isOnPage.has(id))
-    // An order may have committed since the server set was asked, and then belongs on a later page.
-    const open = page.next === null ? others : (await this.#stillPending(others)).orders
-    return { items: [...open, ...page.items], next: page.next, stale: committed.stale }
+    // An order may have committed since the server set was queried, and then belongs on a later page.
+    const first = page.next === null ? others : (await this.#stillPending(others)).orders
+    return { items: [...first, ...page.items], next: page.next, stale: committed.stale }
+  }
+
+  #readOrder(id: OrderId, user?: UserId): Promise<{ value: OrderRecord | null; stale: boolean }> {
+    return this.#read(orderQuery, { order: id, user }, () => this.#getLocal(id, user))
   }
 
   /** Fills a page from several bounded reads, yielding to the event loop between them. */
@@ -129,7 +135,7 @@ export class OrderReads {
     return await this.#context.log.query(summaryQuery, { from }, options)
   }
 
-  listLocal(query: OrderPageQuery): { items: OrderRecord[]; next: string | null } {
+  listLocal(query: OrderPageQuery): CommittedPage {
     const { items, next } = this.#context.stores.shop.orders.page(query)
     return { items: items.map((order) => this.#asOwned(order, query.user)), next }
   }
@@ -153,10 +159,8 @@ export class OrderReads {
   ): Promise<{ value: Response; stale: boolean }> {
     const { log, logger, stores } = this.#context
     try {
-      return {
-        value: await log.query(definition, request, { timeoutMs: linearizableTimeoutMs }),
-        stale: false,
-      }
+      const value = await log.query(definition, request, { timeoutMs: linearizableTimeoutMs })
+      return { value, stale: false }
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'no-primary') throw error
       logger.debug({ query: definition.kind }, 'no quorum confirmed a read; falling back to a stale read')
@@ -173,45 +177,26 @@ export class OrderReads {
     }
   }
 
-  async #catchNoPrimary<T>(work: Promise<T>): Promise<T | { fault: SoukError }> {
-    try {
-      return await work
-    } catch (error) {
-      if (!isSoukError(error) || error.code !== 'no-primary') throw error
-      return { fault: error }
-    }
-  }
-
   /** Filters out the orders that have committed. The result is stale if any check lacked a quorum. */
   async #stillPending(orders: readonly OrderRecord[]): Promise<{ orders: OrderRecord[]; stale: boolean }> {
-    const checks = await Promise.all(
-      orders.map(async (order) => {
-        const found = await this.#catchNoPrimary(
-          this.#read(orderQuery, { order: order.id }, () => this.#context.stores.shop.orders.get(order.id)),
-        )
-        if ('fault' in found) return { order, stale: true }
-        return { order: (found.value ?? null) === null ? order : null, stale: found.stale }
-      }),
-    )
-    return {
-      orders: checks.flatMap(({ order }) => (order === null ? [] : [order])),
-      stale: checks.some(({ stale }) => stale),
-    }
+    const reads = await Promise.all(orders.map(({ id }) => this.#readOrder(id).catch(toFailedRead)))
+    const pending = orders.filter((_order, index) => reads[index]?.value === null)
+    return { orders: pending, stale: reads.some(({ stale }) => stale) }
   }
 
   /** Returns the user's pending orders, from this node and the reachable members of the server set. */
-  async pending(user: UserId): Promise<OrderRecord[]> {
+  async #pending(user: UserId): Promise<OrderRecord[]> {
     const { selfId, failureDetector } = this.#context
     const home = this.#context.homes.record(user)?.home
     const members = new Set([...(home === undefined ? [] : [home]), ...this.#context.homes.serverSet(user)])
     const targets = [...members].filter((member) => member !== selfId && failureDetector.alive(member))
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
-    const all = [...this.localPending(user), ...responses.flat()]
+    const all = [...this.#localPending(user), ...responses.flat()]
     const byId = new Map(all.map((order) => [order.id, order]))
     return [...byId.values()].toSorted((one, other) => (one.createdAt < other.createdAt ? 1 : -1))
   }
 
-  localPending(user: UserId): OrderRecord[] {
+  #localPending(user: UserId): OrderRecord[] {
     return this.#pendingIntents(user).slice(0, pendingOrdersMax).map(pendingOrder)
   }
 
@@ -220,7 +205,7 @@ export class OrderReads {
     try {
       const request = { user }
       const { orders } = await rpc.request(member, pendingOrdersRpc, request, { timeoutMs: pendingTimeoutMs })
-      const parsed = z.array(orderRecordSchema).max(pendingOrdersMax).parse(orders) as OrderRecord[]
+      const parsed = z.array(orderRecordSchema).max(pendingOrdersMax).parse(orders)
       return parsed.filter((order) => order.user === user && order.status === 'pending')
     } catch (error) {
       if (!isSoukError(error) && !(error instanceof z.ZodError)) throw error

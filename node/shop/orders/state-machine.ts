@@ -1,6 +1,5 @@
-import type { ChangeBody } from './command-bodies.ts'
 /** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
-import type { OrderRecord, OrderStatus } from './order.ts'
+import type { ChangeBody, OrderRecord, OrderStatus } from './order.ts'
 
 type History = OrderRecord['history']
 
@@ -47,7 +46,6 @@ export function checkTransition(
     refunded: countNetPayments(history) > 0 && reference !== undefined,
   }[to]
   if (!isPossible) return `an order that is ${status} can't become ${to}`
-  return to === 'refunded' || history.length < changesMax
-    ? null
-    : `an order has at most ${changesMax} changes`
+  const isAtLimit = to !== 'refunded' && history.length >= changesMax
+  return isAtLimit ? `an order has at most ${changesMax} changes` : null
 }

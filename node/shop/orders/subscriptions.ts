@@ -17,14 +17,14 @@ const retryDelayMs = 1_000
  */
 export class OrderSubscriptions {
   readonly #context: OrderContext
-  readonly #reads: Pick<OrderReads, 'find'>
+  readonly #reads: OrderReads
   readonly #notify: (order: OrderRecord) => void
   /** FIFO queue of orders to read. Repeated changes of one order are coalesced. */
   readonly #waiting = new Map<OrderId, OrderUpdate>()
   #inFlight = 0
   #cancel: CancelTimer = () => undefined
 
-  constructor(context: OrderContext, reads: Pick<OrderReads, 'find'>, notify: (order: OrderRecord) => void) {
+  constructor(context: OrderContext, reads: OrderReads, notify: (order: OrderRecord) => void) {
     this.#context = context
     this.#reads = reads
     this.#notify = notify

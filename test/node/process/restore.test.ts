@@ -46,7 +46,7 @@ function readContents(directory: string): { clusterId: ClusterId | null; account
   const { log, shop, local } = stores
   const contents = {
     clusterId: log.identity().clusterId,
-    accounts: shop.accounts.count(),
+    accounts: shop.accounts.after(null, 1_000).length,
     carts: local.carts.count(),
   }
   stores.close()

@@ -70,7 +70,7 @@ export class CartAntiEntropy {
     log.changed.on(() => this.#retrySoon(null))
     this.#scan('all')
     const errorMessage = 'cart anti-entropy failed; retrying'
-    repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, () => this.runRound(), errorMessage)
+    repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, () => this.#runRound(), errorMessage)
   }
 
   /**
@@ -92,25 +92,26 @@ export class CartAntiEntropy {
   check(user: UserId, event: 'change' | 'reachable' | 'ack'): void {
     const cart = this.#store.get(user)
     const known = this.backlog.get(user)
-    const isNews = event === 'change' ? this.#context.homes.isHome(user) : known?.needsProbe === true
+    const needsProbe = event === 'change' ? this.#context.homes.isHome(user) : known?.needsProbe === true
     const isOurs = cart !== null && this.#context.homes.isResponsibleFor(user)
     if (cart !== null) this.#store.pruneAcks(user, this.#context.homes.serverSet(user))
     this.#checkPendingWork(user, cart, isOurs)
-    const isDone = cart === null || (this.#plan(cart) === 'nothing' && !isNews)
+    const isDone = cart === null || (this.#plan(cart) === 'nothing' && !needsProbe)
     if (isDone) return this.backlog.delete(user)
     const { clock, nodeConfig } = this.#context
     const nowMs = clock.monotonicMs()
-    const copy = this.#toReplicaState(cart)
-    const lacking = findStaleMembers(copy)
-    const isUnderReplicated = countReplicas(copy) < Math.min(nodeConfig.cartAcks, copy.set.length)
+    const replica = this.#toReplicaState(cart)
+    const stale = findStaleMembers(replica)
+    const isUnderReplicated = countReplicas(replica) < Math.min(nodeConfig.cartAcks, replica.set.length)
     // A replica outside the server set, or one that is ahead of the home server, may be the only one with this content.
-    const mayBeOnlyReplica = !copy.set.includes(copy.self) || lacking.some((member) => member === copy.home)
+    const mayBeOnlyReplica =
+      !replica.set.includes(replica.self) || stale.some((member) => member === replica.home)
     const resetsBackoff = known === undefined || event !== 'ack'
-    const dueMs = nowMs + computeSyncRank(copy) * nodeConfig.cartSyncIntervalMs
+    const dueMs = nowMs + computeSyncRank(replica) * nodeConfig.cartSyncIntervalMs
     this.backlog.set(user, {
-      needsProbe: isNews,
+      needsProbe,
       isOwned: isOurs || mayBeOnlyReplica,
-      staleSinceMs: lacking.length > 0 ? (known?.staleSinceMs ?? nowMs) : null,
+      staleSinceMs: stale.length > 0 ? (known?.staleSinceMs ?? nowMs) : null,
       underReplicatedSinceMs: isUnderReplicated ? (known?.underReplicatedSinceMs ?? nowMs) : null,
       attempts: resetsBackoff ? 0 : known.attempts,
       // Keep the earlier deadline, so that frequent changes can't postpone the sync forever.
@@ -148,13 +149,10 @@ export class CartAntiEntropy {
       while (this.#retryMembers.size > 0) {
         const members = new Set(this.#retryMembers)
         this.#retryMembers.clear()
+        const isAffected = (user: UserId): boolean =>
+          members.has(null) || this.#context.homes.serverSet(user).some((member) => members.has(member))
         await this.#inPages(this.backlog.users(), (users) => {
-          for (const user of users)
-            if (
-              members.has(null) ||
-              this.#context.homes.serverSet(user).some((member) => members.has(member))
-            )
-              this.#checkOrLog(user, 'reachable')
+          for (const user of users) if (isAffected(user)) this.#checkOrLog(user, 'reachable')
         })
       }
     } finally {
@@ -212,7 +210,7 @@ export class CartAntiEntropy {
   }
 
   /** Runs one anti-entropy round: reports overdue intents, syncs the carts that are due, and stores the acks. */
-  async runRound(): Promise<void> {
+  async #runRound(): Promise<void> {
     const { clock, nodeConfig } = this.#context
     const overdueMs = clock.monotonicMs() - pendingIntentIntervals * nodeConfig.cartSyncIntervalMs
     await this.#inPages(this.#pendingIntents.keys(), (users) => {
@@ -227,15 +225,15 @@ export class CartAntiEntropy {
 
   /** Sends hashes first, since most replicas are current, then full states to the members that differ. */
   async #syncCarts(users: readonly UserId[]): Promise<void> {
-    const isLacked = (user: UserId): boolean => {
+    const hasStaleReplica = (user: UserId): boolean => {
       const cart = this.#store.get(user)
-      return (
-        cart !== null && findStaleMembers(this.#toReplicaState(cart)).some((member) => !this.#isDead(member))
-      )
+      return cart !== null && !findStaleMembers(this.#toReplicaState(cart)).every(this.#isDead)
     }
-    const toProbe = users.filter((user) => this.backlog.get(user)?.needsProbe === true || isLacked(user))
+    const toProbe = users.filter(
+      (user) => this.backlog.get(user)?.needsProbe === true || hasStaleReplica(user),
+    )
     await this.#sendAll(toProbe, (user) => this.#replicator.createProbe(user))
-    await this.#sendAll(users.filter(isLacked), (user) => this.#replicator.createFullItem(user))
+    await this.#sendAll(users.filter(hasStaleReplica), (user) => this.#replicator.createFullItem(user))
     // In parallel, so that all deletions share one fsync.
     await Promise.all(users.map((user) => this.#finishAttempt(user)))
   }
@@ -270,19 +268,17 @@ export class CartAntiEntropy {
     const { log, selfId } = this.#context
     const primary = log.primary()?.id ?? selfId
     const acks = primary === selfId ? [] : await this.#sendViaPrimary(primary, items)
-    const answered = new Set(acks.map(({ user, member }) => `${user} ${member}`))
-    await this.#distribute(items, (user, member) => member !== selfId && !answered.has(`${user} ${member}`))
+    const acked = new Set(acks.map(({ user, member }) => `${user} ${member}`))
+    await this.#distribute(items, (user, member) => member !== selfId && !acked.has(`${user} ${member}`))
   }
 
   async #sendViaPrimary(primary: MemberId, items: CartItem[]): Promise<readonly CartAck[]> {
     const { members, metrics, rpc } = this.#context
     metrics.add('cart_syncs_total')
     const request = { items, membersVersion: members.version() }
+    const options = { timeoutMs: syncTimeoutMs, lane: 'bulk' } as const
     try {
-      const { acks } = await rpc.request(primary, cartSyncRpc, request, {
-        timeoutMs: syncTimeoutMs,
-        lane: 'bulk',
-      })
+      const { acks } = await rpc.request(primary, cartSyncRpc, request, options)
       this.#replicator.recordAcks(items, acks)
       return acks
     } catch (error) {
@@ -315,7 +311,7 @@ export class CartAntiEntropy {
       for (const member of this.#context.homes.serverSet(item.user)) {
         const hasIt = item.bytes !== null && item.holders.includes(member)
         if (hasIt || this.#isDead(member) || !isDue(item.user, member)) continue
-        byMember.set(member, [...(byMember.get(member) ?? []), item])
+        byMember.getOrInsert(member, []).push(item)
       }
     }
     const options = { timeoutMs: sendTimeoutMs, lane: 'bulk' } as const

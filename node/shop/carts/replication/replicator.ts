@@ -3,7 +3,8 @@ import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
-import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
+import type { MemberId, UserId } from '../../../util/ids.ts'
+import { yieldToEventLoop } from '../../../util/timing.ts'
 import type { CartContext } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
 import { cartBatches, cartPullRpc, cartPushRpc, type CartAck, type CartItem } from '../messages.ts'
@@ -62,12 +63,10 @@ export class CartReplicator {
    * where possible, so that an acknowledged change survives the loss of a zone.
    */
   async push(user: UserId, change: Change | null, wanted: number): Promise<number> {
-    const { selfId, clock, members } = this.#context
+    const { selfId, clock, homes, members } = this.#context
     const isInOtherZone = (member: MemberId): boolean =>
       members.get(member)?.zone !== members.get(selfId)?.zone
-    const waiting = new Set(
-      this.#context.homes.serverSet(user).filter((member) => !this.#context.homes.lookup.isKnownDead(member)),
-    )
+    const waiting = new Set(homes.serverSet(user).filter((member) => !homes.lookup.isKnownDead(member)))
     waiting.delete(selfId)
     return await new Promise((resolve, reject) => {
       const acked = [selfId]
@@ -104,18 +103,15 @@ export class CartReplicator {
   }
 
   async #sendEdit(member: MemberId, item: CartItem): Promise<CartAck | undefined> {
-    let outgoing = this.#outgoing.get(member)
-    if (outgoing === undefined) {
+    const outgoing = this.#outgoing.getOrInsertComputed(member, () => {
       const items: CartItem[] = []
-      const nextTick = new Promise<void>((resolve) => this.#context.clock.defer(resolve))
-      const acks = nextTick.then(async () => {
+      const acks = yieldToEventLoop(this.#context.clock).then(async () => {
         this.#outgoing.delete(member)
         const sent = Array.from(cartBatches(items), (batch) => this.send(member, batch))
         return (await Promise.all(sent)).flat()
       })
-      outgoing = { items, acks }
-      this.#outgoing.set(member, outgoing)
-    }
+      return { items, acks }
+    })
     outgoing.items.push(item)
     return (await outgoing.acks).find(({ user }) => user === item.user)
   }
@@ -156,7 +152,7 @@ export class CartReplicator {
 
   async #handlePush(
     from: MemberId,
-    { items, membersVersion }: { items: readonly CartItem[]; membersVersion: LogIndex },
+    { items, membersVersion }: RequestOf<typeof cartPushRpc>,
   ): Promise<ResponseOf<typeof cartPushRpc>> {
     const isMine = ({ user }: CartItem): boolean => this.#context.homes.isInSet(user)
     if (!items.every(isMine)) await this.#context.members.learn(membersVersion, from)
@@ -169,9 +165,7 @@ export class CartReplicator {
     return { acks: acks.filter((ack) => ack !== null), records, membersVersion: members.version() }
   }
 
-  /**
-   * Merges a peer's item durably and returns the ack. Returns null for a rejected item, so the rest of the batch proceeds.
-   */
+  /** Merges a peer's item durably. Returns its ack, or null if it is rejected, so that the rest of the batch proceeds. */
   async #receive(from: MemberId, item: CartItem): Promise<CartAck | null> {
     const { metrics, logger, selfId } = this.#context
     const { user, hash, record, holders } = item
@@ -207,7 +201,7 @@ export class CartReplicator {
   async #mergeItem({ user, hash, bytes, before }: CartItem): Promise<boolean> {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
-    // Secondaries append the delta without loading the document. The home server merges, to report added items.
+    // Only the home server loads the document and merges, to report added items. Other members append the delta.
     const mayAppend = before !== null && !this.#context.homes.isHome(user)
     if (mayAppend && (await this.#store.append(user, { before, after: hash, delta: update }))) return false
     using _lock = await this.#store.lock(user)
@@ -223,20 +217,17 @@ export class CartReplicator {
     from: MemberId,
     { user, membersVersion }: RequestOf<typeof cartPullRpc>,
   ): Promise<ResponseOf<typeof cartPullRpc>> {
-    const isAllowed = (): boolean =>
-      this.#context.homes.serverSet(user).includes(from) || this.#context.homes.record(user)?.home === from
-    if (!isAllowed()) await this.#context.members.learn(membersVersion, from)
-    if (!isAllowed()) {
-      throw new SoukError('conflict', 'the caller is not in the user’s server set', {
-        membersVersion: this.#context.members.version(),
-      })
-    }
+    const { homes, members } = this.#context
+    const isAllowed = (): boolean => homes.serverSet(user).includes(from) || homes.record(user)?.home === from
+    if (!isAllowed()) await members.learn(membersVersion, from)
+    const own = { membersVersion: members.version() }
+    if (!isAllowed()) throw new SoukError('conflict', 'the caller is not in the user’s server set', own)
     const stored = this.#store.readFullState(user)
     return {
-      record: this.#context.homes.record(user),
+      record: homes.record(user),
       bytes: stored?.bytes.toBase64() ?? null,
       hash: stored?.hash ?? null,
-      membersVersion: this.#context.members.version(),
+      ...own,
     }
   }
 
@@ -245,9 +236,8 @@ export class CartReplicator {
     const { members, rpc } = this.#context
     try {
       const request = { user, membersVersion: members.version() }
-      const { record, bytes, hash, membersVersion } = await rpc.request(member, cartPullRpc, request, {
-        timeoutMs,
-      })
+      const response = await rpc.request(member, cartPullRpc, request, { timeoutMs })
+      const { record, bytes, hash, membersVersion } = response
       // Under a newer member list, the latest changes may be on members outside the server set known here.
       await members.learn(membersVersion, member)
       const isCurrent = members.version() >= membersVersion

@@ -17,8 +17,8 @@ export function findStaleMembers({ self, set, hash, delivered }: Omit<ReplicaSta
 }
 
 /** Counts the members of the server set that have this content, including this node if it is one. */
-export function countReplicas(copy: Omit<ReplicaState, 'home'>): number {
-  return copy.set.length - findStaleMembers(copy).length
+export function countReplicas(replica: Omit<ReplicaState, 'home'>): number {
+  return replica.set.length - findStaleMembers(replica).length
 }
 
 /**
@@ -36,12 +36,12 @@ export function computeSyncRank({ self, set, home }: Pick<ReplicaState, 'self' |
  * its replica once at least `wanted` members, and all live ones, have it.
  */
 export function planSync(
-  copy: ReplicaState,
+  replica: ReplicaState,
   wanted: number,
   isDead: (member: MemberId) => boolean,
 ): 'nothing' | 'send' | 'forget' {
-  const lacking = findStaleMembers(copy)
-  if (copy.set.includes(copy.self)) return lacking.length === 0 ? 'nothing' : 'send'
-  const isSafe = countReplicas(copy) >= Math.max(1, Math.min(wanted, copy.set.length))
-  return isSafe && lacking.every(isDead) ? 'forget' : 'send'
+  const stale = findStaleMembers(replica)
+  if (replica.set.includes(replica.self)) return stale.length === 0 ? 'nothing' : 'send'
+  const isSafe = countReplicas(replica) >= Math.max(1, Math.min(wanted, replica.set.length))
+  return isSafe && stale.every(isDead) ? 'forget' : 'send'
 }

@@ -1,9 +1,7 @@
 import { hasReadQuorum } from '../../../core/homes/selection.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
 import type { CartContext } from '../carts-table.ts'
-
-/** Fetches and merges a member's replica. Returns whether the response counts toward the read quorum. */
-type Pull = (user: UserId, member: MemberId, timeoutMs: number) => Promise<boolean>
+import type { CartReplicator } from './replicator.ts'
 
 /** Deadline of a takeover, quorum or not: orders must be accepted again within two seconds of a failure. */
 export const pullWaitMs = 1_000
@@ -17,23 +15,20 @@ const deadWaitMs = 200
 /** The quorum read with which a new home server collects a cart's replicas before serving it. */
 export class Takeover {
   readonly #context: CartContext
-  readonly #pullFrom: Pull
+  readonly #replicator: CartReplicator
 
-  constructor(context: CartContext, pullFrom: Pull) {
+  constructor(context: CartContext, replicator: CartReplicator) {
     this.#context = context
-    this.#pullFrom = pullFrom
+    this.#replicator = replicator
   }
 
   /** Merges the other replicas. Returns whether the read quorum was reached, so no acknowledged change is missing. */
   async pull(user: UserId): Promise<boolean> {
-    const { selfId, nodeConfig, members } = this.#context
+    const { homes, selfId, nodeConfig, members } = this.#context
     const isMember = (member: MemberId): boolean => members.get(member) !== null
     const responded = new Set<MemberId>([selfId])
     // Recomputed after each response, because membership may change meanwhile.
-    const groups = (): (readonly MemberId[])[] => [
-      this.#context.homes.serverSet(user),
-      ...this.#context.homes.earlierSets(user),
-    ]
+    const groups = (): (readonly MemberId[])[] => [homes.serverSet(user), ...homes.earlierSets(user)]
     const others = (): MemberId[] =>
       [...new Set(groups().flat())].filter((member) => member !== selfId && isMember(member))
     const isComplete = (): boolean => hasReadQuorum(groups(), responded, nodeConfig.cartAcks)
@@ -46,8 +41,8 @@ export class Takeover {
     const { log, members, transport } = this.#context
     if (!members.isCurrent()) return false
     if (log.primary() !== null) return true
-    const rpc = transport.connected().filter(({ id }) => members.get(id) !== null)
-    return 2 * (rpc.length + 1) >= members.list().length
+    const peers = transport.connected().filter(({ id }) => members.get(id) !== null)
+    return 2 * (peers.length + 1) >= members.list().length
   }
 
   #collect(
@@ -80,7 +75,7 @@ export class Takeover {
       )
       const pull = (member: MemberId): void => {
         if (isOver || this.#context.clock.isStopped) return
-        this.#pullFrom(user, member, pullTimeoutMs).then((hasResponded) => {
+        this.#replicator.pullFrom(user, member, pullTimeoutMs).then((hasResponded) => {
           if (hasResponded) {
             responded.add(member)
             pullFromNewMembers()

@@ -10,8 +10,9 @@ import { seededRandom } from '../../../sim/machines/random.ts'
 
 function createSlowStore(isHome = (of: UserId) => of === user) {
   const { scheduler, local, commit, life } = slowDisk(100)
-  const context = { stores: { local }, random: seededRandom(1), life } as unknown as CartContext
-  const store = new CartStore(context, commit, isHome)
+  const homes = { commit, isHome }
+  const context = { stores: { local }, homes, random: seededRandom(1), life } as unknown as CartContext
+  const store = new CartStore(context)
   const add = (sku: string, users = [user]): Promise<unknown> => {
     const edit = { kind: 'add', sku: sku as Sku, quantity: 1 } as const
     const added = users.map((each) =>

@@ -1,0 +1,34 @@
+import type { CartEdit } from '../../crdt/cart.ts'
+import type { Sku } from '../../node/util/ids.ts'
+
+/** One random action of the simulation. */
+export type Step = {
+  kind: (typeof stepKinds)[number]
+  replica: number
+  other: number
+  sku: number
+  quantity: number
+  pick: number
+}
+/** The kinds of step. Repetition raises a kind's probability. */
+// prettier-ignore
+export const stepKinds = [
+  'add', 'add', 'add', 'keyed-add', 'keyed-add', 'set', 'keyed-set', 'remove', 'keyed-remove', 'clear',
+  'retry', 'retry', 'retry', 'misuse', 'deliver', 'deliver', 'deliver', 'deliver', 'sync', 'sync', 'push',
+  'checkout', 'checkout', 'submit', 'submit', 'learn', 'mark-sold', 'restart', 'reopen', 'reopen', 'backup',
+  'restore', 'compact', 'compact', 'merge-guest',
+] as const
+
+/** Returns the SKU that a step edits. */
+export function toSku(step: Step): Sku {
+  return `sku-${step.sku}` as Sku
+}
+
+/** Returns the edit of an `add`, `set`, `remove` or `clear` step, keyed or not. */
+export function toEdit(step: Step): CartEdit {
+  const kind = step.kind.replace('keyed-', '')
+  const sku = toSku(step)
+  if (kind === 'add') return { kind, sku, quantity: 1 + (step.quantity % 9) }
+  if (kind === 'set') return { kind, sku, quantity: step.quantity % 10 }
+  return kind === 'remove' ? { kind, sku } : { kind: 'clear' }
+}
